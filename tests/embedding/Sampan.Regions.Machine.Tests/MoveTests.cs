@@ -159,6 +159,21 @@ public sealed class MoveTests
         Assert.False(_target.ApplyMove(third.IngestEntry()).Outcome!.Value.IsMoved);
     }
 
+    /// <summary>An agent that paused after its own move began reads the chunk of a later one (I-19).</summary>
+    [Fact]
+    public void Only_the_target_region_decides_about_a_chunk()
+    {
+        var third = new TestRegion(3);
+        _source.Prepare(_target, "m", end: null);
+
+        var refused = third.ApplyMove(_source.IngestEntry());
+
+        Assert.Equal(RegionStatus.Invalid, refused.Status);
+        Assert.Null(refused.Outcome);
+        Assert.Null(third.Machine.Report.Range);
+        Assert.True(_target.ApplyMove(_source.IngestEntry()).Outcome!.Value.IsMoved);
+    }
+
     [Fact]
     public void Chunks_join_a_range_at_both_ends()
     {

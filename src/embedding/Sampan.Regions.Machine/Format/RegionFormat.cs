@@ -17,8 +17,8 @@ namespace Sampan.Regions.Machine.Format;
 /// Write        number of operations (4); each: kind (1), returns the previous value (1), condition (1), its revision
 ///              (8) and value (length, bytes), key (length, bytes), operand (length, bytes)
 /// PrepareMove  target region (8), version (8), chunk (range)
-/// Ingest       CRC-32C of the rest (4), source region (8), version (8) and revision (8) of the source region, chunk
-///              (range), then to the end: key (length, bytes), its revision and value (length, bytes)
+/// Ingest       CRC-32C of the rest (4), source and target region, version and revision of the source (8 each),
+///              chunk (range), then to the end: key (length, bytes), its revision and value (length, bytes)
 /// AbortMove    source region (8), version (8)
 /// FinishMove   version (8), moved (1), version of the target region (8)
 /// </code>

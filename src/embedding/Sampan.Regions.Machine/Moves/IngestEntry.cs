@@ -28,6 +28,9 @@ internal sealed class IngestEntry
     /// <summary>The source region.</summary>
     public GroupId Source { get; }
 
+    /// <summary>The target region. No other one may decide about the move.</summary>
+    public required GroupId Target { get; init; }
+
     /// <summary>The version of the source region when the move began.</summary>
     public ulong Version { get; }
 
@@ -46,6 +49,7 @@ internal sealed class IngestEntry
     {
         var content = new ByteWriter();
         content.UInt64(source.Value);
+        content.UInt64(move.Target.Value);
         content.UInt64(move.Version);
         content.UInt64(revision);
         content.Range(move.Chunk);
@@ -76,6 +80,7 @@ internal sealed class IngestEntry
         }
 
         var source = new GroupId(reader.UInt64());
+        var target = new GroupId(reader.UInt64());
         var version = reader.UInt64();
         var revision = reader.UInt64();
         if (reader.Range() is not { } chunk)
@@ -96,6 +101,6 @@ internal sealed class IngestEntry
             contents.Add((key, value));
         }
 
-        return new IngestEntry(source, version, revision, chunk, contents);
+        return new IngestEntry(source, version, revision, chunk, contents) { Target = target };
     }
 }

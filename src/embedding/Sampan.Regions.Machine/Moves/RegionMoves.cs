@@ -83,7 +83,8 @@ internal sealed class RegionMoves
     /// <summary>Adds a chunk to this region, or records that it does not.</summary>
     public RegionResult Ingest(RegionState state, ReadOnlyMemory<byte> body)
     {
-        if (IngestEntry.TryRead(body) is not { } entry || entry.Source == _region)
+        // An agent that paused after its PrepareMove can read the chunk of a later move, to another region.
+        if (IngestEntry.TryRead(body) is not { } entry || entry.Target != _region)
         {
             return Invalid();
         }
