@@ -1,6 +1,7 @@
 #:project ../src/testing/Sampan.Simulation/Sampan.Simulation.csproj
 #:project ../src/engine/Sampan.Base/Sampan.Base.csproj
 #:property PublishAot=false
+#:property ConcurrentGarbageCollection=false
 
 // Runs seeds of the simulation. `eng/sim --help` describes the options. The exit code is 1 if a seed failed. Prints the
 // failure, the number of faults of each kind, and the kinds that never happened.
@@ -11,13 +12,14 @@ using Sampan.Simulation;
 using Sampan.Simulation.Faults;
 
 var seed = (ulong)Read("--seed", 1);
-var count = Read("--count", 1);
+var total = Read("--total-events", long.MaxValue);
+var count = Read("--count", total == long.MaxValue ? 1 : long.MaxValue);
 var jobs = (int)Read("--jobs", 1);
 var isQuiet = count > 20;
 var goesOn = args.Contains("--go-on");
 var everything = new object();
 var faults = new SortedDictionary<FaultKind, long>();
-var (begun, done, failed, unjudged, events) = (0L, 0L, 0L, 0L, 0L);
+var (begun, done, failed, unjudged, events, moves) = (0L, 0L, 0L, 0L, 0L, 0L);
 var watch = Stopwatch.StartNew();
 var lastStatus = TimeSpan.Zero;
 
@@ -38,7 +40,8 @@ return failed == 0 ? 0 : 1;
 
 void Work()
 {
-    while (Interlocked.Increment(ref begun) is var next && next <= count && (goesOn || Volatile.Read(ref failed) == 0))
+    while (Interlocked.Increment(ref begun) is var next && next <= count && Volatile.Read(ref events) < total
+        && (goesOn || Volatile.Read(ref failed) == 0))
     {
         var one = seed + (ulong)next - 1;
         try
@@ -63,6 +66,7 @@ void Take(SimulationReport report)
 {
     done++;
     events += report.Events;
+    moves += report.Moves;
     unjudged += report.IsJudged ? 0 : 1;
     foreach (var (kind, times) in report.Faults)
     {
@@ -74,7 +78,7 @@ void Take(SimulationReport report)
         Console.WriteLine(
             $"seed {report.Seed}: {report.Shape}; {report.Events} events in {report.Elapsed.TotalSeconds:F1} simulated "
             + $"seconds; {report.Writes} writes, {report.Reads} reads, {report.Failures} refused or lost, "
-            + $"{report.Crashes} crashes; hash {report.Hash:x16}"
+            + $"{report.Crashes} crashes{(report.Moves > 0 ? $", {report.Moves} moves" : "")}; hash {report.Hash:x16}"
             + (report.IsJudged ? string.Empty : "; its history was too long to check"));
     }
     else if (watch.Elapsed - lastStatus > TimeSpan.FromSeconds(10))
@@ -100,8 +104,9 @@ void PrintFailure(ulong one, SimulationFailedException exception)
 }
 
 string Status() =>
-    $"{done} of {count} seeds, {failed} failed, {unjudged} histories too long to check, "
-    + $"{events} events, {events / watch.Elapsed.TotalSeconds:F0} events/s";
+    $"{done}{(count == long.MaxValue ? "" : $" of {count}")} seeds, {failed} failed, "
+    + $"{unjudged} histories too long to check, {events} events, {moves} moves, "
+    + $"{events / watch.Elapsed.TotalSeconds:F0} events/s";
 
 SimulationOptions Options(ulong one) => new()
 {

@@ -118,6 +118,7 @@ public sealed class ClusterSimulation
             Writes = _clients.Writes,
             Reads = _clients.Reads,
             Failures = _clients.Failures,
+            Moves = _world.Regions?.Checker.Moves ?? 0,
             Crashes = _world.Crashes,
             IsJudged = isJudged,
             Faults = _world.FaultCounts.Counts,

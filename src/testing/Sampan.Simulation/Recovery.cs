@@ -202,9 +202,11 @@ internal sealed class Recovery
     private static bool HasLostDisk(SimulatedStore store, Member member) =>
         member.Incarnation.IsBound && member.Incarnation != store.Image.Incarnation;
 
-    private bool AreEqual() => _world.Groups.Keys.All(IsEqual);
+    // Hashes are expensive, so they are computed when all replicas have caught up.
+    private bool AreEqual() => _world.Groups.Keys.All(group => IsEqual(group, comparesStates: false))
+        && _world.Groups.Keys.All(group => IsEqual(group, comparesStates: true));
 
-    private bool IsEqual(GroupId group)
+    private bool IsEqual(GroupId group, bool comparesStates)
     {
         ISimulatedMachine? first = null;
         foreach (var store in MembersOf(group))
@@ -216,7 +218,7 @@ internal sealed class Recovery
                 return false;
             }
 
-            if (machine.Hash != first.Hash)
+            if (comparesStates && machine.Hash != first.Hash)
             {
                 throw new SimulationFailedException(
                     $"group {group}: replicas differ at index {first.LastIndex}: {Describe()}");

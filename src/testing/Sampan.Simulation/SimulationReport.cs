@@ -35,6 +35,9 @@ public sealed record SimulationReport
     /// <summary>Requests that failed in an allowed way.</summary>
     public required int Failures { get; init; }
 
+    /// <summary>Chunks that moved to another region.</summary>
+    public int Moves { get; init; }
+
     /// <summary>Crashes of stores.</summary>
     public required int Crashes { get; init; }
 }

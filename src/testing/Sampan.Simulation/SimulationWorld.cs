@@ -122,6 +122,9 @@ internal sealed class SimulationWorld
     /// <summary>The groups and their first members.</summary>
     public IReadOnlyDictionary<GroupId, Configuration> Groups => _groups;
 
+    /// <summary>The groups, in ascending order.</summary>
+    public ReadOnlySpan<GroupId> GroupIds => _groupIds;
+
     /// <summary>The checker of each group.</summary>
     public IReadOnlyDictionary<GroupId, GroupChecker> Checkers => _checkers;
 

@@ -281,7 +281,7 @@ internal static class ProjectTable
             [
                 "Store", "Testing", "Linearizability", "Etcd.Machine", "Etcd.Runtime", "Base", "Model", "Io", "Raft",
                 "Commands", "MultiRaft.Abstractions", "MultiRaft", "Storage", "Engine", "Mvcc", "Protocol", "Alarms",
-                "EtcdClient", "KeyValues", "Placement", "Regions.Machine", "Sagas",
+                "EtcdClient", "KeyValues", "Placement", "Regions", "Regions.Machine", "Sagas",
             ]) { Friends = ["ClusterTesting"] },
         new(
             "ClusterTesting",

@@ -20,6 +20,7 @@ internal sealed class RegionChecker
 {
     private readonly Dictionary<GroupId, Region> _regions = [];
     private readonly Owner[] _owners;
+    private readonly Dictionary<string, Owner> _byKey;
     private readonly Dictionary<(GroupId Target, GroupId Source, ulong Move), MoveOutcome> _outcomes = [];
     private readonly HashSet<(GroupId Region, ulong Session, ulong Sequence)> _executed = [];
     private readonly List<RegionRoute> _reports = [];
@@ -28,6 +29,7 @@ internal sealed class RegionChecker
     public RegionChecker(GroupId first)
     {
         _owners = [.. ClientKeys.All.Select(key => new Owner((Bytes)key, first))];
+        _byKey = _owners.ToDictionary(owner => owner.Key.ToString(), StringComparer.Ordinal);
         _reports.Add(new RegionRoute(first, KeyRange.All, Version: 1));
     }
 
@@ -40,8 +42,11 @@ internal sealed class RegionChecker
     /// <summary>Whether a move is open.</summary>
     public bool HasOpenMove => _regions.Values.Any(region => region.Move is not null);
 
+    /// <summary>Whether a region has an open move.</summary>
+    public bool IsMoving(GroupId region) => _regions.GetValueOrDefault(region)?.Move is not null;
+
     /// <summary>The region that owns a key.</summary>
-    public GroupId OwnerOf(string key) => _owners.Single(owner => owner.Key == key).Region;
+    public GroupId OwnerOf(string key) => _byKey[key].Region;
 
     /// <summary>A replica has applied a command.</summary>
     public void Applied(GroupId id, in Command command, ReadOnlyMemory<byte> bytes)

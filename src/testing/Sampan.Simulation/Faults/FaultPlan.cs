@@ -38,7 +38,8 @@ internal sealed class FaultPlan
         _weights = [.. Enumerable.Range(0, 5).Select(_ => 1 + prng.NextBelow(10))];
         // Fault scripts find most bugs, so they are frequent.
         _weights[ScriptArea] += 10;
-        _meanPauseMilliseconds = 25 << prng.NextBelow(5);
+        // A move needs six requests to two groups. With more faults, few would end.
+        _meanPauseMilliseconds = (world.Regions is null ? 25 : 100) << prng.NextBelow(5);
     }
 
     /// <summary>Begins.</summary>

@@ -16,30 +16,31 @@ internal sealed class RegionChannel(SimulationWorld world, RegisterClients clien
 {
     private const int LatestMilliseconds = 1_000;
 
+    // More calls could not be answered in the time allowed after the faults.
+    private const int OpenMax = 60;
+
     private readonly GroupId _group = RegionStores.GroupOf(region);
 
     /// <inheritdoc/>
-    public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
+    public ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
         ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)
     {
         var bytes = command.ToArray();
         var isLate = !world.HaveFaultsStopped && prng.Chance(1, 8);
-        var call = await SendAsync(
+        return SendAsync(
             (store, answer) => isLate ? SendLate(bytes) : clients.TrySend(store, _group, bytes, term, answer),
-            cancellation).ConfigureAwait(false);
-        return call.Written.Result[RegisterCodec.PairBytes..];
+            static call => call.Written.Result[RegisterCodec.PairBytes..]);
     }
 
     /// <inheritdoc/>
-    public async ValueTask<ReadResult> ReadAsync(
+    public ValueTask<ReadResult> ReadAsync(
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation)
     {
         // An earlier release does not know these reads.
         var isFromLeader = prng.Chance(1, 2) && world.Network.Releases is not { AreMixed: true };
-        var call = await SendAsync(
-            (store, answer) => clients.TryAsk(store, _group, query.ToArray(), isFromLeader, answer), cancellation)
-            .ConfigureAwait(false);
-        return new ReadResult(call.Seen.Applied, call.Seen.Answer[RegisterCodec.PairBytes..], View: null);
+        return SendAsync(
+            (store, answer) => clients.TryAsk(store, _group, query.ToArray(), isFromLeader, answer),
+            static call => new ReadResult(call.Seen.Applied, call.Seen.Answer[RegisterCodec.PairBytes..], View: null));
     }
 
     // The caller repeats the command long before this copy arrives.
@@ -53,26 +54,32 @@ internal sealed class RegionChannel(SimulationWorld world, RegisterClients clien
         return true;
     }
 
-    private async Task<ClientCall> SendAsync(
-        Func<SimulatedStore, Action<ClientCall>, bool> send, CancellationToken cancellation)
+    // No async method: each would throw a failure again, which took a fifth of the time of a run.
+    private ValueTask<TAnswer> SendAsync<TAnswer>(
+        Func<SimulatedStore, Action<ClientCall>, bool> send, Func<ClientCall, TAnswer> read)
     {
-        var answer = new TaskCompletionSource<ClientCall?>();
+        var answer = new TaskCompletionSource<TAnswer>();
         var isLost = !world.HaveFaultsStopped && prng.Chance(1, 30);
-        var isSent = send(AnyStore(), call => _ = !isLost && answer.TrySetResult(call));
-        if (!isSent)
+        if (clients.Open.Count(call => call.Group == _group) >= OpenMax
+            || !send(AnyStore(), call => _ = !isLost && End(call)))
         {
-            throw new RaftException(
-                RaftErrorCode.UnknownGroup, RequestOutcome.NotApplied, "the store has no replica of the region");
+            return ValueTask.FromException<TAnswer>(new RaftException(
+                RaftErrorCode.UnknownGroup, RequestOutcome.NotApplied, "no store accepts the request"));
         }
 
-        var wait = world.Options.ElectionTimeout / (1 + prng.NextBelow(20));
-        world.PlanAfter(wait, () => answer.TrySetResult(result: null));
-        var ended = await answer.Task.WaitAsync(cancellation).ConfigureAwait(false);
-        return ended?.Failure is { } failure
-            ? throw new RaftException(failure.Code, failure.Outcome, failure.Message, failure)
-            : ended ?? throw new RaftException(
-                RaftErrorCode.ConnectionLost, RequestOutcome.Unknown, "the store did not answer");
+        world.PlanAfter(
+            world.Options.ElectionTimeout / (1 + prng.NextBelow(20)),
+            () => _ = !answer.Task.IsCompleted && answer.TrySetException(
+                new RaftException(RaftErrorCode.ConnectionLost, RequestOutcome.Unknown, "the store did not answer")));
+        return new ValueTask<TAnswer>(answer.Task);
+
+        bool End(ClientCall call) => !answer.Task.IsCompleted && (call.Failure is { } failure
+            ? answer.TrySetException(new RaftException(failure.Code, failure.Outcome, failure.Message, failure))
+            : answer.TrySetResult(read(call)));
     }
 
-    private SimulatedStore AnyStore() => world.Stores[prng.NextBelow(world.Stores.Count)];
+    // Clients mostly know the leader.
+    private SimulatedStore AnyStore() => prng.Chance(2, 3) && world.TryGetLeader(_group, out var leader)
+        ? leader.Store
+        : world.Stores[prng.NextBelow(world.Stores.Count)];
 }

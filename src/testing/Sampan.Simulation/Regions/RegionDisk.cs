@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Engine;
+using Sampan.Io;
 using Sampan.Testing.Regions;
 using Sampan.Testing.Workers;
 
@@ -28,6 +29,9 @@ internal sealed class RegionDisk : IRegionStorage
 
     /// <summary>The local time of the last change.</summary>
     public Instant ChangedAt { get; private set; }
+
+    /// <summary>Whether flushes fail.</summary>
+    public bool IsFull { get; set; }
 
     /// <inheritdoc/>
     public bool TryRead(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) => _seen.TryRead(key, out value);
@@ -66,6 +70,11 @@ internal sealed class RegionDisk : IRegionStorage
     /// <inheritdoc/>
     public void Flush()
     {
+        if (IsFull)
+        {
+            throw new FileSystemException(FileFailure.NoSpace, "flush", "regions", "the disk is full");
+        }
+
         Add(batch: null);
         _seen.Flush();
     }

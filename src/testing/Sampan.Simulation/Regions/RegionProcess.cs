@@ -1,6 +1,5 @@
 using Sampan.Model;
-using Sampan.Placement;
-using Sampan.Regions.Machine;
+using Sampan.Regions.Storage;
 using Sampan.Simulation.Checks;
 using Sampan.Simulation.Workloads;
 using Sampan.Testing.Regions;
@@ -12,7 +11,7 @@ namespace Sampan.Simulation.Regions;
 internal sealed class RegionProcess
 {
     private readonly RegionChecker _checker;
-    private readonly RegionMachineFactory _machines;
+    private readonly DurableRegions _machines;
     private readonly SortedDictionary<GroupId, SimulatedRegion> _regions = [];
 
     /// <summary>
@@ -30,7 +29,7 @@ internal sealed class RegionProcess
         Storage = new RegionDisk(process, found);
         Promised = promised;
         _checker = checker;
-        _machines = new RegionMachineFactory(Storage, RegionNumber.ToGroup(RegionNumber.First));
+        _machines = new DurableRegions(Storage);
     }
 
     /// <summary>The process.</summary>
@@ -48,7 +47,7 @@ internal sealed class RegionProcess
     /// <summary>Opens a region, whose log is compacted with or without snapshots.</summary>
     public SimulatedRegion Create(GroupId region, bool replacesSnapshots)
     {
-        var machine = (RegionMachine)_machines.Create(region);
+        var machine = (DurableRegion)_machines.Create(region);
         var promised = Promised.GetValueOrDefault(region);
         if (machine.AppliedIndex < promised)
         {
@@ -72,14 +71,18 @@ internal sealed class RegionProcess
         _machines.Delete(region);
     }
 
-    /// <summary>Makes all regions durable.</summary>
-    public void Flush()
+    /// <summary>Makes all regions durable, unless the disk is full.</summary>
+    public void Flush(bool isFull)
     {
-        Storage.Flush();
-        Storage.Settle();
+        Storage.IsFull = isFull;
+        if (_machines.TryFlush())
+        {
+            Storage.Settle();
+        }
+
+        Storage.IsFull = false;
         foreach (var (id, region) in _regions)
         {
-            region.DurableIndex = region.WrittenIndex;
             Promised[id] = region.DurableIndex;
         }
     }

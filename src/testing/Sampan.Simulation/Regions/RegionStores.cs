@@ -44,7 +44,7 @@ internal sealed class RegionStores
     public MachineUnderTest NewMachine() => new()
     {
         Create = () => throw new NotSupportedException("a region needs the storage of its store"),
-        CreateReplica = (store, group) => 
+        CreateReplica = (store, group) =>
             ProcessOf(store).Create(RegionOf(group), _world.Shape.CompactsToDurableStates),
         DeleteReplica = (store, group) => ProcessOf(store).Delete(RegionOf(group)),
         NextCommand = prng => prng.Chance(1, 2)
@@ -97,11 +97,7 @@ internal sealed class RegionStores
             return;
         }
 
-        if (!store.IsShortOfSpace)
-        {
-            process.Flush();
-        }
-
+        process.Flush(isFull: store.IsShortOfSpace || (!_world.HaveFaultsStopped && _prng.Chance(1, 10)));
         PlanFlush(store, process);
     }
 }

@@ -16,6 +16,9 @@ internal sealed class RegionWorkload
     private const int Users = 5;
     private const int Agents = 3;
 
+    // Requests that take long are retried for ever. Without a limit, a run would consist of these retries.
+    private const int TasksMax = Users + Agents + 5;
+
     // Clients stop to wait earlier. A canceled delay would continue on another thread.
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromHours(1);
 
@@ -24,7 +27,7 @@ internal sealed class RegionWorkload
     private readonly RegionChecker _checker;
     private readonly RegionHistory _history = new();
     private readonly Func<RegionUser> _newUser;
-    private readonly Func<RegionAgent> _newAgent;
+    private readonly Func<MoveAgent> _newAgent;
     private readonly List<Task> _tasks = [];
     private readonly ProgramClock _clock;
     private bool _hasStopped;
@@ -42,8 +45,8 @@ internal sealed class RegionWorkload
             new KeyValueStore(new RegionReports(world, clients, prng.Fork()), _requestTimeout, _clock),
             _history,
             prng.Fork());
-        _newAgent = () => new RegionAgent(
-            regions, new RegionReports(world, clients, prng.Fork()), _requestTimeout, _clock, prng.Fork());
+        _newAgent = () => new MoveAgent(
+            regions, _checker, new RegionReports(world, clients, prng.Fork()), _requestTimeout, _clock, prng.Fork());
     }
 
     /// <summary>Begins.</summary>
@@ -56,7 +59,7 @@ internal sealed class RegionWorkload
 
         for (var i = 0; i < Agents; i++)
         {
-            Begin(RepeatAsync(_newAgent().ActAsync, millisecondsMax: 60));
+            Begin(RepeatAsync(_newAgent().ActAsync, millisecondsMax: 30));
         }
     }
 
@@ -94,11 +97,15 @@ internal sealed class RegionWorkload
                 var request = user.ActAsync();
                 await Task.WhenAny(request, DelayAsync((int)_world.Options.ElectionTimeout.TotalMilliseconds * 2))
                     .ConfigureAwait(false);
-                if (!request.IsCompleted)
+                Sweep();
+                if (request.IsCompleted || _tasks.Count >= TasksMax)
                 {
-                    Begin(request);
-                    user = _newUser();
+                    await request.ConfigureAwait(false);
+                    return;
                 }
+
+                Begin(request);
+                user = _newUser();
             },
             millisecondsMax: 20);
     }

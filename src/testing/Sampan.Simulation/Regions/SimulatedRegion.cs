@@ -1,10 +1,10 @@
 using Sampan.Engine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Reads;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Storage;
 using Sampan.Simulation.Checks;
 
 namespace Sampan.Simulation.Regions;
@@ -13,34 +13,30 @@ namespace Sampan.Simulation.Regions;
 internal sealed class SimulatedRegion : IDurableStateMachine
 {
     private readonly GroupId _region;
-    private readonly RegionMachine _machine;
+    private readonly DurableRegion _machine;
     private readonly IRegionStorage _storage;
     private readonly RegionKeys _keys;
     private readonly RegionChecker _checker;
     private readonly ReadContext _read = new();
 
     /// <summary>Opens a region in this storage.</summary>
-    public SimulatedRegion(GroupId region, RegionMachine machine, IRegionStorage storage, RegionChecker checker)
+    public SimulatedRegion(GroupId region, DurableRegion machine, IRegionStorage storage, RegionChecker checker)
     {
         _region = region;
         _machine = machine;
         _storage = storage;
         _keys = new RegionKeys(region);
         _checker = checker;
-        DurableIndex = machine.AppliedIndex;
     }
 
     /// <inheritdoc/>
     public ulong AppliedIndex => _machine.AppliedIndex;
 
     /// <inheritdoc/>
-    public ulong DurableIndex { get; set; }
+    public ulong DurableIndex => _machine.DurableIndex;
 
     /// <summary>Whether the log is compacted to the durable state, without snapshots.</summary>
     public required bool ReplacesSnapshots { get; init; }
-
-    /// <summary>The last index whose effects are in the storage.</summary>
-    public ulong WrittenIndex => _machine.WrittenIndex;
 
     /// <summary>The range, the version and the open move.</summary>
     public RegionReport Report => _machine.Report;

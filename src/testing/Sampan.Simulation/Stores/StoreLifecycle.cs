@@ -205,8 +205,14 @@ internal sealed class StoreLifecycle : IWorkerAlarm
             return;
         }
 
-        foreach (var raftGroup in Groups.List())
+        // This runs after each round, and List sorts.
+        foreach (var group in _world.GroupIds)
         {
+            if (!Groups.TryGet(group, out var raftGroup))
+            {
+                continue;
+            }
+
             var status = raftGroup.Status;
             if (_seen.TryGetValue(raftGroup.Id, out var seen) && ReferenceEquals(seen, status))
             {
