@@ -46,6 +46,20 @@ public sealed class ChunkTests
         Assert.Equal(".. b/", Find(new ChunkSearch { KeepTogether = 1 }));
     }
 
+    /// <summary>A store refuses a larger entry, so the region could never be split.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Entry_of_a_chunk_with_many_short_keys_is_not_larger_than_the_limit(bool isAtEnd)
+    {
+        Add(0, [.. Enumerable.Range(1000, 1000).Select(key => $"{key}")]);
+        var found = _region.Read(RegionFormat.FindChunk(new ChunkSearch { IsAtEnd = isAtEnd, BytesMax = 2000 }));
+        var chunk = Assert.NotNull(found.Chunk);
+
+        // Each takes 20 bytes: the key, its revision, and two lengths.
+        Assert.Equal(isAtEnd ? "1900" : "1100", Text(isAtEnd ? chunk.Start : chunk.End));
+    }
+
     private void Add(int valueLength, params string[] keys) =>
         Array.ForEach(keys, key => _region.Put(key, new string('x', valueLength)));
 

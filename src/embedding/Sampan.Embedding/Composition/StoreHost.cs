@@ -42,6 +42,12 @@ internal sealed class StoreHost : IDisposable
     /// <summary>The clock.</summary>
     public TimeProvider Time => _time;
 
+    /// <inheritdoc cref="StoreOptions.CommandBytesMax"/>
+    public int CommandBytesMax => _options.Store.CommandBytesMax;
+
+    /// <inheritdoc cref="StoreOptions.SnapshotEntries"/>
+    public ulong SnapshotEntries => _options.Store.SnapshotEntries;
+
     /// <summary>The connections; null before <see cref="Listen"/>, or if the store is alone.</summary>
     public PeerTransport? Transport { get; private set; }
 

@@ -15,6 +15,9 @@ internal readonly record struct ChunkSearch
     /// <summary>The size of a chunk.</summary>
     public const int ChunkBytes = 1 << 20;
 
+    // The entry that carries a chunk has the lengths of each key and value.
+    private const int LengthsBytes = 8;
+
     private const byte AtEnd = 1;
     private const byte Whole = 2;
 
@@ -35,12 +38,18 @@ internal readonly record struct ChunkSearch
     /// </summary>
     public int KeepTogether { get; init; }
 
-    /// <summary>Writes flags (1), the first key (length, bytes), and the number of parts (4).</summary>
+    /// <summary>A lower limit than <see cref="ChunkBytes"/>, for stores with small entries; 0 for none.</summary>
+    public int BytesMax { get; init; }
+
+    private int Limit => BytesMax is > 0 and < ChunkBytes ? BytesMax : ChunkBytes;
+
+    /// <summary>Writes flags (1), the first key (length, bytes), the number of parts (4) and the limit (4).</summary>
     public void WriteTo(ByteWriter writer)
     {
         writer.Byte((byte)((IsAtEnd ? AtEnd : 0) + (MayEmptyRegion ? Whole : 0)));
         writer.Bytes(FirstKey.Span);
         writer.Int32(KeepTogether);
+        writer.Int32(BytesMax);
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote.</summary>
@@ -53,6 +62,7 @@ internal readonly record struct ChunkSearch
             MayEmptyRegion = (flags & Whole) != 0,
             FirstKey = reader.Bytes(),
             KeepTogether = reader.Int32(),
+            BytesMax = reader.Int32(),
         };
     }
 
@@ -99,8 +109,8 @@ internal readonly record struct ChunkSearch
                 end = group;
             }
 
-            var size = key.Length + cursor.Value.Length;
-            if (bytes > 0 && bytes + size > ChunkBytes)
+            var size = LengthsBytes + key.Length + cursor.Value.Length;
+            if (bytes > 0 && bytes + size > Limit)
             {
                 return end.IsEmpty ? key : end;
             }
@@ -121,7 +131,7 @@ internal readonly record struct ChunkSearch
         while (cursor.Next())
         {
             var key = RegionKeys.KeyOf(cursor.Key);
-            var size = key.Length + cursor.Value.Length;
+            var size = LengthsBytes + key.Length + cursor.Value.Length;
             var group = key[..KeyGroups.StartOf(key.Span, KeepTogether).Length];
             if (starts.Count > 0 && starts[^1].Start.Span.SequenceEqual(group.Span))
             {
@@ -129,7 +139,7 @@ internal readonly record struct ChunkSearch
                 starts.RemoveAt(starts.Count - 1);
             }
 
-            if (bytes > 0 && bytes + size > ChunkBytes)
+            if (bytes > 0 && bytes + size > Limit)
             {
                 return starts.Count > 0 ? starts[^1].Start : last;
             }

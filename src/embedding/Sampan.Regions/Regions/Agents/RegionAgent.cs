@@ -236,6 +236,7 @@ internal sealed class RegionAgent
             FirstKey = step.FirstKey,
             MayEmptyRegion = step.MayEmptyRegion,
             KeepTogether = step.KeepTogether,
+            BytesMax = _host.CommandBytesMax / 3 * 2, // The chunk can grow until its move begins.
         },
         stopping);
 }
