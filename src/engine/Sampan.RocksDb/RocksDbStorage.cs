@@ -48,6 +48,7 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         // RocksDB would let other users read the folder, and does not make its name durable.
         files.CreateDirectory(folder);
         files.SyncDirectory(Path.GetDirectoryName(folder) ?? folder);
+        RequireList(files, folder);
 
         using var initial = new NativeObject(Options.CreateForDatabase(), Options.DestroyForDatabase);
         using var settings = new NativeObject(Options.CreateForDatabase(), Options.DestroyForDatabase);
@@ -141,6 +142,20 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         _flushes.Dispose();
         _estimates.Dispose();
         _database.Dispose();
+    }
+
+    // CURRENT names the MANIFEST, which lists the tables. Without the first, RocksDB would begin a new database and
+    // delete the tables.
+    private static void RequireList(OsFileSystem files, string folder)
+    {
+        var names = files.List(folder);
+        var hasList = names.Contains("CURRENT", StringComparer.Ordinal)
+            && names.Any(name => name.StartsWith("MANIFEST-", StringComparison.Ordinal));
+        if (!hasList && names.Any(name => name.EndsWith(".sst", StringComparison.Ordinal)))
+        {
+            throw new FileSystemException(
+                FileFailure.Device, "open", folder, "Corruption: the file CURRENT or MANIFEST is missing");
+        }
     }
 
     // As in RocksDB's own options files. Partitioned indexes and filters are read in parts: whole ones would evict each

@@ -85,6 +85,16 @@ public sealed class DatabaseTests : IDisposable
         Assert.True(_files.DirectoryExists(Folder + "-damaged-1"));
     }
 
+    [Fact]
+    public void Second_process_does_not_open_the_database()
+    {
+        _files.CreateDirectory(Folder);
+        using var held = _files.TryLock("/data/lock");
+        var refusal = Assert.ThrowsAny<Exception>(() => _database.Locate(Folder, _files, _time));
+        Assert.EndsWith("is in use by another process", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(0, _openings);
+    }
+
     private static StorageBatch BatchOf(string key)
     {
         var batch = new StorageBatch();

@@ -97,9 +97,7 @@ public sealed class StoreDirectory : IDisposable
             Make(files, path);
         }
 
-        var held = files.TryLock(System.IO.Path.Combine(path, LockName))
-            ?? throw new StoreRefusedException(
-                StoreRefusal.Locked, $"the data directory {path} is in use by another process");
+        var held = Lock(files, path);
         var (isOpen, isOwn) = (false, false);
         try
         {
@@ -133,6 +131,13 @@ public sealed class StoreDirectory : IDisposable
     }
 
     /// <summary>
+    /// Locks a directory until the result is disposed. Throws a <see cref="StoreRefusedException"/> if it is in use.
+    /// </summary>
+    public static IDisposable Lock(IFileSystem files, string path) =>
+        files.TryLock(System.IO.Path.Combine(path, LockName)) ?? throw new StoreRefusedException(
+            StoreRefusal.Locked, $"the data directory {path} is in use by another process");
+
+    /// <summary>
     /// Creates the directory of a store that begins with data. The identity is written last, so no store starts in an
     /// unfinished directory. If <paramref name="write"/> fails, nothing is left. Throws
     /// <see cref="StoreRefusedException"/> if the directory is not empty.
@@ -146,9 +151,7 @@ public sealed class StoreDirectory : IDisposable
             Make(files, path);
         }
 
-        using var held = files.TryLock(System.IO.Path.Combine(path, LockName))
-            ?? throw new StoreRefusedException(
-                StoreRefusal.Locked, $"the data directory {path} is in use by another process");
+        using var held = Lock(files, path);
         RequireEmpty(files, path);
         var isDone = false;
         try

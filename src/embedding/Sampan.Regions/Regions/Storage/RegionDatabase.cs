@@ -1,6 +1,8 @@
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Io;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Storage.Identity;
 
 namespace Sampan.Regions.Storage;
 
@@ -22,7 +24,7 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     private readonly TaskCompletionSource<FileSystemException> _failed =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Guards the opening.
+    // Guards the opening, and the creation of the mark of damage.
     private readonly Lock _gate = new();
     private volatile IRegionStorage? _opened;
     private (string Folder, IFileSystem Files, TimeProvider Time)? _place;
@@ -53,21 +55,34 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
             return;
         }
 
-        if (!files.FileExists(MarkOf(folder)))
+        // The store locks its directory only afterwards.
+        using var held = StoreDirectory.Lock(files, DataPath);
+        if (files.FileExists(Path.Combine(folder, DamageMark)))
         {
-            Open();
+            var number = 1;
+            while (files.DirectoryExists($"{folder}-{DamageMark}-{number}"))
+            {
+                number++;
+            }
+
+            files.Rename(folder, $"{folder}-{DamageMark}-{number}");
+            files.SyncDirectory(DataPath);
             return;
         }
 
-        var number = 1;
-        while (files.DirectoryExists($"{MarkOf(folder)}-{number}"))
+        try
         {
-            number++;
+            Open();
         }
-
-        files.Rename(folder, $"{MarkOf(folder)}-{number}");
-        files.DeleteFile(MarkOf(folder));
+        catch (FileSystemException failure)
+        {
+            throw Report(failure);
+        }
     }
+
+    /// <summary>Reports a failed read, and returns the exception that makes a client ask another store.</summary>
+    public RaftException FailRead(FileSystemException failure) =>
+        new(RaftErrorCode.Stopped, RequestOutcome.NotApplied, Report(failure).Message, failure);
 
     /// <summary>Ends the wait for a full disk, so that the store can stop.</summary>
     public void BeginStop() => _isStopping = true;
@@ -82,8 +97,7 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
         }
         catch (FileSystemException failure)
         {
-            Report(failure);
-            throw;
+            throw Report(failure);
         }
     }
 
@@ -104,14 +118,14 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
             }
             catch (FileSystemException failure)
             {
-                Report(failure);
-                throw;
+                throw Report(failure);
             }
         }
     }
 
     /// <inheritdoc/>
-    public IStorageView Freeze() => _opened?.Freeze() ?? EmptyView.Instance;
+    public IStorageView Freeze() =>
+        _opened is { } opened ? new ReportingView(opened.Freeze(), this) : EmptyView.Instance;
 
     /// <inheritdoc/>
     public long EstimateBytes(in KeyRange range) => _opened?.EstimateBytes(range) ?? 0;
@@ -125,15 +139,12 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
         }
         catch (FileSystemException failure) when (failure.Failure != FileFailure.NoSpace)
         {
-            Report(failure);
-            throw;
+            throw Report(failure);
         }
     }
 
     /// <inheritdoc/>
     public void Dispose() => (_opened as IDisposable)?.Dispose();
-
-    private static string MarkOf(string folder) => $"{folder}-{DamageMark}";
 
     private IRegionStorage Open()
     {
@@ -149,14 +160,28 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
         }
     }
 
-    // The store stops, and a mark tells the next start that the data is damaged.
-    private void Report(FileSystemException failure)
+    // The store stops. If the data is damaged, a file in the folder tells this to the next start. Returns the failure
+    // with what to do.
+    private FileSystemException Report(FileSystemException failure)
     {
-        if (_failed.TrySetResult(failure) && _place is var (folder, files, _)
-            && failure.Message.Contains("Corruption", StringComparison.Ordinal))
+        Invariant.Holds(_place is not null);
+        var (folder, files, _) = _place.Value;
+        var isDamaged = failure.Message.Contains("Corruption", StringComparison.Ordinal);
+        var explained = !isDamaged ? failure : new FileSystemException(
+            $"the data of the key-value store is damaged: {failure.Message.TrimEnd('.', ' ')}. Start the store again: "
+            + $"it renames the folder to {Path.GetFileName(folder)}-{DamageMark}-N, and gets its regions from their "
+            + "other copies. If there are none, restore the data directory instead",
+            failure);
+        lock (_gate)
         {
-            files.Open(MarkOf(folder), FileOpenMode.CreateNew).Dispose();
+            _failed.TrySetResult(explained);
+            if (isDamaged && !files.FileExists(Path.Combine(folder, DamageMark)))
+            {
+                files.Open(Path.Combine(folder, DamageMark), FileOpenMode.CreateNew).Dispose();
+            }
         }
+
+        return explained;
     }
 
     private void Wait()
