@@ -3,17 +3,20 @@ using Google.Protobuf;
 using Grpc.Core;
 using Sampan.Base;
 using Sampan.Protocol.Etcd;
+using Sampan.Robustness.Tests.Regions;
 using Xunit.Abstractions;
 
 namespace Sampan.Robustness.Tests;
 
 /// <summary>
-/// Tests that no acknowledged write is lost when real processes are killed and paused while eight clients write.
-/// SAMPAN_ROUNDS sets the number of rounds, and SAMPAN_SEED selects the faults.
+/// Tests that no acknowledged write is lost when real processes are killed and paused while clients write, also to
+/// regions that split and merge. SAMPAN_ROUNDS sets the number of rounds, and SAMPAN_SEED selects the faults.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
 public sealed class NothingLostTests
 {
+    private const int DefaultRounds = 5;
+
     private readonly ITestOutputHelper _output;
 
     /// <summary>Creates the tests with an output.</summary>
@@ -22,24 +25,38 @@ public sealed class NothingLostTests
     [Fact]
     public async Task What_was_acknowledged_survives_kills_freezes_and_broken_installs()
     {
-        var rounds = Setting("SAMPAN_ROUNDS", 5);
+        var rounds = Setting("SAMPAN_ROUNDS", DefaultRounds);
         var seed = (ulong)Setting("SAMPAN_SEED", 1);
         var prng = new Prng(seed);
         using var cluster = new MemberCluster();
         var writers = new Writers(cluster, seed);
+        using var regions = new RegionWriters(cluster, seed);
+        var changes = new RegionChanges(cluster, regions, seed);
         await cluster.ReadyAsync(0, 1, 2);
+        Assert.False(OperatingSystem.IsLinux() && cluster.Members.Any(member => member.HasLoadedRocksDb()));
+        await regions.MoreAsync(1);
+        await regions.CheckAsync();
+        Assert.False(OperatingSystem.IsLinux() && !cluster.Members.All(member => member.HasLoadedRocksDb()));
         for (var round = 1; round <= rounds; round++)
         {
             using var end = new CancellationTokenSource();
-            var writing = writers.RunAsync(end.Token);
+            var kind = (round + prng.NextBelow(4)) % 4;
+
+            // The last kind needs many writes, so only long runs add those to regions.
+            var writing = Task.WhenAll(
+                writers.RunAsync(end.Token),
+                kind < 3 || rounds > DefaultRounds ? changes.RunAsync(end.Token) : Task.CompletedTask);
             await Checks.MoreWritesAsync(cluster, writers, 300);
-            var what = await DisturbAsync(cluster, writers, (round + prng.NextBelow(4)) % 4, prng);
+            var what = await DisturbAsync(cluster, writers, kind, prng);
             await Checks.MoreWritesAsync(cluster, writers, 300);
             await end.CancelAsync();
             await writing;
             await cluster.ReadyAsync(0, 1, 2);
             var revision = await Checks.AllAsync(cluster, writers);
-            _output.WriteLine($"round {round}: {what}; {writers.Acknowledged.Count} writes kept, revision {revision}");
+            await regions.CheckAsync();
+            _output.WriteLine(
+                $"round {round}: {what}; {writers.Acknowledged.Count} writes kept, revision {revision}; "
+                + $"{regions.Acknowledged} writes to regions, {changes.Splits} splits, {changes.Merges} merges");
         }
     }
 

@@ -110,7 +110,8 @@ internal sealed class RegionStore : IDisposable
             }
 
             var isDue = written - flushed.Bytes >= FlushBytes
-                || (written > flushed.Bytes && host.Time.GetElapsedTime(flushed.Time) >= _flushInterval);
+                || (written > flushed.Bytes && (host.Time.GetElapsedTime(flushed.Time) >= _flushInterval
+                    || Machines.HasUnflushed(host.SnapshotEntries)));
             if (isDue && Machines.TryFlush())
             {
                 flushed = (written, host.Time.GetTimestamp());

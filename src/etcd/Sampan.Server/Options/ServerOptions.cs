@@ -131,6 +131,9 @@ public sealed record ServerOptions
     /// <summary>The interval between progress notifications of watchers that have no events.</summary>
     public TimeSpan WatchProgressInterval { get; init; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>The number of entries that a log keeps before a snapshot, for followers that lag.</summary>
+    public ulong CompactionMarginEntries { get; init; } = 5_000;
+
     /// <summary>The size of a segment of the log in bytes.</summary>
     public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
 

@@ -114,6 +114,7 @@ internal static class StoreSettings
         SnapshotEntries = options.SnapshotEntries,
         SnapshotLogBytes = LogSegmentsPerSnapshot * (long)options.SegmentBytes,
         SnapshotGrowthPercent = options.SnapshotGrowthPercent,
+        CompactionMarginEntries = options.CompactionMarginEntries,
         CommandBytesMax = options.RequestBytesMax + CommandOverheadBytes,
     };
 }

@@ -65,9 +65,12 @@ internal sealed class DiskWatch : IDisposable
         PowerFailurePoint.Writes => false,
         PowerFailurePoint.Segment => IsSegment(change.FullPath) && change.ChangeType != WatcherChangeTypes.Deleted,
         PowerFailurePoint.Snapshot => change.FullPath.Contains("/snapshots/", StringComparison.Ordinal),
+        PowerFailurePoint.Flush => change.FullPath.EndsWith(".sst", StringComparison.Ordinal),
         _ => IsSegment((change as RenamedEventArgs)?.OldFullPath)
             || (IsSegment(change.FullPath) && change.ChangeType == WatcherChangeTypes.Deleted),
     };
 
-    private static bool IsSegment(string? path) => path is not null && path.EndsWith(".log", StringComparison.Ordinal);
+    private static bool IsSegment(string? path) =>
+        path is not null && path.Contains("/log/", StringComparison.Ordinal)
+        && path.EndsWith(".log", StringComparison.Ordinal);
 }

@@ -59,6 +59,23 @@ internal sealed class PowerDisk
         }
     }
 
+    /// <summary>Uses all space but these bytes.</summary>
+    public void Fill(long leftBytes)
+    {
+        // Smaller and smaller parts, because a large one needs some blocks for its description.
+        for (var part = SizeBytes; part >= 1024; part /= 2)
+        {
+            if (leftBytes == 0 || new DriveInfo(Path).AvailableFreeSpace - part >= leftBytes)
+            {
+                // It fails if there is less space.
+                Run("sh", "-c", $"fallocate -l {part} \"$(mktemp \"$0/filler.XXXXXX\")\" || true", Path);
+            }
+        }
+    }
+
+    /// <summary>Frees the space that <see cref="Fill"/> used.</summary>
+    public void Free() => Array.ForEach(Directory.GetFiles(Path, "filler.*"), File.Delete);
+
     /// <summary>Mounts the file system again. No process may have open files on it.</summary>
     public void Restore()
     {

@@ -17,4 +17,7 @@ internal enum PowerFailurePoint
 
     /// <summary>The oldest segment of the log is removed.</summary>
     Compaction,
+
+    /// <summary>RocksDB writes or deletes a table of the regions.</summary>
+    Flush,
 }

@@ -3,29 +3,29 @@ using Google.Protobuf;
 using Grpc.Core;
 using Sampan.Base;
 using Sampan.Protocol.Etcd;
+using Sampan.Robustness.Tests.Regions;
 using Xunit.Abstractions;
 
 namespace Sampan.Robustness.Tests.Power;
 
 /// <summary>
 /// Tests real stores on real file systems that lose all unsynced data, one or all at the same time, during any
-/// operation. SAMPAN_CUTS sets the number of power failures for each kind of file system (eng/power does this), and
-/// SAMPAN_SEED selects their times.
+/// operation. Clients write etcd's keys and those of regions, which split and merge. SAMPAN_CUTS sets the number of
+/// power failures for each kind of file system (eng/power does this), and SAMPAN_SEED selects their times.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
 public sealed class PowerLossTests
 {
-    private const int CutsOfCluster = 6;
+    private const int CutsOfCluster = 7;
 
-    // The log keeps 5,000 entries before a snapshot. If the watched operation does not happen within this number of
-    // writes, the power fails anyway.
-    private const int WritesToCompaction = 6_000;
+    // If the watched operation does not happen within this number of writes, the power fails anyway.
+    private const int WritesToRare = 6_000;
     private const int WritesToOthers = 800;
 
     private static readonly PowerFailurePoint[] _order =
     [
-        PowerFailurePoint.Start, PowerFailurePoint.Segment, PowerFailurePoint.Snapshot, PowerFailurePoint.Compaction,
-        PowerFailurePoint.Writes, PowerFailurePoint.Start,
+        PowerFailurePoint.Start, PowerFailurePoint.Segment, PowerFailurePoint.Flush, PowerFailurePoint.Snapshot,
+        PowerFailurePoint.Compaction, PowerFailurePoint.Writes, PowerFailurePoint.Start,
     ];
 
     private readonly ITestOutputHelper _output;
@@ -65,26 +65,38 @@ public sealed class PowerLossTests
         PowerDisk[] disks = [.. Enumerable.Range(0, count).Select(i => new PowerDisk(room, $"m{i}", kind))];
         using var cluster = new MemberCluster([.. disks.Select(disk => Path.Combine(disk.Path, "data"))]);
         var writers = new Writers(cluster, prng.Next()) { Targets = [.. Enumerable.Range(0, count)] };
+        using var regions = new RegionWriters(cluster, prng.Next());
+        var changes = new RegionChanges(cluster, regions, prng.Next());
         cluster.Members.ForEach(member => member.Start());
         for (var cut = 0; cut < cuts; cut++)
         {
             using var end = new CancellationTokenSource();
-            var writing = writers.RunAsync(end.Token);
+            var writing = Task.WhenAll(writers.RunAsync(end.Token), changes.RunAsync(end.Token));
+            if (cut == CutsOfCluster - 2)
+            {
+                // On any machine, the last power failures come after all of this.
+                await cluster.UntilAsync("regions were split, merged and compacted", async () =>
+                    writing.IsFaulted || (changes.Merges > 0 && await changes.HasCompactedAsync(0)));
+            }
+
             var what = await CutAsync(cluster, writers, disks, _order[cut], isFirst: cut == 0, prng);
             await Checks.MoreWritesAsync(cluster, writers, 20);
             await end.CancelAsync();
             await writing;
             await cluster.ReadyAsync([.. Enumerable.Range(0, count)]);
             var revision = await Checks.AllAsync(cluster, writers);
+            await regions.CheckAsync();
             await MaybeCompactAsync(cluster, prng.NextBelow(count), revision);
-            _output.WriteLine($"{kind}, {count} stores: {what}; {writers.Acknowledged.Count} writes kept");
+            _output.WriteLine(
+                $"{kind}, {count} stores: {what}; {writers.Acknowledged.Count} + {regions.Acknowledged} writes kept");
         }
 
-        var untold = cluster.Members.SelectMany(member => member.Said
-            .SkipWhile(line => !line.Contains(SmallMember.Untold, StringComparison.Ordinal)).Take(20));
-        Assert.Empty(string.Join('\n', untold));
+        cluster.AssertNoUntoldFailure();
         Assert.True(disks.Any(disk => disk.Forgotten > 0), "no unsynced data was lost, so there was no power failure");
-        _writes += writers.Acknowledged.Count;
+        _writes += writers.Acknowledged.Count + regions.Acknowledged;
+        Count("writes to regions", regions.Acknowledged);
+        Count("splits", changes.Splits);
+        Count("merges", changes.Merges);
     }
 
     // Returns a description of the fault. Afterwards, all members run again.
@@ -103,7 +115,7 @@ public sealed class PowerLossTests
         });
         if (!isFirst && moment == PowerFailurePoint.Start)
         {
-            await EndAsync(cluster, victims);
+            await cluster.EndAsync(victims);
         }
 
         var others = moment == PowerFailurePoint.Start ? victims : [];
@@ -115,7 +127,7 @@ public sealed class PowerLossTests
         var most = moment switch
         {
             PowerFailurePoint.Writes => prng.NextBelow(WritesToOthers),
-            PowerFailurePoint.Compaction => WritesToCompaction,
+            PowerFailurePoint.Compaction or PowerFailurePoint.Flush => WritesToRare,
             _ => WritesToOthers,
         };
         var target = writers.Acknowledged.Count + most;
@@ -124,7 +136,7 @@ public sealed class PowerLossTests
             () => Task.FromResult(watch.IsDone || writers.Acknowledged.Count >= target));
         var name = watch.IsDone || moment == PowerFailurePoint.Writes ? $"{moment}" : $"after {moment}";
         watch.Act();
-        await EndAsync(cluster, victims);
+        await cluster.EndAsync(victims);
         foreach (var victim in victims)
         {
             disks[victim].Restore();
@@ -132,9 +144,11 @@ public sealed class PowerLossTests
         }
 
         name += victims.Length == disks.Length ? " of all" : " of one";
-        _counts[name] = _counts.GetValueOrDefault(name) + 1;
+        Count(name, 1);
         return $"power failure in {name}, m{string.Join(", m", victims)}";
     }
+
+    private void Count(string name, int more) => _counts[name] = _counts.GetValueOrDefault(name) + more;
 
     private static async Task MaybeCompactAsync(MemberCluster cluster, int member, long revision)
     {
@@ -149,17 +163,6 @@ public sealed class PowerLossTests
             // one includes it.
         }
     }
-
-    private static Task EndAsync(MemberCluster cluster, int[] victims) => Task.WhenAll(victims.Select(victim =>
-    {
-        var said = cluster.Members[victim].Said;
-        var count = CountEnds(said);
-        cluster.Members[victim].Press();
-        return cluster.UntilAsync($"m{victim} has ended", () => Task.FromResult(CountEnds(said) > count));
-    }));
-
-    private static int CountEnds(IEnumerable<string> said) =>
-        said.Count(line => line.EndsWith($": {SmallMember.Ended}", StringComparison.Ordinal));
 
     private static int Setting(string name, int value) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out var set) ? set : value;

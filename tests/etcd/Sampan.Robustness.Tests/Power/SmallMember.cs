@@ -30,6 +30,7 @@ internal static class SmallMember
             SegmentBytes = 512 * 1024,
             RequestBytesMax = 32 * 1024,
             SnapshotEntries = 250,
+            CompactionMarginEntries = 250,
         };
         using var logs = LoggerFactory.Create(logging => logging
             .AddFilter("Microsoft", LogLevel.Warning)

@@ -36,6 +36,10 @@ internal sealed class DurableRegions : IStateMachineFactory
         _machines.Delete(group);
     }
 
+    /// <summary>Whether a region has applied so many entries that are not durable yet; never for 0.</summary>
+    public bool HasUnflushed(ulong entries) =>
+        entries > 0 && _regions.Any(pair => pair.Value.WrittenIndex >= pair.Value.DurableIndex + entries);
+
     /// <summary>
     /// Makes the present state of all regions durable, so that their logs can be compacted. One thread at a time, while
     /// others apply commands. Returns false if the disk is full.
