@@ -19,6 +19,20 @@ public sealed class PlacementState
     /// <summary>The largest number of regions.</summary>
     public const int RegionsMax = 20_000;
 
+    private const int KnownFormat = 1;
+
+    /// <summary>
+    /// The version of the stored state. A later one throws an <see cref="InvalidDataException"/>, because this release
+    /// would drop the fields that it does not know.
+    /// </summary>
+    public int Format
+    {
+        get;
+        set => field = value <= KnownFormat ? value : throw new InvalidDataException(
+            $"the placement state has format {value}, and this version of Sampan reads format {KnownFormat}: update "
+            + "this store");
+    } = KnownFormat;
+
     /// <summary>The stores, by ID.</summary>
     [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
     public SortedDictionary<ulong, KnownStore> Stores { get; } = [];

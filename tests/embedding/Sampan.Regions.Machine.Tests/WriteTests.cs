@@ -1,3 +1,4 @@
+using Sampan.Engine;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Tests.Fixture;
@@ -144,5 +145,18 @@ public sealed class WriteTests
         Assert.False(RegionFormat.IsKnown(command.Span));
         Assert.Throws<InvalidDataException>(() => _region.Apply(command));
         Assert.True(RegionFormat.IsKnown(_region.Next(Delete(Bytes("a"))).Span));
+    }
+
+    [Fact]
+    public void Records_of_a_later_format_are_refused()
+    {
+        var key = new RegionKeys(_region.Id).State;
+        Assert.True(_region.Storage.TryRead(key, out var state));
+        var batch = new StorageBatch();
+        batch.Put(key, [2, .. state.Span[1..]]);
+        _region.Storage.Write(batch);
+        var refusal = Assert.Throws<InvalidDataException>(
+            () => new RegionMachine(_region.Id, _region.Storage, hasAllKeys: true));
+        Assert.EndsWith("reads format 1: update this store", refusal.Message, StringComparison.Ordinal);
     }
 }

@@ -67,7 +67,8 @@ internal sealed class RegionState
         var format = reader.Byte();
         if (format != Format)
         {
-            throw new InvalidDataException($"the region has format {format}; this version reads format {Format}");
+            throw new InvalidDataException(
+                $"the region has format {format}, and this version of Sampan reads format {Format}: update this store");
         }
 
         var state = new RegionState(hasAllKeys: false)
