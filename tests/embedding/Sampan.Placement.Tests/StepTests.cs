@@ -34,6 +34,13 @@ public sealed class StepTests
         Assert.Equal(step, Next(region, _members));
     }
 
+    /// <summary>A region can get keys after it got its goal (I-90).</summary>
+    [Theory]
+    [InlineData(null, "ChangeMembers Remove 3")]
+    [InlineData("..", "Impossible: region 1 would have only 2 voters")]
+    public void Only_an_empty_region_gets_fewer_voters_than_its_rule_wants(string? keys, string step) =>
+        Assert.Equal(step, Next(Region(1, 1, Three, keys), Goal.OfMembers([1, 2], [])));
+
     [Fact]
     public void Store_that_lost_its_data_gets_a_new_member()
     {

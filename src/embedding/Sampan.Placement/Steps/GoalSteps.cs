@@ -41,6 +41,13 @@ public static class GoalSteps
             return new RegionStep { Kind = StepKind.Reached };
         }
 
+        // The goal was set when the region was reported as empty, or it merges into a region that has lost a voter.
+        var wanted = region.Range is { } range ? new RuleTable(state.Rules).Find(range.Start.Span).Voters : 0;
+        if (voters.Length < Math.Min(present.Voters.Length, wanted))
+        {
+            return Impossible($"region {region.Region} would have only {voters.Length} voters");
+        }
+
         if (voters.Contains(region.Store))
         {
             return Change(present, voters, learners);
