@@ -43,6 +43,11 @@ void Build()
         sources[Path.GetRelativePath(root, file)] = File.ReadAllText(file);
     }
 
+    foreach (var file in PlacementFiles())
+    {
+        sources[$"runner/{Path.GetFileName(file)}"] = File.ReadAllText(file);
+    }
+
     for (var i = 0; i < bugs.Length; i++)
     {
         bugs[i].InsertInto(sources, i + 1);
@@ -112,7 +117,7 @@ Finding Look(Process hunter, Bug bug, int number)
 {
     var first = Read("--base", 1);
     hunter.StandardInput.WriteLine($"{number} {first} {Read("--seeds", 2000)} {Read("--events", 10_000)} "
-        + (bug.Name[0] == 'R' ? 5 : bug.Name[0] == 'Y' ? 4 : 0));
+        + (bug.Name is "R11" or "R12" or "R13" ? 9 : bug.Name[0] == 'R' ? 5 : bug.Name[0] == 'Y' ? 4 : 0));
     var answer = hunter.StandardOutput.ReadLine()
         ?? throw new InvalidOperationException($"{bug.Name}: the search process crashed, see above");
     return answer.Length == 0
@@ -125,7 +130,7 @@ string Fingerprint()
 {
     var files = Directory.EnumerateFiles(Path.Combine(root, "src"), "*.*", SearchOption.AllDirectories)
         .Where(path => !IsBuilt(path))
-        .Concat(Directory.EnumerateFiles(folder))
+        .Concat(Directory.EnumerateFiles(folder)).Concat(PlacementFiles())
         .Append(Path.Combine(root, "eng", "sim.cs")).Append(Path.Combine(root, "eng", "seeded-bugs.cs"));
     using var sha = System.Security.Cryptography.IncrementalHash.CreateHash(
         System.Security.Cryptography.HashAlgorithmName.SHA256);
@@ -137,6 +142,11 @@ string Fingerprint()
 
     return Convert.ToHexString(sha.GetHashAndReset());
 }
+
+// The simulator has no placement group. A simulation of its own finds the bugs of placement.
+IEnumerable<string> PlacementFiles() =>
+    new[] { "PlacementSimulation.cs", "SimulatedCluster.cs", "SimulatedRegion.cs", "TestPlacement.cs" }
+        .Select(name => Path.Combine(root, "tests", "embedding", "Sampan.Placement.Tests", "Fixture", name));
 
 static bool IsBuilt(string path) => path.Contains("/obj/", StringComparison.Ordinal)
     || path.Contains("/bin/", StringComparison.Ordinal);
@@ -270,7 +280,7 @@ internal static class Sources
     public static readonly string[] Quiet =
     [
         "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false",
-        "-p:NoWarn=CS1591",
+        "-p:GenerateDocumentationFile=false",
     ];
 
     public const string SeededBug = """
@@ -295,6 +305,8 @@ internal static class Sources
 
         internal static class Hunter
         {
+            private const SimulatedWorkload Placement = (SimulatedWorkload)9;
+
             // Plain seeds draw neither sagas, which take several times as long, nor regions.
             private static SimulatedWorkload? _workload;
 
@@ -329,12 +341,22 @@ internal static class Sources
                 Environment.SetEnvironmentVariable("SAMPAN_SEEDED_BUG", $"{bug}");
                 try
                 {
+                    if (_workload == Placement)
+                    {
+                        Sampan.Placement.Tests.Fixture.PlacementSimulation.Run(seed);
+                        return null;
+                    }
+
                     ClusterSimulation.Run(new SimulationOptions { Seed = seed, Events = events, Workload = _workload });
                     return null;
                 }
                 catch (SimulationFailedException exception)
                 {
                     return exception.Message.Split('\n')[0];
+                }
+                catch (Xunit.Sdk.XunitException exception)
+                {
+                    return $"seed {seed}, placement: {exception.Message.Split('\n')[0]}";
                 }
             }
         }
@@ -344,12 +366,15 @@ internal static class Sources
         <Project Sdk="Microsoft.NET.Sdk">
           <PropertyGroup>
             <OutputType>Exe</OutputType>
+            <IsTestProject>false</IsTestProject>
             <ConcurrentGarbageCollection>false</ConcurrentGarbageCollection>
             <TieredPGO>false</TieredPGO>
             <IsAotCompatible>false</IsAotCompatible>
             <DisableTransitiveProjectReferences>false</DisableTransitiveProjectReferences>
           </PropertyGroup>
           <ItemGroup>
+            <PackageReference Include="xunit" />
+            <Using Include="Xunit" />
             <ProjectReference Include="../src/testing/Sampan.Simulation/Sampan.Simulation.csproj" />
             <ProjectReference Include="../src/engine/Sampan.Base/Sampan.Base.csproj" />
           </ItemGroup>

@@ -1,3 +1,4 @@
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 
@@ -40,6 +41,23 @@ public sealed class PlacementTests
 
             Assert.Equal(Writes * KeysPerWrite, found);
         }
+    }
+
+    /// <summary>O16. The first reports fail after 5 s, while the placement group has no leader.</summary>
+    [Fact]
+    public async Task Stores_report_again_after_a_report_has_failed()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            3, groups => groups.AddKeyValues(), options => options.RequestTimeout = TimeSpan.FromSeconds(7));
+        cluster.Isolate(1);
+        cluster.Isolate(2);
+        var placement = cluster.Group<PlacementState>(1);
+        await Assert.ThrowsAsync<RaftException>(async () => await placement.ProposeAsync(new DrainStore(1, false)));
+
+        cluster.Heal();
+
+        await cluster.LeaderAsync(RegionNumber.Placement.Value);
+        await WaitAsync(placement, state => state.Stores.Count == 3 && state.Regions.Count == 1);
     }
 
     private static async Task WaitAsync(Group<PlacementState> placement, Func<PlacementState, bool> isReached)

@@ -50,8 +50,12 @@ public sealed class SeedTests
         SagaSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Sagas });
 
     [Fact]
-    public void Each_key_has_one_owner_while_keys_move_between_regions() => RunAll(
-        RegionSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Regions });
+    public void Each_key_has_one_owner_while_keys_move_between_regions()
+    {
+        var total = RunAll(
+            RegionSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Regions });
+        Assert.True(total.Moves >= RegionSeedsMax, $"only {total.Moves} chunks moved");
+    }
 
     [Fact]
     public void A_hundred_groups_on_three_stores_keep_every_promise()
@@ -173,6 +177,8 @@ public sealed class SeedTests
 
         public long Crashes { get; private set; }
 
+        public long Moves { get; private set; }
+
         public int Unjudged { get; private set; }
 
         public SortedDictionary<FaultKind, long> Faults { get; } = [];
@@ -182,6 +188,7 @@ public sealed class SeedTests
             Events += report.Events;
             Writes += report.Writes;
             Crashes += report.Crashes;
+            Moves += report.Moves;
             Unjudged += report.IsJudged ? 0 : 1;
             foreach (var (kind, times) in report.Faults)
             {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Placement.Commands;
@@ -15,6 +16,7 @@ internal sealed class SimulatedCluster
 {
     private static readonly TimeSpan _round = TimeSpan.FromSeconds(30);
 
+    private const int Voters = 3;
     private const int KeysPerRegion = 1 << 12;
     private const long ChunkBytes = 16 << 20;
 
@@ -22,6 +24,14 @@ internal sealed class SimulatedCluster
     private readonly SortedDictionary<ulong, long> _disks = [];
     private readonly Dictionary<ulong, TimeSpan> _silence = [];
     private readonly TestPlacement _placement = new();
+
+    // How often each store has lost its data, and the store that created each region.
+    private readonly Dictionary<ulong, ulong> _wipes = [];
+    private readonly Dictionary<ulong, Incarnation> _creators = [];
+
+    // The state of the placement group in the previous round, and the stores that have no newer one.
+    private readonly HashSet<ulong> _lagging = [];
+    private PlacementState _before = new();
     private ulong _lastReplica;
 
     /// <summary>Creates stores with disks of these sizes.</summary>
@@ -42,6 +52,9 @@ internal sealed class SimulatedCluster
     /// <summary>How much each region grows in a round.</summary>
     public long GrowthBytes { get; set; }
 
+    /// <summary>Draws reports that are late, and stores that see an old state; null for none.</summary>
+    public Prng? Faults { get; set; }
+
     /// <summary>The number of decisions.</summary>
     public ulong Decisions => State.LastDecision;
 
@@ -61,11 +74,46 @@ internal sealed class SimulatedCluster
         });
     }
 
-    /// <summary>Stops a store for ever.</summary>
+    /// <summary>Stops a store.</summary>
     public void Stop(ulong store) => _silence.Add(store, TimeSpan.Zero);
 
+    /// <summary>Starts a store again.</summary>
+    public void Start(ulong store) => _silence.Remove(store);
+
+    /// <summary>Whether a store runs.</summary>
+    public bool IsRunning(ulong store) => !_silence.ContainsKey(store);
+
+    /// <summary>A store loses its data, unless a region that was reported would lose its majority.</summary>
+    public void MaybeWipe(ulong store)
+    {
+        var lost = ReplicasOf(store).Where(region => !HasMajority(region, other => other != store)).ToList();
+        if (lost.TrueForAll(region => State.Regions.GetValueOrDefault(region.Region) is { Report: null }))
+        {
+            lost.ForEach(region => _regions.Remove(region.Region));
+            _wipes[store] = _wipes.GetValueOrDefault(store) + 1;
+        }
+    }
+
+    /// <summary>Applies a decision, unless the placement group refuses it.</summary>
+    public void TryDecide(Decide decision)
+    {
+        var before = State.Regions[decision.Region].Report?.Voters ?? [];
+        try
+        {
+            _placement.Apply(decision);
+        }
+        catch (CommandException)
+        {
+            return;
+        }
+
+        Assert.False(
+            decision.Goal.Voters is { } voters && before.Except(voters).Except(decision.Voters).Any(),
+            $"a decision removes a voter that region {decision.Region} got after it was prepared (I-90)");
+    }
+
     /// <summary>Drains a store.</summary>
-    public void Drain(ulong store) => _placement.Apply(new DrainStore(store, IsDraining: true));
+    public void Drain(ulong store, bool isDraining = true) => _placement.Apply(new DrainStore(store, isDraining));
 
     /// <summary>Elects another placement leader, which has not measured any silence yet.</summary>
     public void ChangePlacementLeader()
@@ -106,8 +154,9 @@ internal sealed class SimulatedCluster
 
             Elect();
             Report();
+            Lag();
             Decide();
-            foreach (var region in _regions.Values.Where(region => IsRunning(region.Leader)).ToArray())
+            foreach (var region in _regions.Values.Where(IsLed).ToArray())
             {
                 region.Bytes += region.Start == region.End ? 0 : GrowthBytes;
                 Work(region);
@@ -120,44 +169,89 @@ internal sealed class SimulatedCluster
         }
     }
 
-    private bool IsRunning(ulong store) => !_silence.ContainsKey(store);
+    /// <summary>The stores create their new regions, and report.</summary>
+    public void Report()
+    {
+        foreach (var store in _disks.Keys.Where(IsRunning))
+        {
+            foreach (var region in StateAt(store).FindRegionsToCreate(store, IncarnationOf(store).ToString()))
+            {
+                Create(store, region);
+            }
+
+            if (Faults?.Chance(1, 4) != true)
+            {
+                Report(store);
+            }
+        }
+    }
+
+    private PlacementState StateAt(ulong store) => _lagging.Contains(store) ? _before : State;
+
+    private void Lag()
+    {
+        _lagging.Clear();
+        if (Faults is { } prng && prng.Chance(1, 4))
+        {
+            _before = JsonSerializer.Deserialize<PlacementState>(JsonSerializer.SerializeToUtf8Bytes(State)) ?? State;
+            _lagging.UnionWith(_disks.Keys.Where(_ => prng.Chance(1, 2)));
+        }
+    }
+
+    private Incarnation IncarnationOf(ulong store) => new(store, _wipes.GetValueOrDefault(store));
+
+    // The stores of the voters that have the log.
+    private IEnumerable<ulong> VotersOf(SimulatedRegion region) => region.Members.Members.ToArray()
+        .Where(member => member.Incarnation == IncarnationOf(member.Store.Value))
+        .Select(member => member.Store.Value).Order();
+
+    private bool HasMajority(SimulatedRegion region, Func<ulong, bool> counts) =>
+        VotersOf(region).Count(counts) > region.Members.Voters.Length / 2;
+
+    private bool IsLed(SimulatedRegion region) =>
+        IsRunning(region.Leader) && Has(region, region.Leader) && HasMajority(region, IsRunning);
 
     private IEnumerable<SimulatedRegion> ReplicasOf(ulong store) =>
-        _regions.Values.Where(region => region.Members.Members.ToArray().Any(member => member.Store.Value == store));
+        _regions.Values.Where(region => Has(region, store));
 
-    private Member NewMember(ulong store) => new(new ReplicaId(++_lastReplica), new StoreId(store));
+    private Member NewMember(ulong store) =>
+        new(new ReplicaId(++_lastReplica), new StoreId(store), IncarnationOf(store), Member.DefaultPriority);
 
     private void Elect()
     {
-        foreach (var region in _regions.Values.Where(region => !IsRunning(region.Leader)))
+        foreach (var region in _regions.Values.Where(region => !IsLed(region)))
         {
-            region.Leader = MemberStores.Of(region.Members, State).Voters.FirstOrDefault(IsRunning, region.Leader);
+            region.Leader = VotersOf(region).FirstOrDefault(IsRunning, region.Leader);
         }
     }
 
-    private void Report()
+    private void Create(ulong store, ulong region)
     {
-        foreach (var (store, bytes) in _disks.Where(disk => IsRunning(disk.Key)))
+        if (_creators.TryAdd(region, IncarnationOf(store)))
         {
-            foreach (var region in State.FindRegionsToCreate(store, $"{store:x}"))
+            _regions.Add(region, new SimulatedRegion
             {
-                _regions.Add(region, new SimulatedRegion
-                {
-                    Region = region, Members = Configuration.Of([NewMember(store)], []), Leader = store,
-                });
-            }
-
-            _placement.Apply(new Report
-            {
-                Store = TestPlacement.Store(store, freeBytes: bytes - BytesOf(store)) with { TotalBytes = bytes },
-                Regions =
-                [
-                    .. _regions.Values.Where(region => region.Leader == store).Select(ReportOf).Where(
-                        report => report.IsWorthReporting(State.Regions.GetValueOrDefault(report.Region)?.Report)),
-                ],
+                Region = region, Members = Configuration.Of([NewMember(store)], []), Leader = store,
             });
         }
+
+        Assert.True(
+            _creators[region] == IncarnationOf(store),
+            $"two stores created region {region}, so it has two leaders in its first term (I-01)");
     }
+
+    private void Report(ulong store) => _placement.Apply(new Report
+    {
+        Store = TestPlacement.Store(store, freeBytes: _disks[store] - BytesOf(store)) with
+        {
+            TotalBytes = _disks[store], Incarnation = IncarnationOf(store).ToString(),
+        },
+        Regions =
+        [
+            .. _regions.Values.Where(region => region.Leader == store && IsLed(region)).Select(ReportOf).Where(
+                report => report.IsWorthReporting(State.Regions.GetValueOrDefault(report.Region)?.Report)),
+        ],
+    });
 
     private ReportedRegion ReportOf(SimulatedRegion region)
     {
@@ -188,42 +282,60 @@ internal sealed class SimulatedCluster
 
             if (decision.Goal.Voters is { } voters)
             {
-                // I-90: a store is replaced for a silence that this placement leader has measured.
-                Assert.True(voters.Length >= decision.Voters.Length, decision.Reason);
-                Assert.All(
-                    decision.Voters.Except(voters).Where(store => !IsRunning(store)),
-                    store => Assert.True(_silence[store] >= new PlacementOptions().ReplaceAfter, decision.Reason));
+                CheckSilence(decision, voters);
             }
 
             _placement.Apply(decision);
         }
     }
 
+    // A store that is draining loses its replicas in any case, and so does one of too many voters.
+    private void CheckSilence(Decide decision, ulong[] voters)
+    {
+        var options = new PlacementOptions();
+        foreach (var store in decision.Voters.Except(voters).Where(store => !State.Stores[store].IsDraining))
+        {
+            var silence = _silence.GetValueOrDefault(store);
+            Assert.False(
+                decision.Voters.Length <= Voters && silence >= options.SilentAfter && silence < options.ReplaceAfter,
+                $"store {store} is replaced after a measured silence of {silence}: {decision.Reason} (I-90)");
+        }
+    }
+
     private void Work(SimulatedRegion region)
     {
-        for (var steps = 0; steps < 20 && State.Regions[region.Region].Goal is { } goal; steps++)
+        var state = StateAt(region.Leader);
+        for (var steps = 0; steps < 20 && state.Regions.GetValueOrDefault(region.Region)?.Goal is { } goal; steps++)
         {
             var target = _regions.GetValueOrDefault(goal.Target);
             var step = GoalSteps.FindNext(
-                State, Present(region), goal, target is null || !Has(target, region.Leader) ? null : Present(target));
+                state, Present(region), goal, target is null || !Has(target, region.Leader) ? null : Present(target));
             switch (step.Kind)
             {
                 case StepKind.Reached or StepKind.Impossible:
                     var failure = step.Kind == StepKind.Reached ? null : step.Reason;
+                    Report(region.Leader);
                     _placement.Apply(new EndGoal(region.Region, goal.Decision, failure));
                     return;
                 case StepKind.ChangeMembers when step.Change?.Steps.Any(IsImpossible) == true:
-                case StepKind.TransferLeadership when !IsRunning(NextLeader(region, step)):
+                case StepKind.TransferLeadership when NextLeader(region, step) == 0:
                     _placement.Apply(new EndGoal(region.Region, goal.Decision, "the store does not answer"));
                     return;
                 case StepKind.ChangeMembers:
+                    var before = VotersOf(region).Count();
                     region.Members = Change(region.Members, step.Change?.Steps ?? []);
+                    if (region.Range is not null && VotersOf(region).Count() < Math.Min(before, Voters))
+                    {
+                        Assert.Fail($"decision {goal.Decision} leaves region {region.Region} with fewer voters (I-90)\n"
+                            + string.Join('\n', State.Decisions.TakeLast(10).Select(
+                                one => $"{one.Number}: region {one.Region}: {one.Text}: {one.Reason} {one.Failure}")));
+                    }
+
                     return;
                 case StepKind.TransferLeadership:
                     region.Leader = NextLeader(region, step);
                     return;
-                case StepKind.MoveChunk:
-                    Assert.NotNull(target);
+                case StepKind.MoveChunk when target is not null && IsLed(target):
                     var share = Math.Min(1, (double)ChunkBytes / Math.Max(1, region.Bytes));
                     region.MoveTo(target, step.IsAtEnd, Math.Max(1, (int)((region.End - region.Start) * share)));
                     break;
@@ -233,17 +345,15 @@ internal sealed class SimulatedCluster
         }
     }
 
-    private ulong NextLeader(SimulatedRegion region, RegionStep step) =>
-        region.Members.TryGetMember(step.NextLeader, out var next)
-            ? next.Store.Value
-            : MemberStores.Of(region.Members, State).Voters.First(
-                store => store != region.Leader && IsRunning(store));
+    // Returns 0 if no store can become the leader.
+    private ulong NextLeader(SimulatedRegion region, RegionStep step) => VotersOf(region).FirstOrDefault(
+        store => store != region.Leader && IsRunning(store)
+            && (!region.Members.TryGetMember(step.NextLeader, out var next) || next.Store.Value == store));
 
     private bool IsImpossible(MemberChange step) =>
         step.Kind != MemberChangeKind.Remove && !IsRunning(step.Member.Store.Value);
 
-    private static bool Has(SimulatedRegion region, ulong store) =>
-        region.Members.Members.ToArray().Any(member => member.Store.Value == store);
+    private bool Has(SimulatedRegion region, ulong store) => VotersOf(region).Contains(store);
 
     private static PresentRegion Present(SimulatedRegion region) => new()
     {
