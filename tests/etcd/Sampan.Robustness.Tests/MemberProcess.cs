@@ -50,8 +50,20 @@ internal sealed class MemberProcess : IDisposable
     /// <summary>Whether it runs.</summary>
     public bool IsRunning => _process is { HasExited: false };
 
-    /// <summary>The output of all process runs.</summary>
-    public IEnumerable<string> Said => _said;
+    /// <summary>The output of all process runs. It is complete if the process has ended.</summary>
+    public IEnumerable<string> Said
+    {
+        get
+        {
+            if (_process is { HasExited: true })
+            {
+                // Other threads read the output, and may be behind. This waits for its end.
+                _process.WaitForExit();
+            }
+
+            return _said;
+        }
+    }
 
     /// <summary>Returns the URL of a port on the loopback interface.</summary>
     public static string Url(int port) => $"http://127.0.0.1:{port.ToString(CultureInfo.InvariantCulture)}";
@@ -154,7 +166,7 @@ internal sealed class MemberProcess : IDisposable
         var ended = _process?.WaitForExitAsync() ?? Task.CompletedTask;
         Assert.False(
             await Task.WhenAny(task, ended) == ended && !task.IsCompleted,
-            $"{Name} has ended with exit code {ExitCode}:\n{string.Join('\n', _said)}");
+            $"{Name} has ended with exit code {ExitCode}:\n{string.Join('\n', Said)}");
         await task;
     }
 
