@@ -2,6 +2,7 @@ using System.CommandLine;
 using Sampan.Cli.Inspect;
 using Sampan.Io;
 using Sampan.Model;
+using Sampan.Placement;
 using Sampan.Storage.Recovery;
 
 namespace Sampan.Cli.Commands;
@@ -70,10 +71,12 @@ internal static class RecoverCommand
         RecoveryPlan? plan = null;
         var failure = DirectoryFailures.Of(path, () =>
         {
-            var recovery = new MajorityRecovery(new OsFileSystem(), path)
-            {
-                Groups = groups.Length == 0 ? null : groups.Select(group => new GroupId(group)).ToHashSet(),
-            };
+            // A region that cannot continue here is left out. The server then copies what its replica has.
+            var wanted = groups.Length > 0 ? groups.Select(group => new GroupId(group)).ToHashSet() : null;
+            var all = wanted is null ? Recovery(path, null).Look().Groups : [];
+            var recovery = Recovery(path, all.Any(IsLeftOut)
+                ? all.Where(group => !IsLeftOut(group)).Select(group => group.Found.Group).ToHashSet()
+                : wanted);
             plan = isConfirmed ? recovery.Run() : recovery.Look();
         });
         if (plan is null)
@@ -95,4 +98,15 @@ internal static class RecoverCommand
 
         return plan.Refusals.Count == 0 ? 0 : Running.Failed;
     }
+
+    private static bool IsLeftOut(RecoveryOfGroup group) =>
+        group.Outcome == RecoveryOutcome.Refused && RegionNumber.Of(group.Found.Group) > 0;
+
+    // Regions have their state in RocksDB, not in snapshots.
+    private static MajorityRecovery Recovery(string path, IReadOnlySet<GroupId>? groups) =>
+        new(new OsFileSystem(), path)
+        {
+            Groups = groups,
+            AppliedIndex = group => RegionNumber.Of(group) > 0 ? ulong.MaxValue : 0,
+        };
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Sampan.Cli.Commands;
+using Sampan.Placement;
 using Sampan.Storage.Recovery;
 using Spectre.Console;
 
@@ -51,7 +52,7 @@ internal static class RecoveryView
                 ? $"; outgoing {Printing.Ids(configuration.VotersOutgoing)}"
                 : string.Empty;
             table.AddTexts(
-                $"{group.Found.Group}",
+                RegionNumber.Of(group.Found.Group) is > 0 and var region ? $"region {region}" : $"{group.Found.Group}",
                 Printing.Id(group.Found.Replica.Value),
                 Printing.Ids(configuration.Voters) + outgoing,
                 $"term {Number(group.Last.Term)}, index {Number(group.Last.Index)}",
@@ -72,7 +73,14 @@ internal static class RecoveryView
             "Kept: all entries of these groups on this store, even if they may not be committed.");
         console.WriteLine(
             "Lost: acknowledged writes that only other stores have. This store cannot know how many.");
-        if (plan.Groups.Any(group => group.Outcome == RecoveryOutcome.LeftOut))
+        if (plan.Groups.Any(group => group.Found.Group == RegionNumber.Placement))
+        {
+            console.WriteLine(
+                "Lost: the keys of regions without a replica on this store. After the start, `sampan region history` "
+                + "names them.");
+        }
+
+        if (plan.Groups.Any(one => one.Outcome == RecoveryOutcome.LeftOut && RegionNumber.Of(one.Found.Group) == 0))
         {
             console.WriteLine(
                 "Left out: the groups that were not selected. Other stores refuse this one, so these groups have no "

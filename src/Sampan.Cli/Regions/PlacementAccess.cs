@@ -130,6 +130,44 @@ internal sealed class PlacementAccess
         }
     }
 
+    /// <summary>Begins a rescue, and writes its steps until it has ended. Returns the exit code.</summary>
+    public async Task<int> RescueAsync(InvocationConfiguration console, CancellationToken cancellation)
+    {
+        var number = await _group.ProposeAsync(new BeginRescue(Requester), cancellation).ConfigureAwait(false);
+        var written = new HashSet<string>(StringComparer.Ordinal);
+        Decision? rescue;
+        do
+        {
+            await Task.Delay(_interval, _time, cancellation).ConfigureAwait(false);
+            var decisions = await _group.ReadAsync(new ListDecisions(Count: int.MaxValue), cancellation)
+                .ConfigureAwait(false);
+            var warnings = await _group.ReadAsync(new ListWarnings(), cancellation).ConfigureAwait(false);
+            rescue = Array.Find(decisions, one => one.Number == number);
+            var lines = Enumerable.Reverse(decisions)
+                .Where(one => one.Number > number && !(one.Time >= rescue?.EndTime))
+                .Select(one => $"Region {one.Region}: {one.Text}, because {one.Reason}.")
+                .Concat(warnings.Where(one => one.StartsWith("the rescue", StringComparison.Ordinal)));
+            foreach (var line in lines.Where(written.Add))
+            {
+                await Commands.Running.WriteLineAsync(console.Output, line).ConfigureAwait(false);
+            }
+        }
+        while (rescue is { EndTime: null });
+
+        return rescue is not { Failure: null }
+            ? await Commands.Running.FailAsync(
+                console, $"The rescue has not ended: {rescue?.Failure ?? "see `sampan region history`"}.")
+                .ConfigureAwait(false)
+            : await SayAsync(written.Count == 0 ? "No keys were without a majority." : "All keys are available again.")
+                .ConfigureAwait(false);
+
+        async Task<int> SayAsync(string line)
+        {
+            await Commands.Running.WriteLineAsync(console.Output, line).ConfigureAwait(false);
+            return 0;
+        }
+    }
+
     /// <summary>
     /// Waits until a member has no regions. Writes how many remain whenever that changes.
     /// </summary>

@@ -11,6 +11,7 @@ namespace Sampan.Cli.Regions;
 internal static class RegionCommand
 {
     private const int DecisionsMax = 1000;
+    private const string NeverUsed = "There are no regions: the key-value store was never used.";
 
     private static readonly TimeSpan _longestPause = TimeSpan.FromDays(30);
 
@@ -40,6 +41,7 @@ internal static class RegionCommand
             Lead(connection),
             Pause(connection),
             Resume(connection),
+            Rescue(connection),
         };
         connection.AddTo(command);
         return command;
@@ -53,8 +55,7 @@ internal static class RegionCommand
             var output = parsed.InvocationConfiguration.Output;
             if (await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false) is not { } placement)
             {
-                return await SayAsync(parsed, "There are no regions: the key-value store was never used.")
-                    .ConfigureAwait(false);
+                return await SayAsync(parsed, NeverUsed).ConfigureAwait(false);
             }
 
             RegionRows.Write(placement, output);
@@ -69,6 +70,11 @@ internal static class RegionCommand
             {
                 await Commands.Running.WriteLineAsync(output, $"Only repairs until {RegionRows.Time(end)} UTC.")
                     .ConfigureAwait(false);
+            }
+
+            foreach (var warning in await placement.ReadAsync(new ListWarnings(), cancellation).ConfigureAwait(false))
+            {
+                await Commands.Running.WriteLineAsync(output, $"Warning: {warning}.").ConfigureAwait(false);
             }
 
             return 0;
@@ -191,6 +197,23 @@ internal static class RegionCommand
             await placement.ProposeAsync(new PauseDecisions(null), cancellation).ConfigureAwait(false);
             return await SayAsync(parsed, "The cluster splits, merges and moves regions again.").ConfigureAwait(false);
         }));
+        return command;
+    }
+
+    private static ExplainedCommand Rescue(KvConnection connection)
+    {
+        var command = new ExplainedCommand(
+            "rescue",
+            "Gives the keys of regions that lost their majority to other regions.",
+            """
+            First remove the members that are lost for good, by `sampan member remove`.
+            All others must run. The keys are copied from the newest replica that is left,
+            so the last writes can be missing. Regions with a majority keep their keys.
+            """);
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+            await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false) is { } placement
+                ? await placement.RescueAsync(parsed.InvocationConfiguration, cancellation).ConfigureAwait(false)
+                : await SayAsync(parsed, NeverUsed).ConfigureAwait(false)));
         return command;
     }
 

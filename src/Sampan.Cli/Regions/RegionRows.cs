@@ -29,7 +29,7 @@ internal static class RegionRows
         {
             table.AddTexts(
                 Time(decision.Time),
-                Number(decision.Region),
+                decision.Region == 0 ? "all" : Number(decision.Region),
                 decision.Text,
                 decision.Reason,
                 decision.Failure ?? (decision.EndTime is { } end

@@ -62,6 +62,19 @@ public sealed class PlacementState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? PausedUntil { get; set; }
 
+    /// <summary>The decision of the rescue that has begun; 0 if there is none.</summary>
+    public ulong Rescue { get; set; }
+
+    /// <summary>The recovery generation for which each key has one owner. Regions serve no other one.</summary>
+    public ulong RecoveryGeneration { get; set; }
+
+    /// <summary>The regions that had lost their majority. Others have their keys, and stores delete them.</summary>
+    [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+    public SortedSet<ulong> LostRegions { get; } = [];
+
+    /// <summary>What the placement leader has found, and no decision can improve; as sentences.</summary>
+    public string[] Warnings { get; set; } = [];
+
     /// <summary>Returns the name of a store for messages.</summary>
     public string NameOf(ulong store) =>
         Stores.TryGetValue(store, out var known) ? known.Name : new Model.StoreId(store).ToString();

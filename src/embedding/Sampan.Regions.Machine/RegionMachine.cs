@@ -126,6 +126,7 @@ internal sealed class RegionMachine : IStateMachine
             RegionCommandKind.Ingest => _moves.Ingest(_state, body).Encode(),
             RegionCommandKind.AbortMove => _moves.Abort(body).Encode(),
             RegionCommandKind.FinishMove => ApplyFinish(body),
+            RegionCommandKind.Repair => ApplyRepair(body),
             _ => throw new InvalidDataException(
                 $"the entry at {command.Position} needs a later version of Sampan: update this store"),
         };
@@ -150,6 +151,12 @@ internal sealed class RegionMachine : IStateMachine
     {
         Write();
         return _moves.Finish(_state, body).Encode();
+    }
+
+    private byte[] ApplyRepair(ReadOnlyMemory<byte> body)
+    {
+        Write();
+        return _moves.Repair(_state, body).Encode();
     }
 
     private void Write()

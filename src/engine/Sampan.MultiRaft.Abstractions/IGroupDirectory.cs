@@ -39,4 +39,20 @@ public interface IGroupDirectory
         bool isCommand,
         CancellationToken cancellation) =>
         throw new NotSupportedException("this implementation of IGroupDirectory cannot reach other stores");
+
+    /// <summary>
+    /// Reads the replica on one store, which may be this one, without a quorum. Returns the newest configuration that
+    /// the replica has, and its answer. Fails with <see cref="RaftErrorCode.UnknownGroup"/> only if that store has
+    /// answered that it has no replica, or one without a state.
+    /// </summary>
+    ValueTask<(Configuration Members, ReadResult Read)> ReadReplicaAsync(
+        StoreId store, GroupId group, ReadOnlyMemory<byte> query, CancellationToken cancellation) =>
+        throw new NotSupportedException("this implementation of IGroupDirectory cannot reach other stores");
+
+    /// <summary>
+    /// Deletes this store's replica permanently, although it is a member. Only for a group that has lost its majority
+    /// for good: any other one would wait for the replica.
+    /// </summary>
+    ValueTask AbandonAsync(GroupId group, CancellationToken cancellation) =>
+        throw new NotSupportedException("this implementation of IGroupDirectory cannot delete members");
 }

@@ -131,6 +131,15 @@ public sealed class MultiRaftStore : IGroupDirectory
         CancellationToken cancellation) =>
         _remote.SendAsync(stores, group, request, isCommand, cancellation);
 
+    /// <inheritdoc/>
+    public ValueTask<(Configuration Members, ReadResult Read)> ReadReplicaAsync(
+        StoreId store, GroupId group, ReadOnlyMemory<byte> query, CancellationToken cancellation) =>
+        _remote.ReadReplicaAsync(store, group, query, cancellation);
+
+    /// <inheritdoc/>
+    public ValueTask AbandonAsync(GroupId group, CancellationToken cancellation) =>
+        Post(RequestKind.Abandon, group, null, cancellation);
+
     private ValueTask Post(
         RequestKind kind, GroupId group, Configuration? initial, CancellationToken cancellation)
     {

@@ -322,6 +322,7 @@ public sealed class StoreServer : IAsyncDisposable
         _metrics = new ServerMetrics(directory, _events, _syncs, _etcdOptions, services, _time)
         {
             Peers = _host.Transport,
+            Regions = KeyValueGroups.StoreOf(_host),
             Store = _host.Store,
             RoundTrips = _roundTrips,
             DataSyncs = _dataSyncs,
@@ -412,7 +413,12 @@ public sealed class StoreServer : IAsyncDisposable
         }
 
         _alarms.Start(_jobs, _host, () => new ClusterChecks(
-            () => ListOthers(directory), () => (watch.DataBytes, _options.QuotaBytes), _time));
+            () => ListOthers(directory), () => (watch.DataBytes, _options.QuotaBytes), _time)
+        {
+            ReadWarnings = () => KeyValueGroups.StoreOf(_host)?.Replicas.State is { Stores.Count: > 0 } state
+                ? state.Warnings
+                : null,
+        });
         StartGroupJobs(directory);
     }
 

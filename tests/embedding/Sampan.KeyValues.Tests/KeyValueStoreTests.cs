@@ -114,15 +114,16 @@ public sealed class KeyValueStoreTests
             (await _store.ScanBackAsync(new byte[] { 85 }).ToListAsync()).AsEnumerable().Reverse());
     }
 
-    /// <summary>A client that knows only the first region finds keys that moved several times.</summary>
+    /// <summary>A new client reads the routes once, and finds keys that moved several times.</summary>
     [Fact]
     public async Task New_client_finds_every_key()
     {
         await _store.PutAsync("m", "1");
         _regions.Move(0, 1, "m", end: null);
         _regions.Move(0, 2, "k", "m");
+        var listings = _regions.Listings;
         Assert.Equal("1", (await new KeyValueStore(_regions, _timeout, _time).GetAsync("m"))?.Value.ToString());
-        Assert.Equal(1, _regions.Listings);
+        Assert.Equal(listings + 1, _regions.Listings);
         Assert.Null(await new KeyValueStore(_regions, _timeout, _time).GetAsync("x"));
     }
 

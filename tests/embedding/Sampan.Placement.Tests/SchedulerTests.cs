@@ -60,6 +60,11 @@ public sealed class SchedulerTests
         ["one store has all leaders"] = () => Of(3)
             .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
             .Region(TestPlacement.Region(2, "m..", [1, 2, 3], requests: 700)),
+        ["few requests"] = () => Of(3)
+            .Region(TestPlacement.Region(1, "..h", [1, 2, 3], requests: 19))
+            .Region(TestPlacement.Region(2, "h..p", [1, 2, 3], requests: 19))
+            .Region(TestPlacement.Region(3, "p..t", [2, 1, 3]))
+            .Region(TestPlacement.Region(4, "t..", [3, 1, 2])),
         ["one store has no replicas"] = () => Of(4)
             .Region(TestPlacement.Region(1, "..h", [1, 2, 3], mebibytes: 90))
             .Region(TestPlacement.Region(2, "h..p", [2, 1, 3], mebibytes: 100))
@@ -105,6 +110,7 @@ public sealed class SchedulerTests
     [InlineData(
         "one store has all leaders",
         "1: make c its leader: a leads 2 regions with 1200 requests/s, and c 0 with 0")]
+    [InlineData("few requests", null)]
     [InlineData("one store has no replicas", "2: change its members to b c d: a has 270 MiB and d 0 MiB")]
     public void Decisions(string situation, string? decision) => Assert.Equal(decision, _cases[situation]().Next());
 
@@ -198,10 +204,10 @@ public sealed class SchedulerTests
 
     [Theory]
     [InlineData("balanced cluster", null)]
-    [InlineData("no majority", "region 1 has no majority: b c do not answer")]
+    [InlineData("no majority", "region 1 has no majority without b c; its keys are unavailable")]
     [InlineData(
         "many requests for one key",
-        "region 1 has 11000 requests/s and cannot be split, because half of them are for the key m")]
+        "region 1 has more than 10000 requests/s and cannot be split: half of them are for the key m")]
     public void Warnings(string situation, string? warning) =>
         Assert.Equal(warning, PlacementWarnings.Find(_cases[situation]().Overview).SingleOrDefault());
 

@@ -106,11 +106,41 @@ public sealed class RemoteRequestTests
         Assert.Equal(RaftErrorCode.InvalidRequest, answer?.Forward?.Result?.Code);
     }
 
+    [Fact]
+    public async Task A_replica_without_a_majority_is_read_and_deleted()
+    {
+        var group = new GroupId(7);
+        await FinishAsync(Propose(_members));
+        await FinishAsync(Read([new(1)]));
+        _cluster.Network.Cut(new StoreId(2));
+        _cluster.Network.Cut(new StoreId(3));
+        _cluster.Settle();
+        Assert.Equal(1, await CountAsync(ReadReplica(from: 5, 1)));
+        Assert.Equal(1, await CountAsync(ReadReplica(from: 1, 1)));
+        var failure = await Assert.ThrowsAsync<RaftException>(() => FinishAsync(ReadReplica(from: 5, 2)));
+        Assert.Equal(RaftErrorCode.Unavailable, failure.Code);
+
+        var abandoned = _cluster[1].Host.AbandonAsync(group, CancellationToken.None).AsTask();
+        _cluster.RunUntil(() => abandoned.IsCompleted);
+        await abandoned;
+        failure = await Assert.ThrowsAsync<RaftException>(() => FinishAsync(ReadReplica(from: 5, 1)));
+        Assert.Equal(RaftErrorCode.UnknownGroup, failure.Code);
+    }
+
     private Task<ReadResult> Propose(StoreId[] through) => _cluster[5].Host
         .SendThroughAsync(through, new GroupId(7), "x"u8.ToArray(), isCommand: true, CancellationToken.None).AsTask();
 
     private Task<ReadResult> Read(StoreId[] through) => _cluster[5].Host
         .SendThroughAsync(through, new GroupId(7), default, isCommand: false, CancellationToken.None).AsTask();
+
+    private async Task<ReadResult> ReadReplica(int from, ulong store)
+    {
+        var (members, read) = await _cluster[from].Host
+            .ReadReplicaAsync(new StoreId(store), new GroupId(7), default, CancellationToken.None)
+            .ConfigureAwait(false);
+        Assert.Equal(3, members.Voters.Length);
+        return read;
+    }
 
     private async Task<ReadResult> FinishAsync(Task<ReadResult> task)
     {

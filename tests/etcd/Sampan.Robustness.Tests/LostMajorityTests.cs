@@ -23,11 +23,16 @@ public sealed class LostMajorityTests
         var writers = new Writers(cluster, seed: 4);
         await cluster.ReadyAsync(0, 1, 2);
         await WriteAsync(cluster, writers, 1_500);
+        await KeyValuesAsync(0, "kv", "put", "a", "1");
+        await cluster.UntilAsync("region 1 is split", async () => (await MemberProcess.RunAsync(
+            "region", "split", "1", "--at", "m", "--endpoints", $"{cluster.Members[0].Endpoint}")).Code == 0);
+        await KeyValuesAsync(0, "kv", "put", "z", "2");
         // Every member has all writes, so each of them can be the remaining one.
         await Checks.AllAsync(cluster, writers);
         var left = (await cluster.LeaderAsync() + 1) % 3;
         var (wiped, away) = ((left + 1) % 3, (left + 2) % 3);
         var path = cluster.Members[left].DataPath;
+        var keys = await KeyValuesAsync(left, "kv", "scan");
         var running = await MemberProcess.RunAsync("recover", path, Confirmation);
         Assert.Equal(1, running.Code);
         Assert.Contains("is in use by a running store; stop the store first", running.Said, StringComparison.Ordinal);
@@ -40,6 +45,10 @@ public sealed class LostMajorityTests
         cluster.Members[left].Start();
         await cluster.ReadyAsync(left);
         await Checks.WritesAsync(cluster, writers, left);
+        await cluster.UntilAsync("the regions are repaired", async () => (await MemberProcess.RunAsync(
+            "kv", "scan", "--endpoints", $"{cluster.Members[left].Endpoint}")).Code == 0);
+        Assert.Equal(keys, await KeyValuesAsync(left, "kv", "scan"));
+        await KeyValuesAsync(left, "region", "split", "2", "--at", "x");
         writers.Targets = [left];
         await WriteAsync(cluster, writers, 500);
 
@@ -63,6 +72,13 @@ public sealed class LostMajorityTests
         await cluster.ReadyAsync(left);
         var revision = await Checks.WritesAsync(cluster, writers, left);
         _output.WriteLine($"{writers.Acknowledged.Count} writes kept, revision {revision}");
+
+        async Task<string> KeyValuesAsync(int member, params string[] command)
+        {
+            var run = await MemberProcess.RunAsync([.. command, "--endpoints", $"{cluster.Members[member].Endpoint}"]);
+            Assert.True(run.Code == 0, run.Said);
+            return run.Said;
+        }
     }
 
     private static async Task WriteAsync(MemberCluster cluster, Writers writers, int count)

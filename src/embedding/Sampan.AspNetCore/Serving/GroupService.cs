@@ -9,7 +9,10 @@ namespace Sampan.Serving;
 internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
 {
     private readonly GroupRequests _requests = new(
-        store.Host, store.Options.Store, store.Find, group => new LocalChannel(group, store.Host));
+        store.Host,
+        store.Options.Store,
+        store.Find,
+        group => store.Find(group)?.ChannelTo(group, store.Host) ?? new LocalChannel(group, store.Host));
 
     /// <inheritdoc/>
     public override Task<ProposeResponse> Propose(ProposeRequest request, ServerCallContext context) =>

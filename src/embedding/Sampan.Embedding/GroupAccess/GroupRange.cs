@@ -1,6 +1,8 @@
+using Sampan.Composition;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Sessions;
 
 namespace Sampan.GroupAccess;
 
@@ -45,6 +47,9 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     /// Returns why a command or query from outside the process must be refused; null if the groups can read it.
     /// </summary>
     public abstract RaftException? ObjectionTo(ReadOnlySpan<byte> request, bool isCommand);
+
+    /// <summary>Opens the channel for requests from outside the process.</summary>
+    public virtual IGroupChannel ChannelTo(GroupId group, StoreHost host) => new LocalChannel(group, host);
 
     /// <summary>See <see cref="ICommandCatalog.Known"/>.</summary>
     public virtual IEnumerable<CommandNames> Known => (Machines as ICommandCatalog)?.Known ?? [];

@@ -49,28 +49,30 @@ internal sealed class RegionRouter
         Func<RegionClient, TRequest, CancellationToken, ValueTask<RegionResult>> send,
         CancellationToken cancellation)
     {
-        var region = Find(key.Span) ?? RegionNumber.ToGroup(RegionNumber.First);
+        var region = Find(key.Span) ?? await ReadOwnerAsync(key, cancellation).ConfigureAwait(false)
+            ?? RegionNumber.ToGroup(RegionNumber.First);
         var begin = _time.GetTimestamp();
         for (var delay = TimeSpan.Zero; ; delay = Next(delay))
         {
-            var result = await send(ClientOf(region), request, cancellation).ConfigureAwait(false);
-            if (result.Status != RegionStatus.NotHere || result.Region is not { } report
-                || (report.Serves(key.Span) && report.Move is null))
+            try
             {
-                return result;
-            }
+                var result = await send(ClientOf(region), request, cancellation).ConfigureAwait(false);
+                if (result.Status != RegionStatus.NotHere || result.Region is not { } report
+                    || (report.Serves(key.Span) && report.Move is null))
+                {
+                    return result;
+                }
 
-            if (_time.GetElapsedTime(begin) > _requestTimeout)
+                await WaitAsync(key, begin, delay, cancellation).ConfigureAwait(false);
+                region = await FindNextAsync(key, region, report, cancellation).ConfigureAwait(false);
+            }
+            catch (RaftException exception) when (exception.Outcome == RequestOutcome.NotApplied
+                && exception is { Code: RaftErrorCode.UnknownGroup, IsFinal: true })
             {
-                throw new RaftException(
-                    RaftErrorCode.TimedOut,
-                    RequestOutcome.NotApplied,
-                    $"no region served the key \"{KeyText.Of(key.Span)}\" within {_requestTimeout}: it is moving, "
-                    + "or its region is unavailable");
+                // The region had lost its majority, and others have its keys now.
+                await WaitAsync(key, begin, delay, cancellation).ConfigureAwait(false);
+                region = await ReadOwnerAsync(key, cancellation).ConfigureAwait(false) ?? region;
             }
-
-            await Task.Delay(delay, _time, cancellation).ConfigureAwait(false);
-            region = await FindNextAsync(key, region, report, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -85,6 +87,25 @@ internal sealed class RegionRouter
 
     private static TimeSpan Next(TimeSpan delay) =>
         delay == TimeSpan.Zero ? _shortestDelay : delay * 2 < _longestDelay ? delay * 2 : _longestDelay;
+
+    private Task WaitAsync(ReadOnlyMemory<byte> key, long begin, TimeSpan delay, CancellationToken cancellation) =>
+        _time.GetElapsedTime(begin) <= _requestTimeout
+            ? Task.Delay(delay, _time, cancellation)
+            : throw new RaftException(
+                RaftErrorCode.TimedOut,
+                RequestOutcome.NotApplied,
+                $"no region served the key \"{KeyText.Of(key.Span)}\" within {_requestTimeout}: it is moving, "
+                + "or its region is unavailable");
+
+    private async ValueTask<GroupId?> ReadOwnerAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation)
+    {
+        foreach (var known in await _directory.ReadRoutesAsync(cancellation).ConfigureAwait(false))
+        {
+            Learn(known);
+        }
+
+        return Find(key.Span);
+    }
 
     private RegionClient ClientOf(GroupId region) => _clients.GetOrAdd(
         region,
@@ -111,7 +132,8 @@ internal sealed class RegionRouter
             return move.Target;
         }
 
-        if (Find(key.Span) is { } other)
+        // After a recovery, the table can have a version that the region has lost.
+        if (Find(key.Span) is { } other && other != region)
         {
             return other;
         }
@@ -120,18 +142,13 @@ internal sealed class RegionRouter
         {
             var last = await DescribeAsync(report.LastTarget, cancellation).ConfigureAwait(false);
             Learn(last);
-            if (Find(key.Span) is { } target)
+            if (Find(key.Span) is { } target && target != region)
             {
                 return target;
             }
         }
 
-        foreach (var known in await _directory.ReadRoutesAsync(cancellation).ConfigureAwait(false))
-        {
-            Learn(known);
-        }
-
-        return Find(key.Span) ?? region;
+        return await ReadOwnerAsync(key, cancellation).ConfigureAwait(false) ?? region;
     }
 
     private async ValueTask<RegionRoute> DescribeAsync(GroupId region, CancellationToken cancellation)

@@ -75,8 +75,8 @@ public sealed class Decide : ICommand<PlacementState, ulong>
         return number;
     }
 
-    // The leader's store begins with the only replica of the new region.
-    private static ulong AddRegion(PlacementState state, ulong creator)
+    /// <summary>Adds an empty region, which begins with one replica on this store. Returns its number.</summary>
+    internal static ulong AddRegion(PlacementState state, ulong creator)
     {
         var number = ++state.LastRegion;
         state.Regions.Add(number, new KnownRegion

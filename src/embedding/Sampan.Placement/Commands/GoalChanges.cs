@@ -9,30 +9,35 @@ internal static class GoalChanges
     public static ulong Set(
         PlacementState state, KnownRegion region, Goal goal, ulong target, string reason, DateTimeOffset time)
     {
-        var number = ++state.LastDecision;
+        var number = state.LastDecision + 1;
         var failures = region.Failures;
-        if (region.Goal is not null)
-        {
-            End(state, region, $"decision {number} replaced it", time);
-        }
-
+        End(state, region, $"decision {number} replaced it", time);
         region.Goal = goal.AsDecision(number, target);
         region.Failures = failures;
         region.FailureTime = null;
-        state.Decisions.Add(new Decision
-        {
-            Number = number,
-            Time = time,
-            Region = region.Region,
-            Text = Describe(state, region.Goal),
-            Reason = reason,
-        });
+        return Record(state, region.Region, Describe(state, region.Goal), reason, time);
+    }
+
+    /// <summary>Adds a decision to the history, and returns its number.</summary>
+    public static ulong Record(PlacementState state, ulong region, string text, string reason, DateTimeOffset time)
+    {
+        state.Decisions.Add(
+            new Decision { Number = ++state.LastDecision, Time = time, Region = region, Text = text, Reason = reason });
         if (state.Decisions.Count > PlacementState.DecisionsMax)
         {
             state.Decisions.RemoveAt(0);
         }
 
-        return number;
+        return state.LastDecision;
+    }
+
+    /// <summary>Records the end of a decision, if the history still has it.</summary>
+    public static void Close(PlacementState state, ulong number, string? failure, DateTimeOffset time)
+    {
+        if (state.Decisions.FindLast(one => one.Number == number) is { } decision)
+        {
+            (decision.EndTime, decision.Failure) = (time, failure);
+        }
     }
 
     /// <summary>Ends the goal of a region. Without a failure, it was reached.</summary>
@@ -59,13 +64,7 @@ internal static class GoalChanges
             }
         }
 
-        var first = state.Decisions.Count > 0 ? state.Decisions[0].Number : 0;
-        if (goal.Decision >= first && goal.Decision - first < (ulong)state.Decisions.Count)
-        {
-            var decision = state.Decisions[(int)(goal.Decision - first)];
-            decision.EndTime = time;
-            decision.Failure = failure;
-        }
+        Close(state, goal.Decision, failure, time);
     }
 
     private static string Describe(PlacementState state, Goal goal) => goal.Kind switch

@@ -31,7 +31,7 @@ public sealed class Report : ICommand<PlacementState, bool>
         }
 
         store.Report = Store;
-        foreach (var region in Regions)
+        foreach (var region in Regions.Where(region => !state.LostRegions.Contains(region.Region)))
         {
             Accept(state, region);
         }
@@ -48,8 +48,9 @@ public sealed class Report : ICommand<PlacementState, bool>
             state.LastRegion = Math.Max(state.LastRegion, report.Region);
         }
 
-        // A former leader can still report, and a new one can be without the latest entries for a moment.
-        if (region.Report is { } known && (report.Term < known.Term || report.Version < known.Version))
+        // A former leader can still report, and a new one can be without the latest entries for a moment. The
+        // version decides first, because after a recovery a region can have an earlier term than before.
+        if (region.Report is { } known && (report.Version, report.Term).CompareTo((known.Version, known.Term)) < 0)
         {
             return;
         }

@@ -12,6 +12,9 @@ public sealed class ClusterOverview
     // Small regions are distributed too, so each one counts for at least this size.
     private const long RegionBytes = 1 << 20;
 
+    // Fewer requests per second count as none. They vary too much, and leaders would move back and forth.
+    private const long IdleRequests = 100;
+
     private readonly List<StoreLoad> _stores = [];
     private readonly Dictionary<ulong, StoreLoad> _byId = [];
     private readonly HashSet<ulong> _targets = [];
@@ -115,7 +118,8 @@ public sealed class ClusterOverview
         region.Keys is null ? 0 : Math.Max(region.Bytes, RegionBytes);
 
     /// <summary>The load by which a leader counts. Idle leaders are distributed too.</summary>
-    internal static long LoadOf(ReportedRegion region) => region.Keys is null ? 0 : region.RequestsPerSecond + 1;
+    internal static long LoadOf(ReportedRegion region) =>
+        region.Keys is null ? 0 : 1 + (region.RequestsPerSecond < IdleRequests ? 0 : region.RequestsPerSecond);
 
     /// <summary>Whether a store can get a replica of a region now.</summary>
     internal bool CanTake(StoreLoad store, ReportedRegion region) =>
@@ -200,7 +204,6 @@ public sealed class ClusterOverview
                 store?.LeavingBytes += WeightOf(report);
             }
         }
-
 
         var leader = goal?.Kind == GoalKind.Leader ? goal.Leader
             : voters.Contains(report.Leader) ? report.Leader

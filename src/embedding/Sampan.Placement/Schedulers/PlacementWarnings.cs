@@ -20,7 +20,15 @@ public static class PlacementWarnings
         {
             var missing = region.Voters.Where(
                 voter => overview.Find(voter) is not { } store || overview.IsSilent(store));
-            return $"region {region.Region} has no majority: {overview.State.NamesOf(missing)} do not answer";
+            var isLost = region.Voters.Count(voter => overview.Find(voter) is not null) <= region.Voters.Length / 2;
+            return $"region {region.Region} has no majority without {overview.State.NamesOf(missing)}; "
+                + (isLost ? "`sampan region rescue` gives its keys to others" : "its keys are unavailable");
+        }
+
+        if (overview.State.Regions.GetValueOrDefault(region.MoveTarget)?.Report is { } target
+            && !overview.IsRunning(target))
+        {
+            return $"some keys of region {region.Region} are unavailable: they move to region {target.Region}";
         }
 
         if (region.Keys is not { } keys || region.RequestsPerSecond <= overview.Options.SplitRequests
@@ -29,7 +37,7 @@ public static class PlacementWarnings
             return null;
         }
 
-        return $"region {region.Region} has {region.RequestsPerSecond} requests/s and cannot be split, because "
+        return $"region {region.Region} has more than {overview.Options.SplitRequests} requests/s and cannot be split: "
             + (region.IsMedianKeyHot ? "half of them are for the key" : "keys stay together with")
             + $" {KeyText.Of(median)}";
     }

@@ -19,4 +19,7 @@ internal enum RegionCommandKind : byte
 
     /// <summary>Tells the source region what the target region decided.</summary>
     FinishMove = 5,
+
+    /// <summary>Gives up keys and the open move, after a majority was lost.</summary>
+    Repair = 6,
 }

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Writes;
@@ -21,6 +22,7 @@ namespace Sampan.Regions.Machine.Format;
 ///              chunk (range), then to the end: key (length, bytes), its revision and value (length, bytes)
 /// AbortMove    source region (8), version (8)
 /// FinishMove   version (8), moved (1), version of the target region (8)
+/// Repair       version (8), the keys that remain (range), least version and revision afterwards (8)
 /// </code>
 /// <para>
 /// The operand is the value of a put or an append, the number (8) of an addition, and the end of a deleted range; an
@@ -29,7 +31,8 @@ namespace Sampan.Regions.Machine.Format;
 /// <para>
 /// A query has a name of the same kind, with a <see cref="RegionQueryKind"/>. The fields: <c>Get</c> the key (length,
 /// bytes); <c>Scan</c> and <c>ScanBack</c> start and end (length, bytes), and the largest number of keys (4);
-/// <c>FindChunk</c> a <see cref="ChunkSearch"/>; others have none.
+/// <c>FindChunk</c> a <see cref="ChunkSearch"/>; <c>CopyChunk</c> the fields of <c>PrepareMove</c> and a search in
+/// this range; others have none.
 /// </para>
 /// <para><see cref="RegionResult"/> describes results.</para>
 /// </remarks>
@@ -74,6 +77,28 @@ internal static class RegionFormat
         var body = new ByteWriter();
         outcome.WriteTo(body);
         return Command(RegionCommandKind.FinishMove, body);
+    }
+
+    /// <summary>Encodes the repair of a region that has this version.</summary>
+    public static Memory<byte> Repair(ulong version, KeyRange? kept, ulong least)
+    {
+        var body = new ByteWriter();
+        body.UInt64(version);
+        body.Range(kept);
+        body.UInt64(least);
+        return Command(RegionCommandKind.Repair, body);
+    }
+
+    /// <summary>
+    /// Encodes the query for a chunk at one end of some keys, whether the region serves them or not. The answer is a
+    /// command for the target region, whose version and revision then are at least the version of the copy.
+    /// </summary>
+    public static byte[] CopyChunk(in OpenMove copy, in ChunkSearch search)
+    {
+        var body = new ByteWriter();
+        copy.WriteTo(body);
+        search.WriteTo(body);
+        return RequestFormat.EncodeQuery([Version, (byte)RegionQueryKind.CopyChunk], body.Written);
     }
 
     /// <summary>Encodes a command.</summary>
@@ -123,7 +148,7 @@ internal static class RegionFormat
         RequestFormat.IsOpen(command)
         || (RequestFormat.TryReadCommand(command, out _)
             && KindOf(RequestFormat.NamedPartOf(command)) is >= (byte)RegionCommandKind.Write
-                and <= (byte)RegionCommandKind.FinishMove);
+                and <= (byte)RegionCommandKind.Repair);
 
     /// <summary>Returns the first key of a write; empty for other commands.</summary>
     public static ReadOnlyMemory<byte> FirstKeyOf(ReadOnlyMemory<byte> command)

@@ -20,4 +20,7 @@ internal enum RegionQueryKind : byte
 
     /// <summary>The keys and values of a range in descending order, a page at a time.</summary>
     ScanBack = 6,
+
+    /// <summary>The command that copies a chunk to another region, after a majority was lost.</summary>
+    CopyChunk = 7,
 }

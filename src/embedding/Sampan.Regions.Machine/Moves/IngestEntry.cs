@@ -3,6 +3,7 @@ using Sampan.Engine;
 using Sampan.Model;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
+using Sampan.Sessions;
 
 namespace Sampan.Regions.Machine.Moves;
 
@@ -43,9 +44,9 @@ internal sealed class IngestEntry
     /// <summary>The keys, and their revisions and values as they are in the storage.</summary>
     public IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)> Contents { get; }
 
-    /// <summary>Encodes the command for the open move of a region. The view contains the chunk.</summary>
+    /// <summary>Encodes the command for a move. The view contains the chunk; without one, it is empty.</summary>
     public static byte[] Encode(
-        GroupId source, in OpenMove move, ulong revision, RegionKeys keys, IStorageView view)
+        GroupId source, in OpenMove move, ulong revision, RegionKeys keys, IStorageView? view)
     {
         var content = new ByteWriter();
         content.UInt64(source.Value);
@@ -53,8 +54,8 @@ internal sealed class IngestEntry
         content.UInt64(move.Version);
         content.UInt64(revision);
         content.Range(move.Chunk);
-        using var cursor = view.Scan(keys.Range(move.Chunk));
-        while (cursor.Next())
+        using var cursor = view?.Scan(keys.Range(move.Chunk));
+        while (cursor?.Next() == true)
         {
             content.Bytes(RegionKeys.KeyOf(cursor.Key).Span);
             content.Bytes(cursor.Value.Span);
@@ -65,6 +66,18 @@ internal sealed class IngestEntry
         body.Append(content.Written);
         return RegionFormat.Command(RegionCommandKind.Ingest, body).ToArray();
     }
+
+    /// <summary>
+    /// Encodes the command by which a region gets a chunk without a move. Its source is the placement group, which has
+    /// no moves.
+    /// </summary>
+    public static byte[] EncodeCopy(in OpenMove copy, RegionKeys keys, IStorageView? view) =>
+        Encode(Placement.RegionNumber.Placement, copy, revision: copy.Version, keys, view);
+
+    /// <summary>Returns the chunk of a whole command; null if it cannot be read.</summary>
+    public static KeyRange? ChunkOf(ReadOnlyMemory<byte> command) => RequestFormat.TryReadCommand(command.Span, out _)
+        ? TryRead(RegionFormat.BodyOf(command[^RequestFormat.NamedPartOf(command.Span).Length..]))?.Chunk
+        : null;
 
     /// <summary>
     /// Reads the fields of the command; null if its CRC is wrong or it contradicts itself. Then the agent that proposed

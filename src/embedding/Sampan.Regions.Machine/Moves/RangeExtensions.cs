@@ -66,7 +66,7 @@ internal static class RangeExtensions
         return last;
     }
 
-    /// <summary>Joins a range with one that begins where it ends.</summary>
+    /// <summary>Returns the keys from the start of a range to the end of a later one.</summary>
     public static KeyRange Join(this in KeyRange range, in KeyRange next) =>
         next.IsUnbounded ? KeyRange.From(range.Start) : KeyRange.Between(range.Start, next.End);
 

@@ -124,6 +124,39 @@ internal sealed class RegionMoves
             : Record(source, new MoveOutcome(version, IsMoved: false, Version: 0));
     }
 
+    /// <summary>
+    /// Gives up the open move and the keys that other regions have (<see cref="Rescue.RescueSteps"/>). Nothing may be
+    /// pending, and the caller writes afterwards.
+    /// </summary>
+    public RegionResult Repair(RegionState state, ReadOnlyMemory<byte> body)
+    {
+        var reader = new ByteReader(body);
+        var (version, kept, least) = (reader.UInt64(), reader.Range(), reader.UInt64());
+        if (!reader.IsComplete || kept?.IsEmpty == true)
+        {
+            return Invalid();
+        }
+
+        if (version != state.Version || (kept is { } some && state.Range?.Includes(some) != true))
+        {
+            return Present(state, RegionStatus.Unchanged);
+        }
+
+        if (state.Range is { } range && (kept is not { } first || range.BeginsBefore(first)))
+        {
+            _pending.DeleteRange(_keys.Range(kept is { } next ? KeyRange.Between(range.Start, next.Start) : range));
+        }
+
+        if (state.Range is { } all && kept is { } last && all.EndsAfter(last))
+        {
+            _pending.DeleteRange(_keys.Range(all.After(last)));
+        }
+
+        (state.Range, state.Move) = (kept?.Copy(), null);
+        (state.Version, state.Revision) = (Math.Max(version, least), Math.Max(state.Revision, least));
+        return Present(state, RegionStatus.Done);
+    }
+
     private static KeyRange Extend(KeyRange? range, in KeyRange chunk) =>
         range is not { } some ? chunk
         : some.IsFollowedBy(chunk) ? some.Join(chunk)

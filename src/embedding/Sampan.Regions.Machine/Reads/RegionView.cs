@@ -58,6 +58,11 @@ internal sealed class RegionView : IAnswer
         }
 
         var body = new ByteReader(kind == 0 ? default : RegionFormat.BodyOf(part));
+        if (kind == (byte)RegionQueryKind.CopyChunk)
+        {
+            return CopyChunk(body);
+        }
+
         var result = (RegionQueryKind)kind switch
         {
             RegionQueryKind.Get => Get(body),
@@ -86,6 +91,16 @@ internal sealed class RegionView : IAnswer
             Region = Report,
             Chunk = search.Run(Report, _keys, _view),
         };
+    }
+
+    private byte[] CopyChunk(ByteReader body)
+    {
+        var copy = OpenMove.ReadFrom(body);
+        var search = ChunkSearch.ReadFrom(body) with { MayEmptyRegion = true };
+        return body.IsComplete && !copy.Chunk.IsEmpty
+            && search.Run(Report with { Range = copy.Chunk }, _keys, _view) is { } chunk
+            ? IngestEntry.EncodeCopy(copy with { Chunk = chunk }, _keys, _view)
+            : [];
     }
 
     private RegionResult Get(ByteReader body)

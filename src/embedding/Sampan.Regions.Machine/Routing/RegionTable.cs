@@ -20,6 +20,9 @@ internal sealed class RegionTable
     /// <summary>The number of ranges with a known owner.</summary>
     public int Count => _owners.Count;
 
+    /// <summary>The ranges with a known owner, in the order of their keys.</summary>
+    public IEnumerable<(KeyRange Range, GroupId Region)> Owners => _owners.Select(owner => (owner.Range, owner.Region));
+
     /// <summary>Finds the region of a key; null if none is known.</summary>
     public GroupId? Find(ReadOnlySpan<byte> key)
     {

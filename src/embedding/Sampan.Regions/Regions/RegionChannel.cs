@@ -14,12 +14,13 @@ namespace Sampan.Regions;
 internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChannel
 {
     private readonly LocalChannel _channel = new(group, host);
+    private readonly RegionStore? _store = host.Find(group)?.Shared as RegionStore;
 
     /// <inheritdoc/>
     public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
         ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)
     {
-        if ((host.Find(group) as RegionRange)?.ObjectionOfDiskTo(command.Span) is { } objection)
+        if (_store?.ObjectionTo(command.Span) is { } objection)
         {
             throw objection;
         }
@@ -39,7 +40,14 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
     // If the placement group exists, both were demanded.
     private async ValueTask EnsureAsync(CancellationToken cancellation)
     {
-        if (host.Groups?.TryGet(RegionNumber.Placement, out _) == false)
+        if (host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true)
+        {
+            if (_store?.Replicas.ObjectionTo(group, placement.Status.Configuration.RecoveryGeneration) is { } objection)
+            {
+                throw objection;
+            }
+        }
+        else if (host.Groups is not null)
         {
             await host.EnsureGroupAsync(RegionNumber.ToGroup(RegionNumber.First), cancellation).ConfigureAwait(false);
             await host.EnsureGroupAsync(RegionNumber.Placement, cancellation).ConfigureAwait(false);

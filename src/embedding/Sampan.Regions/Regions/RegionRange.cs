@@ -1,9 +1,11 @@
+using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Format;
+using Sampan.Sessions;
 
 namespace Sampan.Regions;
 
@@ -42,6 +44,6 @@ internal sealed class RegionRange : GroupRange
             RequestOutcome.NotApplied,
             "the region cannot read the command: the caller and the store have different versions of Sampan");
 
-    /// <summary>Returns why the disk has no space for a command; null if it can be proposed.</summary>
-    public RaftException? ObjectionOfDiskTo(ReadOnlySpan<byte> command) => _store.ObjectionTo(command);
+    /// <inheritdoc/>
+    public override IGroupChannel ChannelTo(GroupId group, StoreHost host) => new RegionChannel(group, host);
 }

@@ -142,7 +142,7 @@ internal sealed class GroupLifecycle : IRecordWaiter
         }
 
         Wait(request);
-        if (host?.IsRemoved == true)
+        if (host is not null && (host.IsRemoved || request.Kind == RequestKind.Abandon))
         {
             Destroy(host);
         }
@@ -211,7 +211,7 @@ internal sealed class GroupLifecycle : IRecordWaiter
         _underWay.Remove(record.Group);
         foreach (var request in TakeWaiting(record.Group))
         {
-            if (request.Kind == RequestKind.Remove)
+            if (request.Kind is RequestKind.Remove or RequestKind.Abandon)
             {
                 FailMember(request, record.Replica);
                 continue;

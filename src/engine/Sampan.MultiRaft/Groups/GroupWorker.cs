@@ -370,7 +370,7 @@ internal sealed class GroupWorker : IWorker
         {
             _lifecycle.Create(request, exists: host is not null);
         }
-        else if (request.Kind == RequestKind.Remove)
+        else if (request.Kind is RequestKind.Remove or RequestKind.Abandon)
         {
             _lifecycle.Remove(request, host, now);
             _scanAt = Instant.Zero;

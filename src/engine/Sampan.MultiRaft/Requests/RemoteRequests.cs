@@ -22,6 +22,7 @@ internal sealed class RemoteRequests
 
     private const byte Query = 0;
     private const byte Command = 1;
+    private const byte ReplicaQuery = 2;
     private const int HeaderBytes = 1 + 8;
 
     private readonly StoreWorkers _store;
@@ -55,10 +56,7 @@ internal sealed class RemoteRequests
         bool isCommand,
         CancellationToken cancellation)
     {
-        var message = new byte[HeaderBytes + payload.Length];
-        message[0] = isCommand ? Command : Query;
-        BinaryPrimitives.WriteUInt64LittleEndian(message.AsSpan(1), group.Value);
-        payload.CopyTo(message.AsMemory(HeaderBytes));
+        var message = Encode(isCommand ? Command : Query, group, payload);
         var last = new RaftException(
             RaftErrorCode.UnknownGroup,
             RequestOutcome.NotApplied,
@@ -78,6 +76,22 @@ internal sealed class RemoteRequests
         }
 
         throw last;
+    }
+
+    /// <summary>Reads the replica on one store, without a quorum.</summary>
+    public async ValueTask<(Configuration Members, ReadResult Read)> ReadReplicaAsync(
+        StoreId store, GroupId group, ReadOnlyMemory<byte> query, CancellationToken cancellation)
+    {
+        var message = Encode(ReplicaQuery, group, query);
+        var read = store == _store.Options.Store
+            ? await ExecuteAsync(message, cancellation).ConfigureAwait(false)
+            : await SendAsync(store, group, message, isCommand: false, cancellation).ConfigureAwait(false);
+        return BinaryPrimitives.TryReadInt32LittleEndian(read.Answer.Span, out var length)
+            && (uint)length <= read.Answer.Length - sizeof(int)
+            && ConfigurationCodec.TryDecode(read.Answer.Span.Slice(sizeof(int), length), out var members)
+            ? (members, read with { Answer = read.Answer[(sizeof(int) + length)..] })
+            : throw new RaftException(
+                RaftErrorCode.ReadFailed, RequestOutcome.NotApplied, $"the answer of store {store} cannot be read");
     }
 
     /// <summary>Called by the transport: a request of another store, or its answer.</summary>
@@ -195,11 +209,8 @@ internal sealed class RemoteRequests
         ControlResult result;
         try
         {
-            var (group, payload, isCommand) = Find(asked);
-            var answer = isCommand
-                ? AnswerOf(await group.ProposeAsync(payload, CancellationToken.None).ConfigureAwait(false))
-                : AnswerOf(await group.ReadAsync(payload, ReadConsistency.Linearizable, CancellationToken.None)
-                    .ConfigureAwait(false));
+            var answer = await ExecuteAsync(asked.Control?.Query ?? default, CancellationToken.None)
+                .ConfigureAwait(false);
             result = ControlResult.Done with { Answer = answer };
         }
         catch (RaftException exception)
@@ -234,21 +245,59 @@ internal sealed class RemoteRequests
             : answer;
     }
 
-    private (IRaftGroup Group, ReadOnlyMemory<byte> Payload, bool IsCommand) Find(ForwardedProposal asked)
+    private static byte[] Encode(byte kind, GroupId group, ReadOnlyMemory<byte> payload)
     {
-        var message = asked.Control?.Query ?? default;
-        if (message.Length < HeaderBytes || message.Span[0] > Command)
+        var message = new byte[HeaderBytes + payload.Length];
+        message[0] = kind;
+        BinaryPrimitives.WriteUInt64LittleEndian(message.AsSpan(1), group.Value);
+        payload.CopyTo(message.AsMemory(HeaderBytes));
+        return message;
+    }
+
+    private async ValueTask<ReadResult> ExecuteAsync(ReadOnlyMemory<byte> message, CancellationToken cancellation)
+    {
+        if (message.Length < HeaderBytes || message.Span[0] > ReplicaQuery)
         {
             throw new RaftException(
                 RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, "this store cannot read the request");
         }
 
-        var group = new GroupId(BinaryPrimitives.ReadUInt64LittleEndian(message.Span[1..]));
-        return _table.TryGet(group, out var found)
-            ? (found, message[HeaderBytes..], message.Span[0] == Command)
-            : throw new RaftException(
+        var id = new GroupId(BinaryPrimitives.ReadUInt64LittleEndian(message.Span[1..]));
+        if (!_table.TryGet(id, out var group))
+        {
+            throw new RaftException(
                 RaftErrorCode.UnknownGroup,
                 RequestOutcome.NotApplied,
-                $"group {group} has no replica on store {_store.Options.Store}");
+                $"group {id} has no replica on store {_store.Options.Store}");
+        }
+
+        var payload = message[HeaderBytes..];
+        return message.Span[0] switch
+        {
+            Command => AnswerOf(await group.ProposeAsync(payload, cancellation).ConfigureAwait(false)),
+            Query => AnswerOf(
+                await group.ReadAsync(payload, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false)),
+            _ => await ReadReplicaAsync(group, payload, cancellation).ConfigureAwait(false),
+        };
+    }
+
+    // The answer begins with the length (4) and the bytes of the configuration.
+    private static async ValueTask<ReadResult> ReadReplicaAsync(
+        IRaftGroup group, ReadOnlyMemory<byte> query, CancellationToken cancellation)
+    {
+        try
+        {
+            var read = AnswerOf(
+                await group.ReadAsync(query, ReadConsistency.Local, cancellation).ConfigureAwait(false));
+            var members = ConfigurationCodec.Encode(group.Status.Configuration);
+            byte[] answer = [0, 0, 0, 0, .. members, .. read.Answer.Span];
+            BinaryPrimitives.WriteInt32LittleEndian(answer, members.Length);
+            return read with { Answer = answer };
+        }
+        catch (RaftException exception) when (exception.Code == RaftErrorCode.Unavailable)
+        {
+            // The replica has no state. For the caller, this code would mean that the store is not connected.
+            throw new RaftException(RaftErrorCode.UnknownGroup, exception.Outcome, exception.Message, exception);
+        }
     }
 }

@@ -35,4 +35,7 @@ internal enum RequestKind : byte
 
     /// <summary>Replicate a command in a group without a replica on this store.</summary>
     ProposeThroughStore = 10,
+
+    /// <summary>Delete this store's replica, although it is a member.</summary>
+    Abandon = 11,
 }

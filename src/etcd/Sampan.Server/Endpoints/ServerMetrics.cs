@@ -99,6 +99,9 @@ internal sealed class ServerMetrics
         }
     }
 
+    /// <summary>The regions of the key-value store.</summary>
+    public Regions.RegionStore? Regions { get; init; }
+
     /// <summary>Writes all metrics with their current values.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
     {
@@ -274,6 +277,19 @@ internal sealed class ServerMetrics
         text.Gauge("sampan_regions", "Regions of the key-value store that this member has.", regions.Length);
         text.Gauge(
             "sampan_regions_led", "Regions that this member leads.", regions.Count(region => region.Status.IsLeader));
+
+        // From the last reports of the regions that this member leads, so the sum of all members is the cluster's.
+        var state = Regions?.Replicas.State ?? new PlacementState();
+        var led = regions.Where(region => region.Status.IsLeader)
+            .Select(region => state.Regions.GetValueOrDefault(RegionNumber.Of(region.Id))).ToArray();
+        text.Gauge("sampan_regions_led_bytes", "Their estimated size.", led.Sum(one => one?.Report?.Bytes ?? 0));
+        text.Gauge(
+            "sampan_regions_led_requests_per_second",
+            "Their reads and writes.",
+            led.Sum(one => one?.Report?.RequestsPerSecond ?? 0));
+        text.Gauge(
+            "sampan_regions_led_changing", "Those that split, merge or move.", led.Count(one => one?.Goal is not null));
+        text.Gauge("sampan_regions_warnings", "Warnings that `sampan region list` shows.", state.Warnings.Length);
     }
 
     private void AddPeers(MetricsText text)

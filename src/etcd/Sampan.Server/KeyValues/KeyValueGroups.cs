@@ -73,6 +73,10 @@ internal static class KeyValueGroups
         ];
     }
 
+    /// <summary>What the regions of a store share.</summary>
+    public static RegionStore? StoreOf(StoreHost host) =>
+        host.Find(RegionNumber.ToGroup(RegionNumber.First))?.Shared as RegionStore;
+
     /// <summary>Whether a group belongs to the key-value store.</summary>
     public static bool Has(GroupId group) => group.CompareTo(RegionNumber.Placement) >= 0;
 }

@@ -38,8 +38,9 @@ async function readRegions() {
 }
 
 async function showRegions() {
-  const [regions, stores, decisions, pause] = await Promise.all([
-    readRegions(), query('list-stores'), query('list-decisions', { Count: decisionsMax }), query('read-pause')]);
+  const [regions, stores, decisions, pause, warnings] = await Promise.all([
+    readRegions(), query('list-stores'), query('list-decisions', { Count: decisionsMax }), query('read-pause'),
+    query('list-warnings')]);
   const members = stores.map(({ Report, IsDraining }) => ({ id: `${Report.Store}`, name: Report.Name, IsDraining }))
     .sort((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }));
   const nameOf = id => members.find(member => member.id === `${id}`)?.name ?? BigInt(id).toString(16);
@@ -54,6 +55,7 @@ async function showRegions() {
     `${number(used.length)} region${used.length === 1 ? '' : 's'} with ${bytes(size)}.`,
     ...draining.length > 0 ? [`${list(draining)} ${draining.length > 1 ? 'are' : 'is'} draining.`] : [],
     ...pause ? [`Only repairs until ${clock(pause)}.`] : [],
+    ...warnings.map(warning => `Warning: ${warning}.`),
   ].join(' '));
   showBar(used, size, members, nameOf);
   showRows(used, nameOf);
@@ -101,7 +103,7 @@ function showDecisions(decisions) {
   find('decisions-table').hidden = decisions.length === 0;
   fillRows(find('decision-rows'), decisions.map(({ Time, Region, Text, Reason, EndTime, Failure }) => [
     Date.now() - new Date(Time) < dayMs ? clock(Time) : new Date(Time).toLocaleString('en-GB'),
-    `${Region}`,
+    Region === 0 ? 'all' : `${Region}`,
     [Text, `because ${Reason}`],
     Failure ?? (EndTime ? `done after ${seconds((new Date(EndTime) - new Date(Time)) / 1000)}` : 'in progress'),
   ]));

@@ -4,8 +4,8 @@ using Sampan.Sending;
 namespace Sampan.Server.Stores;
 
 /// <summary>
-/// Raises and ends alarms about what the leader sees itself: members that do not answer, and data near the quota. For
-/// one term of the leader.
+/// Raises and ends alarms about what the leader sees itself: members that do not answer, data near the quota, and
+/// warnings about regions. For one term of the leader.
 /// </summary>
 internal sealed class ClusterChecks : IAlarmChecks
 {
@@ -15,6 +15,7 @@ internal sealed class ClusterChecks : IAlarmChecks
     private static readonly TimeSpan _absence = TimeSpan.FromMinutes(1);
     private static readonly string _members = StoreAlarms.Keys.ItemsOf("cluster.members");
     private static readonly string _space = $"{StoreAlarms.Keys.ItemsOf("cluster.space")}quota";
+    private static readonly string _regions = $"{StoreAlarms.Keys.ItemsOf("cluster.regions")}placement";
 
     private readonly Func<IEnumerable<(string Member, long ReceivedBytes)>> _readMembers;
     private readonly Func<(long DataBytes, long QuotaBytes)> _readSpace;
@@ -23,6 +24,9 @@ internal sealed class ClusterChecks : IAlarmChecks
     // What was received from each member, and when this leader noticed that. The connection to a process that hangs
     // stays open, but each one that works answers heartbeats.
     private readonly Dictionary<string, (long Bytes, long Timestamp)> _received = new(StringComparer.Ordinal);
+
+    // Since when there are warnings about regions; null if there are none.
+    private long? _warnedAt;
 
     /// <summary>Creates the checks.</summary>
     /// <param name="readMembers">Returns the other members that have started, and what they have sent.</param>
@@ -37,6 +41,9 @@ internal sealed class ClusterChecks : IAlarmChecks
         _readSpace = readSpace;
         _time = time;
     }
+
+    /// <summary>Returns the warnings about regions; null if they are not known yet.</summary>
+    public Func<IReadOnlyList<string>?> ReadWarnings { get; init; } = () => [];
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<KeyValuePair<string, string>>> FindChangesAsync(
@@ -67,7 +74,23 @@ internal sealed class ClusterChecks : IAlarmChecks
             .Where(key => key.StartsWith(_members, StringComparison.Ordinal) && !silent.Contains(key))
             .Select(key => KeyValuePair.Create(key, string.Empty)));
         AddSpace(changes, isActive: stored.Contains(_space));
+        AddRegions(changes, isActive: stored.Contains(_regions));
         return Task.FromResult<IReadOnlyList<KeyValuePair<string, string>>>(changes);
+    }
+
+    // Many warnings end within seconds, as after the removal of a member.
+    private void AddRegions(List<KeyValuePair<string, string>> changes, bool isActive)
+    {
+        var warnings = ReadWarnings();
+        _warnedAt = warnings?.Count > 0 ? _warnedAt ?? _time.GetTimestamp() : null;
+        if (!isActive && warnings is [var first, ..] && _time.GetElapsedTime(_warnedAt ?? 0) >= _absence)
+        {
+            changes.Add(KeyValuePair.Create(_regions, $"In the key-value store, {first}."));
+        }
+        else if (isActive && warnings is [])
+        {
+            changes.Add(KeyValuePair.Create(_regions, string.Empty));
+        }
     }
 
     private void AddSpace(List<KeyValuePair<string, string>> changes, bool isActive)

@@ -32,6 +32,9 @@ internal sealed class TestRegion
 
     public ulong Session { get; }
 
+    /// <summary>All commands so far.</summary>
+    public List<ReadOnlyMemory<byte>> Log { get; } = [];
+
     public long TimeTicks { get; set; }
 
     public static ReadOnlyMemory<byte> Bytes(string text) => Encoding.UTF8.GetBytes(text);
@@ -45,6 +48,7 @@ internal sealed class TestRegion
 
     public byte[][] ApplyAll(params ReadOnlyMemory<byte>[] commands)
     {
+        Log.AddRange(commands);
         var context = new ApplyContext();
         context.Begin(_index + (ulong)commands.Length, TimeTicks);
         var entries = new Command[commands.Length];

@@ -12,6 +12,7 @@ public sealed class ClusterChecksTests
     private readonly SortedDictionary<string, bool> _members = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, string> _stored = new(StringComparer.Ordinal);
     private ClusterChecks _checks;
+    private string[]? _warnings = [];
     private long _dataBytes;
     private long _receivedBytes;
 
@@ -54,10 +55,25 @@ public sealed class ClusterChecksTests
         Assert.Equal(["-/sampan/alarms/cluster.space/quota"], await RunAsync(seconds: 1));
     }
 
+    [Fact]
+    public async Task Warnings_about_regions_are_an_alarm_that_a_restarted_leader_keeps()
+    {
+        _warnings = ["region 2 has no majority"];
+        Assert.Empty(await RunAsync(seconds: 60));
+        Assert.Equal(["/sampan/alarms/cluster.regions/placement"], await RunAsync(seconds: 2));
+        _warnings = null;
+        Assert.Empty(await RunAsync(seconds: 1));
+        _warnings = [];
+        Assert.Equal(["-/sampan/alarms/cluster.regions/placement"], await RunAsync(seconds: 2));
+    }
+
     private ClusterChecks Lead() => new(
         () => _members.Select(member => (member.Key, member.Value ? ++_receivedBytes : 1)),
         () => (_dataBytes, 100),
-        _time);
+        _time)
+    {
+        ReadWarnings = () => _warnings,
+    };
 
     // Runs the checks each second, and returns the keys that they write, or delete (with a minus).
     private async Task<List<string>> RunAsync(int seconds)

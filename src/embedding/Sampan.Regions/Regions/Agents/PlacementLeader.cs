@@ -31,29 +31,49 @@ internal sealed class PlacementLeader
             PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, _host), _interval * 5, _host.Time);
         var reader = new PlacementReader();
         var heard = new Dictionary<ulong, long>();
-        while (_host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true)
+        string[] obstacle = [];
+        while (_host.Groups is { } groups && groups.TryGet(RegionNumber.Placement, out var placement))
         {
-            // The leader has the latest state. A decision of a former one is refused because of its term.
-            var state = await reader.ReadAsync(placement, term.Ended).ConfigureAwait(false);
-            if (FindRemoved(state, placement.Status) is { } removed)
+            try
             {
-                await client.ProposeAsync(new RemoveStore(removed), term.Token, term.Ended).ConfigureAwait(false);
-                continue;
-            }
+                // The leader has the latest state. A decision of a former one is refused because of its term.
+                var state = await reader.ReadAsync(placement, term.Ended).ConfigureAwait(false);
+                var overview = new ClusterOverview(state, Measure(state, heard), _host.Time.GetUtcNow(), _options);
+                var isRescue = state.Rescue > 0
+                    || state.RecoveryGeneration != placement.Status.Configuration.RecoveryGeneration;
+                string[] warnings = isRescue ? obstacle : [.. PlacementWarnings.Find(overview)];
+                if (!warnings.SequenceEqual(state.Warnings))
+                {
+                    await client.ProposeAsync(new SetWarnings(warnings), term.Token, term.Ended).ConfigureAwait(false);
+                }
 
-            var silence = Measure(state, heard);
-            var overview = new ClusterOverview(state, silence, _host.Time.GetUtcNow(), _options);
-            if (PlacementScheduler.FindNext(overview) is { } decision)
-            {
-                try
+                obstacle = [];
+                if (FindRemoved(state, placement.Status) is { } removed)
+                {
+                    await client.ProposeAsync(new RemoveStore(removed), term.Token, term.Ended).ConfigureAwait(false);
+                    continue;
+                }
+
+                if (isRescue)
+                {
+                    await new RegionRescue(_host, groups, placement, client, term).RunAsync().ConfigureAwait(false);
+                    continue;
+                }
+
+                if (PlacementScheduler.FindNext(overview) is { } decision)
                 {
                     await client.ProposeAsync(decision, term.Token, term.Ended).ConfigureAwait(false);
                     continue;
                 }
-                catch (CommandException)
-                {
-                    // The region has changed since the state was read.
-                }
+            }
+            catch (CommandException)
+            {
+                // The region has changed since the state was read.
+            }
+            catch (RaftException exception)
+            {
+                // A disk is slow, or a region has no leader yet, for example.
+                obstacle = [$"the rescue is retried: {exception.Message}"];
             }
 
             await Task.Delay(_interval, _host.Time, term.Ended).ConfigureAwait(false);

@@ -21,7 +21,6 @@ internal sealed class RegionAgent
 {
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan _idleInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan _reportInterval = TimeSpan.FromSeconds(10);
 
     private readonly StoreHost _host;
     private readonly RegionReplicas _replicas;
@@ -32,7 +31,6 @@ internal sealed class RegionAgent
 
     // The work on regions, by number.
     private readonly Dictionary<ulong, Task> _running = [];
-    private long _reportedAt;
 
     /// <summary>The agent of a store that runs.</summary>
     public RegionAgent(StoreHost host, RegionStore regions, RegionReporter reporter, TimeSpan requestTimeout)
@@ -84,18 +82,15 @@ internal sealed class RegionAgent
     private async Task<bool> CheckAsync(IRaftGroup placement, CancellationToken stopping)
     {
         var state = await _reader.ReadAsync(placement, stopping).ConfigureAwait(false);
-        _replicas.Set(state);
+        _replicas.State = state;
         var led = FindLed();
-        var isRegular = _host.Time.GetElapsedTime(_reportedAt) >= _reportInterval;
-        if (isRegular)
-        {
-            _reportedAt = _host.Time.GetTimestamp();
-            _reporter.Measure(led);
-        }
-
+        var isRegular = _reporter.MaybeMeasure(led);
         await ReportAsync(state, led, isRegular, stopping).ConfigureAwait(false);
-        await CreateAsync(state, stopping).ConfigureAwait(false);
-        foreach (var region in led)
+        var generation = placement.Status.Configuration.RecoveryGeneration;
+        await CreateAndDeleteAsync(state, generation, stopping).ConfigureAwait(false);
+
+        // After a recovery, the regions are at different points in time. No keys move until that is repaired.
+        foreach (var region in generation == state.RecoveryGeneration ? led : [])
         {
             if (_running.TryGetValue(region, out var running))
             {
@@ -115,7 +110,7 @@ internal sealed class RegionAgent
             }
         }
 
-        return state.Regions.Values.Any(region => region.Goal is not null || region.Creator != 0);
+        return state.Rescue > 0 || state.Regions.Values.Any(region => region.Goal is not null || region.Creator != 0);
     }
 
     private List<ulong> FindLed() =>
@@ -135,7 +130,7 @@ internal sealed class RegionAgent
     }
 
     // A new region begins with this store as its only voter.
-    private async Task CreateAsync(PlacementState state, CancellationToken stopping)
+    private async Task CreateAndDeleteAsync(PlacementState state, ulong generation, CancellationToken stopping)
     {
         if (_host is not { Store.Identity: { } self, Groups: { } groups })
         {
@@ -144,8 +139,15 @@ internal sealed class RegionAgent
 
         foreach (var region in state.FindRegionsToCreate(self.Store.Value, self.Incarnation.ToString()))
         {
-            await groups.CreateAsync(
-                RegionNumber.ToGroup(region), StoreHost.VotersOn([self.Store.Value]), stopping).ConfigureAwait(false);
+            var alone = StoreHost.VotersOn([self.Store.Value]);
+            var first = new Configuration(
+                [.. alone.Voters], [], [], [], autoLeave: false, [.. alone.Members], generation);
+            await groups.CreateAsync(RegionNumber.ToGroup(region), first, stopping).ConfigureAwait(false);
+        }
+
+        foreach (var lost in state.LostRegions.Select(RegionNumber.ToGroup).Where(group => groups.TryGet(group, out _)))
+        {
+            await groups.AbandonAsync(lost, stopping).ConfigureAwait(false);
         }
     }
 

@@ -21,6 +21,7 @@ internal sealed class RegionReporter
     // The latest measurements of the regions that this store leads.
     private readonly Dictionary<ulong, (RegionLoad.Measured Load, long PerSecond)> _measured = [];
     private long _measuredAt;
+    private long _measuredBytes;
 
     /// <summary>A reporter for the regions of a store.</summary>
     public RegionReporter(StoreHost host, RegionStore regions, KeyValueOptions options)
@@ -31,11 +32,19 @@ internal sealed class RegionReporter
         _measuredAt = host.Time.GetTimestamp();
     }
 
-    /// <summary>Measures the load of the regions that this store leads, since the previous call.</summary>
-    public void Measure(IReadOnlyCollection<ulong> led)
+    /// <summary>
+    /// Measures the load of the regions that this store leads, every 10 s. After many writes it does so earlier, or
+    /// regions would be far too large when they split.
+    /// </summary>
+    public bool MaybeMeasure(IReadOnlyCollection<ulong> led)
     {
-        var seconds = Math.Max(_host.Time.GetElapsedTime(_measuredAt).TotalSeconds, 1);
-        _measuredAt = _host.Time.GetTimestamp();
+        var (seconds, written) = (_host.Time.GetElapsedTime(_measuredAt).TotalSeconds, _regions.Database.WrittenBytes);
+        if (seconds < (written - _measuredBytes > _options.Placement.SplitBytes / 8 ? 1 : 10))
+        {
+            return false;
+        }
+
+        (_measuredAt, _measuredBytes) = (_host.Time.GetTimestamp(), written);
         _measured.Clear();
         foreach (var region in led)
         {
@@ -46,6 +55,8 @@ internal sealed class RegionReporter
                 _measured[region] = (load, (long)(load.Requests / seconds));
             }
         }
+
+        return true;
     }
 
     /// <summary>Returns a region as this store sees it now; null if it has no replica.</summary>

@@ -1,0 +1,8 @@
+namespace Sampan.Placement.Queries;
+
+/// <summary>Lists what only administrators can improve, as sentences.</summary>
+public sealed record ListWarnings : IQuery<PlacementState, string[]>
+{
+    /// <inheritdoc/>
+    public string[] Read(PlacementState state) => state.Warnings;
+}

@@ -1,0 +1,210 @@
+using Sampan.Base;
+using Sampan.Composition;
+using Sampan.GroupAccess;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Placement.Commands;
+using Sampan.Placement.State;
+using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Machine.Rescue;
+using Sampan.Regions.Machine.State;
+using Sampan.Routing;
+using Sampan.Sessions;
+
+namespace Sampan.Regions.Agents;
+
+/// <summary>
+/// Executes <see cref="RescueSteps"/> on the placement leader. After a <see cref="RaftException"/>, the caller begins
+/// again with a new object.
+/// </summary>
+internal sealed class RegionRescue(
+    StoreHost host, IGroupDirectory groups, IRaftGroup placement, CommandClient<PlacementState> client, LeaderTerm term)
+{
+    private static readonly TimeSpan _requestTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(200);
+
+    private readonly PlacementReader _reader = new();
+    private readonly Configuration _cluster = placement.Status.Configuration;
+
+    // The most advanced replica of each region; null if no store has one.
+    private readonly SortedDictionary<ulong, Claim?> _found = [];
+    private PlacementState _state = new();
+
+    // Above all versions and revisions so far. It begins with the time in microseconds, so it is also above those that
+    // were lost: clients accept the new owners, and fencing tokens still rise.
+    private ulong _version = (ulong)(host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / 10;
+
+    /// <summary>Returns when each key has one owner, or when the rescue has ended with a reason why not.</summary>
+    public async Task RunAsync()
+    {
+        _state = await _reader.ReadAsync(placement, term.Ended).ConfigureAwait(false);
+        var isRecovery = _cluster.RecoveryGeneration != _state.RecoveryGeneration;
+        await ProposeAsync(new BeginRescue("the cluster was recovered from one member")).ConfigureAwait(false);
+        var stores = _cluster.Members.ToArray().Select(member => member.Store).ToArray();
+        var absent = stores.Where(store => store != Self && host.Transport?.IsConnected(store) != true).ToArray();
+        if (absent.Length > 0 && !isRecovery)
+        {
+            var failure = $"there is no connection to {_state.NamesOf(absent.Select(store => store.Value))}, which may "
+                + "have the newest data. Start each member, or remove it if it is lost";
+            await ProposeAsync(new EndRescue([], 0, 0, failure)).ConfigureAwait(false);
+            return;
+        }
+
+        var claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
+        var recovered = isRecovery ? ++_version : 0;
+        while (RescueSteps.FindNext(claims, recovered) is var step && (step is not null || !AreReported(claims)))
+        {
+            await (step switch
+            {
+                RescueStep.Repair repair => RepairAsync(repair),
+                RescueStep.Copy copy => CopyAsync(copy),
+                _ => Task.Delay(_interval, host.Time, term.Ended),
+            }).ConfigureAwait(false);
+            claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
+        }
+
+        ulong[] lost = [.. _found.Where(found => found.Value?.IsLost != false).Select(found => found.Key)];
+        await ProposeAsync(new EndRescue(lost, _cluster.RecoveryGeneration, recovered)).ConfigureAwait(false);
+    }
+
+    private StoreId Self => host.Store?.Identity.Store ?? default;
+
+    // Clients find the new owners by the reports.
+    private bool AreReported(List<Claim> claims) => claims.All(claim => claim.IsLost
+        || _state.Regions.GetValueOrDefault(RegionNumber.Of(claim.Region))?.Report?.Version >= claim.Report.Version);
+
+    // Other regions can move keys meanwhile, so a key could seem to have no owner. Each change of a range raises the
+    // version. So if two readings have the same versions, all regions were in this state at one time.
+    private async Task<List<Claim>> ReadClaimsAsync(StoreId[] stores)
+    {
+        for (List<Claim>? before = null; ;)
+        {
+            await placement.ReadAsync(_reader, ReadConsistency.Linearizable, term.Ended).ConfigureAwait(false);
+            _state = await _reader.ReadAsync(placement, term.Ended).ConfigureAwait(false);
+            await FindReplicasAsync(stores).ConfigureAwait(false);
+            var claims = new List<Claim>();
+            foreach (var found in _found.Values.OfType<Claim>())
+            {
+                var read = found.IsLost ? null : await Open(found.Region)
+                    .ReadAsync(RegionFormat.Describe(), ReadConsistency.Linearizable, term.Ended).ConfigureAwait(false);
+                claims.Add(found with { Report = read?.Region ?? found.Report });
+                _version = Math.Max(_version, Math.Max(claims[^1].Report.Version, claims[^1].Report.Revision));
+            }
+
+            if (before?.Select(VersionOf).SequenceEqual(claims.Select(VersionOf)) == true)
+            {
+                return claims;
+            }
+
+            before = claims;
+        }
+
+        static (GroupId, ulong) VersionOf(Claim claim) => (claim.Region, claim.Report.Version);
+    }
+
+    // After a recovery, the placement group may not know all regions of this store.
+    private async Task FindReplicasAsync(StoreId[] stores)
+    {
+        var all = _state.Regions.Keys.Union(groups.List().Select(group => RegionNumber.Of(group.Id)))
+            .Append(RegionNumber.First).Except([0UL, .. _state.LostRegions, .. _found.Keys]).ToArray();
+        foreach (var region in all)
+        {
+            var known = _state.Regions.GetValueOrDefault(region);
+            _version = Math.Max(_version, known?.Report?.Version ?? 0);
+            var replicas = await Task.WhenAll(stores.Select(store => ReadReplicaAsync(store, region)))
+                .ConfigureAwait(false);
+            var best = replicas.Where(replica => replica.Claim is not null).OrderByDescending(replica => replica.Index)
+                .Select(replica => replica.Claim).FirstOrDefault();
+
+            // A recovered member without the first region creates it again, with all keys and no values.
+            var isAnew = best?.Report is { Version: 1, Revision: 0, Range: not null } && known?.Report?.Version > 1;
+            if (best is not null || !stores.Contains(new StoreId(known?.Creator ?? 0)))
+            {
+                _found.Add(region, isAnew ? null : best);
+            }
+        }
+    }
+
+    private async Task<(Claim? Claim, ulong Index)> ReadReplicaAsync(StoreId store, ulong region)
+    {
+        try
+        {
+            var group = RegionNumber.ToGroup(region);
+            var (members, read) = await groups.ReadReplicaAsync(store, group, RegionFormat.Describe(), term.Ended)
+                .ConfigureAwait(false);
+            var report = RegionResult.TryDecode(read.Answer)?.Region ?? throw Unreadable(store);
+            var isLost = !HasMajority(members, members.Voters)
+                || (members.IsJoint && !HasMajority(members, members.VotersOutgoing));
+            return (new Claim(group, report, store, isLost), read.Applied.Index);
+        }
+        catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownGroup)
+        {
+            return default;
+        }
+    }
+
+    // A store that lost its data and was added again has another incarnation.
+    private bool HasMajority(Configuration region, ReadOnlySpan<ReplicaId> voters) =>
+        region.RecoveryGeneration == _cluster.RecoveryGeneration && voters.Length < 2 * voters.ToArray().Count(
+            voter => region.TryGetMember(voter, out var member) && _cluster.Members.ToArray().Any(
+                store => store.Store == member.Store && (store.Incarnation == member.Incarnation
+                    || !store.Incarnation.IsBound || !member.Incarnation.IsBound)));
+
+    private async Task RepairAsync(RescueStep.Repair step)
+    {
+        var (region, report, _, _) = step.Region;
+        if (report.Range is { } range && step.Kept?.Includes(range) != true)
+        {
+            await ProposeAsync(new RecordRescue(
+                RegionNumber.Of(region),
+                Creator: 0,
+                $"keep {KeyBounds.Of(step.Kept)?.ToString() ?? "none"} of {KeyBounds.Of(range)}",
+                "other regions have newer values of the other keys")).ConfigureAwait(false);
+        }
+
+        await Open(region)
+            .MoveAsync(RegionFormat.Repair(report.Version, step.Kept, step.IsOwner ? ++_version : 0), term.Ended)
+            .ConfigureAwait(false);
+    }
+
+    private async Task CopyAsync(RescueStep.Copy step)
+    {
+        // A region that is being created, or that moves keys, cannot get any yet.
+        if (step.Region is null ? _state.Regions.Values.Any(region => region.Creator == Self.Value)
+            : step.Region.Report.Move is not null)
+        {
+            await Task.Delay(_interval, host.Time, term.Ended).ConfigureAwait(false);
+            return;
+        }
+
+        var reason = step.Source is not { } source ? "no member has a copy of these keys: their values are lost"
+            : $"{_state.NameOf(source.Store.Value)} has their newest copy, in region {RegionNumber.Of(source.Region)}; "
+                + "the last writes may be missing";
+        await ProposeAsync(step.Region is { } known
+            ? new RecordRescue(RegionNumber.Of(known.Region), 0, $"add {KeyBounds.Of(step.Keys)}", reason)
+            : new RecordRescue(0, Self.Value, "create it", "no region has a majority")).ConfigureAwait(false);
+        var search = new ChunkSearch { IsAtEnd = step.IsBefore, BytesMax = host.CommandBytesMax / 3 * 2 };
+        for (var rest = (KeyRange?)step.Keys; step.Region is { } target && rest is { } keys;)
+        {
+            var copy = new OpenMove(target.Region, _version += 2, keys);
+            var entry = step.Source is not { } from
+                ? IngestEntry.EncodeCopy(copy, new RegionKeys(target.Region), view: null)
+                : (await groups.ReadReplicaAsync(
+                    from.Store, from.Region, RegionFormat.CopyChunk(copy, search), term.Ended)
+                    .ConfigureAwait(false)).Read.Answer;
+            var chunk = IngestEntry.ChunkOf(entry) ?? throw Unreadable(step.Source?.Store ?? Self);
+            var result = await Open(target.Region).MoveAsync(entry, term.Ended).ConfigureAwait(false);
+            rest = result.Outcome is { IsMoved: true } end && end.Move == copy.Version ? keys.Without(chunk) : null;
+        }
+    }
+
+    private RaftException Unreadable(StoreId store) => new(
+        RaftErrorCode.ReadFailed, RequestOutcome.NotApplied, $"{_state.NameOf(store.Value)} runs another release");
+
+    private RegionClient Open(GroupId region) => new(new LocalChannel(region, host), _requestTimeout, host.Time);
+
+    private ValueTask<TResult> ProposeAsync<TResult>(ICommand<PlacementState, TResult> command) =>
+        client.ProposeAsync(command, term.Token, term.Ended);
+}
