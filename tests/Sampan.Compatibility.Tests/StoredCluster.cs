@@ -6,7 +6,6 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Sampan.Cli;
 using Sampan.Protocol.Etcd;
-using Sampan.Protocol.Mvcc;
 using Sampan.Tidy.Tests.Core;
 
 namespace Sampan.Compatibility.Tests;
@@ -42,7 +41,8 @@ internal static class StoredCluster
             StoredArchive.Extract(Path.Combine(source, "data.tar.br"), work);
             members.AddRange(Enumerable.Range(1, Count).Select(number => Start(command, number, work)));
             await Task.WhenAll(members.Select(ServingAsync));
-            var difference = await CompareAsync(source);
+            var difference = await CompareAsync(source) ?? await StoredRegions.CompareAsync(
+                source, Enumerable.Range(1, Count).Select(number => Url(ClientPort + number)));
             Console.WriteLine(difference ?? Success);
             return difference is null ? 0 : 1;
         }
@@ -182,7 +182,8 @@ internal static class StoredCluster
                 Revision = document.RootElement.GetProperty("header").GetProperty("revision").GetInt64(),
             },
         };
-        response.Kvs.AddRange(document.RootElement.GetProperty("kvs").EnumerateArray().Select(pair => new KeyValue
+        var pairs = document.RootElement.GetProperty("kvs").EnumerateArray();
+        response.Kvs.AddRange(pairs.Select(pair => new Protocol.Mvcc.KeyValue
         {
             Key = ByteString.CopyFrom(pair.GetProperty("key").GetBytesFromBase64()),
             CreateRevision = pair.GetProperty("create_revision").GetInt64(),
