@@ -61,6 +61,17 @@ public sealed class SampleTests(SamplePackages packages) : IDisposable
     }
 
     [Fact]
+    public async Task A_program_for_Alpine_gets_the_RocksDB_for_musl()
+    {
+        var folder = SamplePackages.CopyOf("KeyValues", packages.NewFolder());
+        await packages.BuildAsync(
+            folder, "publish", "-r", "linux-musl-x64", "--no-self-contained", "-p:UseAppHost=false", "-o", "out");
+        var library = Assert.Single(Directory.GetFiles(Path.Combine(folder, "out"), "librocksdb*"));
+        Assert.Equal("librocksdb.so", Path.GetFileName(library));
+        Assert.NotEqual(-1, (await File.ReadAllBytesAsync(library)).AsSpan().IndexOf("libc.musl-x86_64.so.1"u8));
+    }
+
+    [Fact]
     public async Task One_instance_prints_and_another_continues_when_it_is_killed()
     {
         var stores = await StartClusterAsync("Elector");
