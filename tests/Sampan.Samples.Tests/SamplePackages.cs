@@ -16,17 +16,17 @@ public sealed class SamplePackages : IAsyncLifetime
 
     private static readonly string[] _packed =
     [
-        "Alarms", "Aspire.Hosting", "AspNetCore", "Base", "ClusterTesting", "Commands", "Configuration", "Discovery",
-        "Discovery.Server", "Embedding", "Engine", "Etcd", "Etcd.Machine", "Etcd.Runtime", "EtcdClient", "Grpc",
-        "Hosting", "Io", "KeyValues", "Linearizability", "Locks", "Model", "MultiRaft", "MultiRaft.Abstractions",
-        "Mvcc", "Placement", "Protocol", "Raft", "Regions", "Regions.Machine", "RocksDb", "Sagas",
-        "Sagas.EntityFrameworkCore", "Server", "Services", "Simulation", "Storage", "Store", "Templates", "Testing",
-        "Transport",
+        "Alarms", "Aspire.Hosting", "AspNetCore", "Base", "Client", "ClusterTesting", "Commands", "Configuration",
+        "Discovery", "Discovery.Server", "Embedding", "Engine", "Etcd", "Etcd.Machine", "Etcd.Runtime", "EtcdClient",
+        "Grpc", "Hosting", "Io", "KeyValues", "Linearizability", "Locks", "Model", "MultiRaft",
+        "MultiRaft.Abstractions", "Mvcc", "Placement", "Protocol", "Raft", "Regions", "Regions.Machine", "RocksDb",
+        "Sagas", "Sagas.EntityFrameworkCore", "Server", "Services", "Simulation", "Storage", "Store", "Templates",
+        "Testing", "Transport",
     ];
 
     private static readonly string[] _samples =
     [
-        "Bank/Bank", "Bank/Transfers", "Counter", "EmbeddedKv", "Elector", "Invoices", "KeyValues",
+        "Bank/Bank", "Bank/Transfers", "Counter", "EmbeddedKv", "Elector", "Grains", "Invoices", "KeyValues",
         "Orders/Orders", "Orders/Payments", "Orders/AppHost",
     ];
 
