@@ -31,16 +31,28 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         var endpoints = Quoted().Match(await dev.LineAsync("$env:ETCDCTL_ENDPOINTS = ")).Value;
         var kill = await dev.LineAsync("taskkill /F /PID ");
         Assert.Equal("exit 0\nOK\n", await Etcdctl.RunAsync(endpoints, "put greeting hello"));
+        string[] addresses = [.. endpoints.Split(',').Select(endpoint => $"http://{endpoint}")];
+        using var client = Connect(addresses);
+        await dev.WhileRunningAsync(client.KeyValues().AddAsync("visits", 1).AsTask());
 
         await wine.RunAsync(Wine.Program, "taskkill", "/F", "/PID", Number().Match(kill).Value);
         await dev.LineAsync("was killed. It is restarted.");
         Assert.Equal("exit 0\ngreeting\nhello\n", await Etcdctl.RunAsync(endpoints, "get greeting"));
+        Assert.Equal(2, await dev.WhileRunningAsync(client.KeyValues().AddAsync("visits", 1).AsTask()));
         await dev.LineAsync(" is back as process ");
+        foreach (var address in addresses)
+        {
+            // Each store reads its own RocksDB.
+            using var one = Connect(address);
+            var found = await dev.WhileRunningAsync(one.KeyValues().GetAsync("visits").AsTask());
+            Assert.Equal("2", found?.Value.ToString());
+        }
 
         // Wine turns the signal into Ctrl-C.
         using var interrupt = Process.Start("kill", ["-INT", dev.Id.ToString(CultureInfo.InvariantCulture)]);
         Assert.Equal(0, await dev.EndAsync());
         Assert.True(File.Exists(Path.Combine(wine.Drive, "Program Data", "try", "store1", "store.json")));
+        Assert.NotEmpty(Directory.GetFiles(Path.Combine(wine.Drive, "Program Data/try/store1/regions"), "*.sst"));
     }
 
     [WineFact]
@@ -54,6 +66,10 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         Assert.Contains("all keys, revisions and hashes are equal", output, StringComparison.Ordinal);
         await wine.StopAsync();
     }
+
+    // The limit only ends a request that hangs.
+    private static SampanClient Connect(params string[] addresses) =>
+        new(new SampanClientOptions { Addresses = addresses, RequestTimeout = TimeSpan.FromMinutes(3) });
 
     [GeneratedRegex("(?<=\")[^\"]+", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Quoted();
