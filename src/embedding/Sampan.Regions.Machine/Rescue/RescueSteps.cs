@@ -19,8 +19,8 @@ internal static class RescueSteps
     /// <summary>Finds the next step; null if each key has one owner, which has a majority.</summary>
     /// <param name="claims">The states of all regions that have a replica, at one point in time.</param>
     /// <param name="recovered">
-    /// After a recovery, the version that all regions must reach, because clients can know versions that were lost. Then
-    /// no moves are running. Otherwise 0.
+    /// After a recovery, the version that all regions must reach, because clients can know versions that were lost.
+    /// Then no moves are running. Otherwise 0.
     /// </param>
     public static RescueStep? FindNext(IReadOnlyList<Claim> claims, ulong recovered)
     {
