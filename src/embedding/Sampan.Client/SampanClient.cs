@@ -107,14 +107,8 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     /// <summary>
     /// Returns the key-value store of <c>sampan server</c>. All callers share one object.
     /// </summary>
-    public KeyValueStore KeyValues() => (KeyValueStore)_groups.GetOrAdd(
-        0,
-        static (_, client) => new KeyValueStore(
-            new RegionDirectory(
-                group => client.NewChannel(group.Value), client._requestTimeout, client._time),
-            client._requestTimeout,
-            client._time),
-        this);
+    public KeyValueStore KeyValues() =>
+        (KeyValueStore)_groups.GetOrAdd(0, static (_, client) => client.NewKeyValues(), this);
 
     /// <summary>Closes the connections. Waiting requests fail.</summary>
     public void Dispose()
@@ -130,6 +124,18 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     {
         Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    // Requests to all regions share calls.
+    private KeyValueStore NewKeyValues()
+    {
+        var timeout = GroupChannel.AttemptTimeoutOf(_requestTimeout, _endpoints.Length);
+        var batches = _endpoints.ToDictionary(one => one, one => new RequestBatches(one, timeout, _time));
+        var directory = new RegionDirectory(
+            group => new GroupChannel(group.Value, _endpoints, _requestTimeout, _time) { Batches = batches },
+            _requestTimeout,
+            _time);
+        return new KeyValueStore(directory, _requestTimeout, _time);
     }
 
     private GroupChannel NewChannel(ulong group) => new(group, _endpoints, _requestTimeout, _time);

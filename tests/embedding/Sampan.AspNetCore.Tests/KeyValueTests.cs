@@ -26,4 +26,57 @@ public sealed class KeyValueTests : IDisposable
         var found = await channel.CreateCallInvoker().AsyncUnaryCall(get, host: null, default, [10, 1, (byte)'a']);
         Assert.Equal(1, new Bytes(found).ToString().Split("value").Length - 1);
     }
+
+    [Fact]
+    public async Task Each_write_of_a_batch_takes_effect_once_although_answers_are_lost()
+    {
+        const int Callers = 300;
+        await using var host = await StoreHost.StartAsync(_folder, groups: groups => groups.AddKeyValues());
+        using var handler = new LossyHandler();
+        await using var client = new SampanClient(new SampanClientOptions
+        {
+            Addresses = { host.Address },
+            RequestTimeout = TimeSpan.FromMinutes(2),
+            Channel = channel => channel.HttpHandler = handler,
+        });
+        var store = client.KeyValues();
+        var sums = await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => store.AddAsync("sum", 1).AsTask()));
+        Assert.Equal(Enumerable.Range(1, Callers).Select(sum => (long)sum), sums.Order());
+        Assert.Equal($"{Callers}", (await store.GetAsync("sum"))?.Value.ToString());
+        Assert.True(handler.Lost > 0);
+    }
+
+    [Fact]
+    public async Task Each_read_of_a_batch_gets_its_value_although_all_are_larger_than_a_message()
+    {
+        await using var host = await StoreHost.StartAsync(_folder, groups: groups => groups.AddKeyValues());
+        await using var client = new SampanClient(
+            new SampanClientOptions { Addresses = { host.Address }, RequestTimeout = TimeSpan.FromMinutes(2) });
+        var store = client.KeyValues();
+        int[] sizes = [.. Enumerable.Range(1_000_000, 8)];
+        await Task.WhenAll(sizes.Select(size => store.PutAsync($"{size}", new byte[size]).AsTask()));
+        var found = await store.GetAsync([.. sizes.Select(size => (Bytes)$"{size}")]);
+        Assert.Equal(sizes, found.Select(one => one?.Value.Length ?? 0));
+    }
+
+    [Fact]
+    public async Task An_item_of_a_batch_fails_alone_and_too_many_are_refused()
+    {
+        await using var host = await StoreHost.StartAsync(_folder, groups: groups => groups.AddKeyValues());
+        var raw = Marshallers.Create(static (byte[] message) => message, static message => message);
+        var batch = new Method<byte[], byte[]>(MethodType.ServerStreaming, "sampan.v1.Groups", "Batch", raw, raw);
+        using var channel = GrpcChannel.ForAddress(host.Address);
+        Assert.Equal(128, (await SendAsync(128)).Split("does not declare it").Length - 1);
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => SendAsync(129));
+        Assert.Equal("the batch has 129 items; at most 128 are allowed", refusal.Status.Detail);
+
+        // The items are field 1, and each has group 99 as its field 1.
+        async Task<string> SendAsync(int items)
+        {
+            byte[] request = [.. Enumerable.Repeat<byte[]>([10, 2, 8, 99], items).SelectMany(item => item)];
+            using var call = channel.CreateCallInvoker().AsyncServerStreamingCall(batch, host: null, default, request);
+            var responses = await call.ResponseStream.ReadAllAsync().ToListAsync();
+            return string.Concat(responses.Select(response => new Bytes(response)));
+        }
+    }
 }

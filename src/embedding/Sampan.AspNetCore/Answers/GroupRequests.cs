@@ -21,6 +21,15 @@ namespace Sampan.Answers;
 internal sealed class GroupRequests(
     StoreHost host, ulong store, Func<GroupId, GroupRange?> find, Func<GroupId, IGroupChannel> open)
 {
+    private const int ItemsMax = 128;
+
+    // Clients limit the size of a message, so large answers do not share one.
+    private const int ResponseBytesMax = 64 * 1024;
+
+    // Answers that leave together cost less, and the next requests of their callers arrive together again. The limit
+    // keeps a group without a leader from delaying others.
+    private static readonly TimeSpan _answerDelayMax = TimeSpan.FromMilliseconds(10);
+
     /// <summary>Proposes a command once.</summary>
     public async Task<ProposeResponse> ProposeAsync(ProposeRequest request, CancellationToken cancellation)
     {
@@ -46,6 +55,51 @@ internal sealed class GroupRequests(
             AppliedTerm = read.Applied.Term,
             AppliedIndex = read.Applied.Index,
         };
+    }
+
+    /// <summary>Executes all items at once, and sends the answers that are ready together.</summary>
+    /// <param name="request">The items.</param>
+    /// <param name="refuse">Returns why the caller may not make a request; null if it may.</param>
+    /// <param name="send">Sends some answers.</param>
+    /// <param name="cancellation">Ends the call.</param>
+    public async Task BatchAsync(
+        BatchRequest request,
+        Func<BatchItem, string?> refuse,
+        Func<BatchResponse, Task> send,
+        CancellationToken cancellation)
+    {
+        if (request.Items.Count > ItemsMax)
+        {
+            throw new RaftException(
+                RaftErrorCode.InvalidRequest,
+                RequestOutcome.NotApplied,
+                $"the batch has {request.Items.Count} items; at most {ItemsMax} are allowed");
+        }
+
+        List<Task<BatchAnswer>> waiting =
+            [.. request.Items.Select((item, position) => AnswerAsync(item, position, refuse(item), cancellation))];
+        while (waiting.Count > 0)
+        {
+            await Task.WhenAny(waiting).ConfigureAwait(false);
+            Task all = Task.WhenAll(waiting);
+            await all.WaitAsync(_answerDelayMax, host.Time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var (response, bytes, left) = (new BatchResponse(), 0, new List<Task<BatchAnswer>>());
+            foreach (var answer in waiting)
+            {
+                if (!answer.IsCompleted || bytes > ResponseBytesMax)
+                {
+                    left.Add(answer);
+                    continue;
+                }
+
+                response.Answers.Add(await answer.ConfigureAwait(false));
+                bytes += response.Answers[^1].Result.Length;
+            }
+
+            waiting = left;
+            await send(response).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Describes this store's replica.</summary>
@@ -104,7 +158,9 @@ internal sealed class GroupRequests(
     ];
 
     /// <summary>Converts a failure of a group.</summary>
-    public FailedCall Explain(ulong group, RaftException failure) => new(
+    public FailedCall Explain(ulong group, RaftException failure) => new(Clarify(group, failure));
+
+    private RaftException Clarify(ulong group, RaftException failure) =>
         failure.Code != RaftErrorCode.UnknownGroup || find(new GroupId(group)) is not null ? failure
         // Waiting for such a group is useless, because no store creates it.
         : new RaftException(
@@ -113,7 +169,50 @@ internal sealed class GroupRequests(
             $"there is no group {new GroupId(group)}: the program of the store does not declare it")
         {
             IsFinal = true,
-        });
+        };
+
+    private async Task<BatchAnswer> AnswerAsync(
+        BatchItem item, int position, string? refusal, CancellationToken cancellation)
+    {
+        var (group, answer) = (new GroupId(item.Group), new BatchAnswer { Item = position, Store = store });
+        try
+        {
+            if (refusal is not null)
+            {
+                throw new RaftException(RaftErrorCode.AccessDenied, RequestOutcome.NotApplied, refusal);
+            }
+
+            Check(group, item.Request, isCommand: !item.IsQuery);
+            if (item.IsQuery)
+            {
+                var consistency = item.IsLocal ? ReadConsistency.Local : ReadConsistency.Linearizable;
+                var read = await open(group).ReadAsync(item.Request.Memory, consistency, cancellation)
+                    .ConfigureAwait(false);
+                answer.Result = UnsafeByteOperations.UnsafeWrap(read.Answer);
+                (answer.AppliedTerm, answer.AppliedIndex) = (read.Applied.Term, read.Applied.Index);
+            }
+            else
+            {
+                var result = await open(group).ProposeAsync(item.Request.Memory, term: null, cancellation)
+                    .ConfigureAwait(false);
+                answer.Result = UnsafeByteOperations.UnsafeWrap(result);
+            }
+        }
+        catch (RaftException exception)
+        {
+            var failure = Clarify(item.Group, exception);
+            answer.Failure = new BatchFailure
+            {
+                Code = (uint)failure.Code,
+                Outcome = (uint)failure.Outcome,
+                IsFinal = failure.IsFinal,
+                Message = failure.Message,
+            };
+        }
+
+        answer.Leader = LeaderOf(group).Value;
+        return answer;
+    }
 
     private IRaftGroup Find(ulong group) => new LocalChannel(new GroupId(group), host).Group;
 

@@ -23,6 +23,18 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
         AnswerAsync(request.Group, context, ended => _requests.ReadAsync(request, ended));
 
     /// <inheritdoc/>
+    public override Task Batch(
+        BatchRequest request, IServerStreamWriter<BatchResponse> responseStream, ServerCallContext context) =>
+        CallAnswers.RunAsync(
+            context,
+            async ended =>
+            {
+                await _requests.BatchAsync(request, _ => null, responseStream.WriteAsync, ended).ConfigureAwait(false);
+                return true;
+            },
+            failure => new FailedCall(failure));
+
+    /// <inheritdoc/>
     public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context) =>
         AnswerAsync(request.Group, context, _ => Task.FromResult(_requests.Describe(request)));
 

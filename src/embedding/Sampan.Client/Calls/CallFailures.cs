@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using Grpc.Core;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Wire;
 
 namespace Sampan.Calls;
 
@@ -46,6 +47,15 @@ internal static class CallFailures
         var (code, outcome, reason) = Explain(failure.Status, address);
         return new RaftException(code, outcome, reason, failure);
     }
+
+    /// <summary>Returns what the group reported for an item of a batch.</summary>
+    public static RaftException Of(BatchFailure failure) => new(
+        (RaftErrorCode)failure.Code,
+        failure.Outcome == 0 ? RequestOutcome.NotApplied : RequestOutcome.Unknown,
+        failure.Message)
+    {
+        IsFinal = failure.IsFinal,
+    };
 
     private static (RaftErrorCode Code, RequestOutcome Outcome, string Reason) Explain(Status status, string address)
     {

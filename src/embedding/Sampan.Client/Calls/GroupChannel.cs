@@ -28,9 +28,19 @@ internal sealed class GroupChannel : IGroupChannel
     {
         _group = group;
         _route = new GroupRoute(endpoints, time);
-        _attemptTimeout = requestTimeout / Math.Min(endpoints.Count, AttemptsPerTimeout);
+        _attemptTimeout = AttemptTimeoutOf(requestTimeout, endpoints.Count);
         _time = time;
     }
+
+    /// <summary>
+    /// Carry the proposals and reads to each endpoint. Null if each has its own call, which stores of all releases
+    /// understand.
+    /// </summary>
+    public IReadOnlyDictionary<StoreEndpoint, RequestBatches>? Batches { get; init; }
+
+    /// <summary>Returns how long one endpoint may take to answer.</summary>
+    public static TimeSpan AttemptTimeoutOf(TimeSpan requestTimeout, int endpoints) =>
+        requestTimeout / Math.Min(endpoints, AttemptsPerTimeout);
 
     /// <inheritdoc/>
     public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
@@ -42,7 +52,14 @@ internal sealed class GroupChannel : IGroupChannel
         }
 
         // The bytes are copied, because a canceled call may still read them.
-        var request = new ProposeRequest { Group = _group, Command = ByteString.CopyFrom(command.Span) };
+        var bytes = ByteString.CopyFrom(command.Span);
+        if (Batches is { } batches)
+        {
+            var item = new BatchItem { Group = _group, Request = bytes };
+            return (await SendAsync(batches, item, cancellation).ConfigureAwait(false)).Result.Memory;
+        }
+
+        var request = new ProposeRequest { Group = _group, Command = bytes };
         var response = await SendAsync(
             request,
             static (endpoint, request, options) => endpoint.Client.ProposeAsync(request, options),
@@ -56,12 +73,15 @@ internal sealed class GroupChannel : IGroupChannel
     public async ValueTask<ReadResult> ReadAsync(
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation)
     {
-        var request = new ReadRequest
+        var (bytes, isLocal) = (ByteString.CopyFrom(query.Span), consistency == ReadConsistency.Local);
+        if (Batches is { } batches)
         {
-            Group = _group,
-            Query = ByteString.CopyFrom(query.Span),
-            IsLocal = consistency == ReadConsistency.Local,
-        };
+            var item = new BatchItem { Group = _group, Request = bytes, IsQuery = true, IsLocal = isLocal };
+            var read = await SendAsync(batches, item, cancellation).ConfigureAwait(false);
+            return new ReadResult(new LogId(read.AppliedTerm, read.AppliedIndex), read.Result.Memory, View: null);
+        }
+
+        var request = new ReadRequest { Group = _group, Query = bytes, IsLocal = isLocal };
         var response = await SendAsync(
             request,
             static (endpoint, request, options) => endpoint.Client.ReadAsync(request, options),
@@ -178,6 +198,18 @@ internal sealed class GroupChannel : IGroupChannel
         Func<TResponse, bool>? isSufficient = null)
         where TResponse : class => TryAllAsync(
             endpoint => SendAsync(endpoint, request, send, limit, cancellation), hasEffect, isSufficient);
+
+    private Task<BatchAnswer> SendAsync(
+        IReadOnlyDictionary<StoreEndpoint, RequestBatches> batches, BatchItem item, CancellationToken cancellation) =>
+        TryAllAsync(
+            async endpoint =>
+            {
+                var answer = await batches[endpoint].SendAsync(item).WaitAsync(cancellation).ConfigureAwait(false);
+                _route.Answered(endpoint, answer.Store, answer.Leader);
+                return answer.Failure is { } failure ? throw CallFailures.Of(failure) : answer;
+            },
+            hasEffect: !item.IsQuery,
+            isSufficient: null);
 
     // Asks one endpoint after the other until a store accepts the request.
     private async Task<TResponse> TryAllAsync<TResponse>(

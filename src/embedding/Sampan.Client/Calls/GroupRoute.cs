@@ -29,6 +29,11 @@ internal sealed class GroupRoute
     {
         lock (_gate)
         {
+            if (tried.Count == 0 && _last is { FailedAt: null } last && last.Store == _leader)
+            {
+                return last.Endpoint;
+            }
+
             var isLeaderFound = _leader == 0 || Array.Exists(_candidates, one => one.Store == _leader);
             return _candidates.Where(one => !tried.Contains(one.Endpoint))
                 .MinBy(one => Rank(one, isLeaderFound))?.Endpoint;

@@ -30,6 +30,7 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights)
                 await rights.CheckAsync(call, group, request.Query.Memory, isCommand: false).ConfigureAwait(false);
                 return await requests.ReadAsync(request, call.Cancellation).ConfigureAwait(false);
             }))
+        .Streaming<BatchRequest, BatchResponse>("Batch", BatchAsync)
         .Unary<StatusRequest, StatusResponse>("Status", (request, call) => AnswerAsync(
             request.Group,
             call,
@@ -75,6 +76,25 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights)
         {
             throw new GrpcException(
                 GrpcStatusCode.InvalidArgument, $"group {group} has etcd's data: use `{command}`");
+        }
+    }
+
+    private async Task BatchAsync(
+        GrpcStreamReader<BatchRequest> messages, GrpcStreamWriter<BatchResponse> responses, GrpcCall call)
+    {
+        var request = await messages.ReadAsync().ConfigureAwait(false) ?? new BatchRequest();
+        var user = await rights.FindLimitedAsync(call).ConfigureAwait(false);
+        try
+        {
+            await requests.BatchAsync(
+                request,
+                item => KeyRights.ObjectionTo(user, new GroupId(item.Group), item.Request.Memory, !item.IsQuery),
+                response => responses.WriteAsync(response).AsTask(),
+                call.Cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException exception)
+        {
+            throw Convert(new FailedCall(exception), exception);
         }
     }
 

@@ -16,54 +16,45 @@ internal sealed class KeyRights(GrpcUsers users)
     /// <summary>The beginning of the keys in the permissions of roles.</summary>
     public const string Prefix = "/sampan/kv/";
 
+    private const string NeedsRoot = "permission denied: this needs the role root";
+
     private static readonly byte[] _prefix = [.. "/sampan/kv/"u8];
 
+    /// <summary>Returns why a user of <see cref="FindLimitedAsync"/> may not send a request; null if it may.</summary>
+    public static string? ObjectionTo(AuthUser? user, GroupId group, ReadOnlyMemory<byte> request, bool isCommand) =>
+        user is null ? null
+        : KeyValueGroups.Has(group) && RequestedKeys.Of(group, request, isCommand) is { } keys ? ObjectionTo(user, keys)
+        : NeedsRoot;
+
+    /// <summary>Returns the user of a call; null if the caller may do everything.</summary>
+    public async ValueTask<AuthUser?> FindLimitedAsync(GrpcCall call) =>
+        await users.FindAsync(call).ConfigureAwait(false) is { IsRoot: false } user ? user : null;
+
     /// <summary>Refuses a user without the role <c>root</c>.</summary>
-    public async ValueTask RequireRootAsync(GrpcCall call)
-    {
-        if (await users.FindAsync(call).ConfigureAwait(false) is { IsRoot: false })
-        {
-            throw new GrpcException(GrpcStatusCode.PermissionDenied, "permission denied: this needs the role root");
-        }
-    }
+    public async ValueTask RequireRootAsync(GrpcCall call) =>
+        Refuse(await FindLimitedAsync(call).ConfigureAwait(false) is null ? null : NeedsRoot);
 
     /// <summary>Checks a request to a group.</summary>
-    public async ValueTask CheckAsync(GrpcCall call, GroupId group, ReadOnlyMemory<byte> request, bool isCommand)
-    {
-        var keys = KeyValueGroups.Has(group) ? RequestedKeys.Of(group, request, isCommand) : null;
-        if (keys is null)
-        {
-            await RequireRootAsync(call).ConfigureAwait(false);
-            return;
-        }
-
-        await CheckAsync(call, keys).ConfigureAwait(false);
-    }
+    public async ValueTask CheckAsync(GrpcCall call, GroupId group, ReadOnlyMemory<byte> request, bool isCommand) =>
+        Refuse(ObjectionTo(await FindLimitedAsync(call).ConfigureAwait(false), group, request, isCommand));
 
     /// <summary>Refuses a user who may not use all these keys.</summary>
-    public async ValueTask CheckAsync(GrpcCall call, IEnumerable<RequestedKeys> keys)
-    {
-        if (await users.FindAsync(call).ConfigureAwait(false) is not { IsRoot: false } user)
-        {
-            return;
-        }
+    public async ValueTask CheckAsync(GrpcCall call, IEnumerable<RequestedKeys> keys) =>
+        Refuse(await FindLimitedAsync(call).ConfigureAwait(false) is { } user ? ObjectionTo(user, keys) : null);
 
-        foreach (var one in keys)
+    private static void Refuse(string? objection)
+    {
+        if (objection is not null)
         {
-            Check(user, one);
+            throw new GrpcException(GrpcStatusCode.PermissionDenied, objection);
         }
     }
 
-    private static void Check(AuthUser user, in RequestedKeys wanted)
-    {
-        if (!(wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(wanted.Keys)))
-        {
-            throw new GrpcException(
-                GrpcStatusCode.PermissionDenied,
-                $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} these keys; its role needs "
-                + $"the permission for them behind {Prefix}");
-        }
-    }
+    private static string? ObjectionTo(AuthUser user, IEnumerable<RequestedKeys> keys) => keys
+        .Where(wanted => !(wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(wanted.Keys)))
+        .Select(wanted => $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} these keys; its "
+            + $"role needs the permission for them behind {Prefix}")
+        .FirstOrDefault();
 
     private static KeyRange InEtcd(in KeyRange keys)
     {
