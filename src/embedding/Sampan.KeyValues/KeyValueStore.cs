@@ -22,6 +22,9 @@ namespace Sampan;
 /// </remarks>
 public sealed class KeyValueStore
 {
+    // Many callers end a scan after a few keys.
+    private const int FirstPageKeys = 100;
+
     private readonly RegionRouter _router;
     private readonly TimeProvider _time;
 
@@ -82,8 +85,8 @@ public sealed class KeyValueStore
 
     /// <summary>Returns the keys from one (inclusive) to another one (exclusive), in their order.</summary>
     /// <remarks>
-    /// They are read in pages of up to 1,000 keys or 1 MiB. Each page shows the store at one point in time, the next
-    /// one at a later one.
+    /// They are read in pages of up to 1,000 keys or 1 MiB; the first has up to 100 keys. Each page shows the store at
+    /// one point in time, the next one at a later one.
     /// </remarks>
     /// <param name="from">The first key; empty for the first one of the store.</param>
     /// <param name="to">The key after the last one; empty for all that follow.</param>
@@ -253,9 +256,9 @@ public sealed class KeyValueStore
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var left = to.IsEmpty ? Base.KeyRange.From(from.Memory) : Base.KeyRange.Between(from.Memory, to.Memory);
-        while (!left.IsEmpty)
+        for (var keysMax = FirstPageKeys; !left.IsEmpty; keysMax = RegionLimits.KeysMax)
         {
-            var (page, next) = await ReadPageAsync(left, RegionLimits.KeysMax, isBack, consistency, cancellation)
+            var (page, next) = await ReadPageAsync(left, keysMax, isBack, consistency, cancellation)
                 .ConfigureAwait(false);
             foreach (var found in page)
             {

@@ -92,6 +92,14 @@ public sealed class KeyValueStoreTests
         Assert.Equal("a", (await _store.GetAsync("a"))?.Value.ToString());
     }
 
+    [Fact]
+    public async Task Scan_that_ends_early_reads_a_small_page()
+    {
+        await _store.WriteAsync([.. Enumerable.Range(1000, 1000).Select(key => Put($"{key}", new byte[100]))]);
+        Assert.Equal(10, await _store.ScanAsync("1").Take(10).CountAsync());
+        Assert.InRange(_regions.ReadBytes, 1000, 20_000);
+    }
+
     /// <summary>Regions end between any keys, and pages after 1,000 of them.</summary>
     [Fact]
     public async Task Descending_scan_returns_the_same_keys_in_the_other_order()

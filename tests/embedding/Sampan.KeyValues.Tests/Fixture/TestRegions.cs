@@ -27,6 +27,9 @@ internal sealed class TestRegions : IRegionDirectory
     /// <summary>How often all regions were asked for.</summary>
     public int Listings { get; private set; }
 
+    /// <summary>The size of all answers to queries.</summary>
+    public long ReadBytes { get; private set; }
+
     public static GroupId Id(int region) => RegionNumber.ToGroup(RegionNumber.First + (ulong)region);
 
     public IGroupChannel Open(GroupId region)
@@ -107,7 +110,9 @@ internal sealed class TestRegions : IRegionDirectory
             ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation)
         {
             cancellation.ThrowIfCancellationRequested();
-            return new ValueTask<ReadResult>(new ReadResult(new LogId(1, _index), Answer(query), View: null));
+            var answer = Answer(query);
+            all.ReadBytes += answer.Length;
+            return new ValueTask<ReadResult>(new ReadResult(new LogId(1, _index), answer, View: null));
         }
 
         public ReadOnlyMemory<byte> Apply(ReadOnlyMemory<byte> command)
