@@ -18,6 +18,11 @@ internal sealed class RegionStore : IDisposable
     private static readonly TimeSpan _flushInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
 
+    // RocksDB estimates the size of keys in memory by the mean size of all entries, and those of sessions are small. So
+    // a region would be split late if much of it were not flushed.
+    private const int UnflushedShare = 8;
+    private static readonly TimeSpan _sizeInterval = TimeSpan.FromSeconds(5);
+
     // How long a request of a job may take. Afterwards the job begins again.
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromSeconds(5);
 
@@ -88,6 +93,10 @@ internal sealed class RegionStore : IDisposable
         await host.LeadAsync(RegionNumber.Placement, leader.LeadAsync, stopping).ConfigureAwait(false);
     }
 
+    /// <summary>Whether the bytes that were written since the previous flush, this long ago, need the next.</summary>
+    public bool IsFlushDue(long bytes, TimeSpan age) => bytes >= FlushBytes || (bytes > 0 && age >= _flushInterval)
+        || (bytes >= _options.Placement.SplitBytes / UnflushedShare && age >= _sizeInterval);
+
     /// <inheritdoc/>
     public void Dispose() => Database.Dispose();
 
@@ -109,9 +118,8 @@ internal sealed class RegionStore : IDisposable
                 Space.Check(_dataPath);
             }
 
-            var isDue = written - flushed.Bytes >= FlushBytes
-                || (written > flushed.Bytes && (host.Time.GetElapsedTime(flushed.Time) >= _flushInterval
-                    || Machines.HasUnflushed(host.SnapshotEntries)));
+            var isDue = IsFlushDue(written - flushed.Bytes, host.Time.GetElapsedTime(flushed.Time))
+                || (written > flushed.Bytes && Machines.HasUnflushed(host.SnapshotEntries));
             if (isDue && Machines.TryFlush())
             {
                 flushed = (written, host.Time.GetTimestamp());
