@@ -9,10 +9,13 @@ public sealed record RocksDbOptions
     public required string Folder { get; init; }
 
     /// <summary>
-    /// The memory that regions may use. An eighth is for blocks that were read, an eighth for batches that are not on
-    /// disk yet. The rest is for the page cache and for what .NET needs.
+    /// The memory that regions may use. A quarter is for blocks that were read, up to a half for batches that are not
+    /// on disk yet. The rest is for compactions and for what .NET needs.
     /// </summary>
     public required long MemoryBytes { get; init; }
+
+    /// <summary>The size of each of the four buffers for batches. Larger ones would take longer to search.</summary>
+    internal long BufferBytes => Math.Min(MemoryBytes / 8, 32 << 20);
 
     /// <summary>Throws <see cref="ArgumentException"/> if a setting is invalid.</summary>
     public void Validate()

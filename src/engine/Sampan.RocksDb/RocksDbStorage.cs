@@ -166,18 +166,33 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         // Without a log, only this promises that a crash leaves a prefix of the batches.
         "atomic_flush=true",
         // Writes wait when all buffers are full.
-        $"write_buffer_size={options.MemoryBytes / 32}",
+        $"write_buffer_size={options.BufferBytes}",
         "max_write_buffer_number=4",
+
+        // Each compaction of flushed buffers writes the next level again, so it waits until they are about as large.
+        "level0_file_num_compaction_trigger=8",
+        $"max_bytes_for_level_base={options.BufferBytes * 8}",
+        $"target_file_size_base={options.BufferBytes * 2}",
         // A read sorts the deletions of ranges that are in memory.
         "memtable_max_range_deletions=100",
+
+        // Most keys of a batch are next to the previous ones of their region and kind, which are the first 9 bytes.
+        // RocksDB remembers these places only if one thread inserts at a time.
+        "memtable_insert_with_hint_prefix_extractor=fixed:9",
+        "allow_concurrent_memtable_write=false",
+        "enable_write_thread_adaptive_yield=false",
         "max_background_jobs=2",
+
+        // Most data is in the last level. Data in the others is soon written again.
+        "compression=kNoCompression",
+        "bottommost_compression=kLZ4Compression",
         // The disk gets its work in small parts, so that syncs of the Raft log do not wait for long.
         "bytes_per_sync=1048576",
         // RocksDB's messages, not data.
         "max_log_file_size=1048576",
         "keep_log_file_num=4",
         "block_based_table_factory={"
-        + $"block_cache={options.MemoryBytes / 8};filter_policy=bloomfilter:10:false;"
+        + $"block_cache={options.MemoryBytes / 4};block_size=16384;filter_policy=bloomfilter:10:false;"
         + "index_type=kTwoLevelIndexSearch;partition_filters=true;cache_index_and_filter_blocks=true}");
 
     private static void Add(nint changes, in StorageChange change)

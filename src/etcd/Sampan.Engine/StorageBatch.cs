@@ -46,6 +46,9 @@ public sealed class StorageBatch
         }
     }
 
+    /// <summary>Reserves memory for this many more bytes, which saves copies of a batch that grows.</summary>
+    public void Reserve(int bytes) => Array.Resize(ref _bytes, Math.Max(_bytes.Length, checked(SizeBytes + bytes)));
+
     /// <summary>Removes all changes, and keeps the memory for the next ones.</summary>
     public void Clear()
     {

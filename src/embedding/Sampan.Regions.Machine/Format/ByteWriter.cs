@@ -58,6 +58,9 @@ internal sealed class ByteWriter
         }
     }
 
+    /// <summary>Begins again, with the same memory.</summary>
+    public void Clear() => _bytes.ResetWrittenCount();
+
     /// <summary>Returns a copy of what was written.</summary>
     public byte[] ToArray() => _bytes.WrittenSpan.ToArray();
 }

@@ -21,7 +21,7 @@ internal sealed class RegionSnapshotWriter : ISnapshotWriter
     private readonly IStorageCursor _cursor;
 
     // What the next part begins with: an entry can be larger than a part.
-    private byte[] _rest;
+    private readonly ByteWriter _rest = new();
     private int _written;
     private bool _isStarted;
 
@@ -30,9 +30,7 @@ internal sealed class RegionSnapshotWriter : ISnapshotWriter
     {
         _view = view;
         _cursor = view.Scan(keys.AllButState);
-        var first = new ByteWriter();
-        first.Bytes(state.EncodeAt(appliedIndex: 0));
-        _rest = first.ToArray();
+        _rest.Bytes(state.EncodeAt(appliedIndex: 0));
     }
 
     /// <inheritdoc/>
@@ -44,13 +42,13 @@ internal sealed class RegionSnapshotWriter : ISnapshotWriter
             _isStarted = true;
         }
 
-        if (_written == _rest.Length && !ReadNext())
+        if (_written == _rest.Written.Length && !ReadNext())
         {
             return false;
         }
 
-        var part = Math.Min(_rest.Length - _written, PartBytes);
-        sink.Write(_rest.AsSpan(_written, part));
+        var part = Math.Min(_rest.Written.Length - _written, PartBytes);
+        sink.Write(_rest.Written.Slice(_written, part));
         _written += part;
         return true;
     }
@@ -64,15 +62,14 @@ internal sealed class RegionSnapshotWriter : ISnapshotWriter
 
     private bool ReadNext()
     {
-        var writer = new ByteWriter();
-        while (writer.Written.Length < PartBytes && _cursor.Next())
+        _rest.Clear();
+        while (_rest.Written.Length < PartBytes && _cursor.Next())
         {
-            writer.Bytes(_cursor.Key.Span[RegionKeys.RegionBytes..]);
-            writer.Bytes(_cursor.Value.Span);
+            _rest.Bytes(_cursor.Key.Span[RegionKeys.RegionBytes..]);
+            _rest.Bytes(_cursor.Value.Span);
         }
 
-        _rest = writer.ToArray();
         _written = 0;
-        return _rest.Length > 0;
+        return _rest.Written.Length > 0;
     }
 }

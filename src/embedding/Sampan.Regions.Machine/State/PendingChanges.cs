@@ -110,6 +110,7 @@ internal sealed class PendingChanges
     /// <summary>Writes everything to the storage, as a whole.</summary>
     public void Write()
     {
+        _batch.Reserve((int)SizeBytes);
         foreach (var (key, value) in _changed)
         {
             if (value is { } some)

@@ -27,8 +27,10 @@ internal sealed class RegionMover
     public async Task<bool> MoveNextAsync(
         GroupId source, GroupId target, ChunkSearch search, CancellationToken cancellation)
     {
+        // Both reads of the source region are local, because they would wait behind the writes of clients. An old state
+        // only leads to entries that are late.
         var from = _open(source);
-        var found = await from.ReadAsync(RegionFormat.FindChunk(search), ReadConsistency.Linearizable, cancellation)
+        var found = await from.ReadAsync(RegionFormat.FindChunk(search), ReadConsistency.Local, cancellation)
             .ConfigureAwait(false);
         if (found.Region?.Move is { } open)
         {
@@ -52,8 +54,8 @@ internal sealed class RegionMover
             return true;
         }
 
-        var ingest = await from.ReadBytesAsync(
-            RegionFormat.ReadChunk(), ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+        var ingest = await from.ReadBytesAsync(RegionFormat.ReadChunk(), ReadConsistency.Local, cancellation)
+            .ConfigureAwait(false);
         if (!ingest.IsEmpty)
         {
             var decided = await into.MoveAsync(ingest, cancellation).ConfigureAwait(false);
