@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Sampan.Load;
 using Sampan.Load.Kit;
+using Sampan.Load.Regions;
 using Sampan.Load.Replicas;
 using Sampan.Load.Scheduling;
 
@@ -116,6 +117,7 @@ root.Add(Quotas.Command());
 root.Add(Jobs.Command(runs, seconds));
 root.Add(JobFaults.Command());
 root.Add(KitCommand.Command());
+root.Add(RegionsCommand.Command(runs, seconds));
 root.Add(LockFaults.Command());
 root.SetAction(async (parsed, cancellation) =>
 {

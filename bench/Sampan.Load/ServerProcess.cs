@@ -9,6 +9,11 @@ internal static class ServerProcess
     /// Starts a member, counted from 0, with its own directory in the data path. Its output is thrown away.
     /// </summary>
     public static Process Start(
+        string program, bool isEtcd, string dataPath, int member, string client, IReadOnlyList<string> peers) =>
+        Start(Describe(program, isEtcd, dataPath, member, client, peers));
+
+    /// <summary>Returns how such a member is started.</summary>
+    public static ProcessStartInfo Describe(
         string program, bool isEtcd, string dataPath, int member, string client, IReadOnlyList<string> peers)
     {
         var start = new ProcessStartInfo(program)
@@ -31,7 +36,14 @@ internal static class ServerProcess
             "--quota-backend-bytes", "8589934592",
         ];
         Array.ForEach(flags, start.ArgumentList.Add);
-        var process = Process.Start(start) ?? throw new InvalidOperationException($"{program} could not be started");
+        return start;
+    }
+
+    /// <summary>Starts a member that was described. Its output is thrown away, unless the caller subscribes.</summary>
+    public static Process Start(ProcessStartInfo start)
+    {
+        var process = Process.Start(start)
+            ?? throw new InvalidOperationException($"{start.FileName} could not be started");
         process.OutputDataReceived += (_, _) => { };
         process.ErrorDataReceived += (_, _) => { };
         process.BeginOutputReadLine();

@@ -23,13 +23,7 @@ internal static class KitCommand
     /// <summary>Returns the command.</summary>
     public static Command Command()
     {
-        var names = string.Join(", ", _parts.Select(part => part.Name));
-        var only = new Option<string[]>("--only")
-        {
-            Description = $"Measures only these parts: {names}.",
-            AllowMultipleArgumentsPerToken = true,
-        };
-        only.AcceptOnlyFromAmong([.. _parts.Select(part => part.Name)]);
+        var only = Figures.Only(_parts.Select(part => part.Name));
         var command = new Command(
             "kit",
             "Measures the packages for services, and prints each figure beside the required one. Exit code 1 if one\n"
@@ -38,28 +32,8 @@ internal static class KitCommand
             only, Leaders.InstanceCommand(), ServiceStart.InstanceCommand(), SagaProgram.Command(),
             StepServices.Command(),
         };
-        command.SetAction((parsed, cancellation) => RunAsync(parsed.GetValue(only) ?? [], cancellation));
+        command.SetAction(
+            (parsed, cancellation) => Figures.MeasureAsync(_parts, parsed.GetValue(only) ?? [], cancellation));
         return command;
-    }
-
-    private static async Task<int> RunAsync(string[] only, CancellationToken cancellation)
-    {
-        var isMet = true;
-        await Console.Out.WriteLineAsync("| figure | result | required | |\n|---|--:|--:|---|").ConfigureAwait(false);
-        foreach (var (name, measureAsync) in _parts)
-        {
-            if (only.Length > 0 && !only.Contains(name, StringComparer.Ordinal))
-            {
-                continue;
-            }
-
-            foreach (var figure in await measureAsync(cancellation).ConfigureAwait(false))
-            {
-                await Console.Out.WriteLineAsync(figure.ToString()).ConfigureAwait(false);
-                isMet &= figure.IsMet;
-            }
-        }
-
-        return isMet ? 0 : 1;
     }
 }

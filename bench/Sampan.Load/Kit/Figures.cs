@@ -1,0 +1,45 @@
+using System.CommandLine;
+
+namespace Sampan.Load.Kit;
+
+/// <summary>Runs the parts of a command that measures required figures.</summary>
+internal static class Figures
+{
+    /// <summary>Returns the option that selects some of these parts.</summary>
+    public static Option<string[]> Only(IEnumerable<string> parts)
+    {
+        string[] names = [.. parts];
+        var only = new Option<string[]>("--only")
+        {
+            Description = $"Measures only these parts: {string.Join(", ", names)}.",
+            AllowMultipleArgumentsPerToken = true,
+        };
+        only.AcceptOnlyFromAmong(names);
+        return only;
+    }
+
+    /// <summary>Prints the figures of the selected parts, or of all. Returns 1 if one is missed, otherwise 0.</summary>
+    public static async Task<int> MeasureAsync(
+        IEnumerable<(string Name, Func<CancellationToken, Task<IReadOnlyList<Figure>>> MeasureAsync)> parts,
+        string[] only,
+        CancellationToken cancellation)
+    {
+        var isMet = true;
+        await Console.Out.WriteLineAsync("| figure | result | required | |\n|---|--:|--:|---|").ConfigureAwait(false);
+        foreach (var (name, measureAsync) in parts)
+        {
+            if (only.Length > 0 && !only.Contains(name, StringComparer.Ordinal))
+            {
+                continue;
+            }
+
+            foreach (var figure in await measureAsync(cancellation).ConfigureAwait(false))
+            {
+                await Console.Out.WriteLineAsync(figure.ToString()).ConfigureAwait(false);
+                isMet &= figure.IsMet;
+            }
+        }
+
+        return isMet ? 0 : 1;
+    }
+}

@@ -1,0 +1,68 @@
+using Sampan.Base;
+using Sampan.Load.Kit;
+using Sampan.Placement.State;
+
+namespace Sampan.Load.Regions;
+
+/// <summary>
+/// Compares 24 regions with another one of the same cluster, alternately. The workload is RheaKV's: keys and values of
+/// 16 bytes, and nine puts for each get.
+/// </summary>
+internal static class ManyRegions
+{
+    private const int Regions = 24;
+    private const int RegionKeys = 5000;
+    private const int ValueBytes = 16;
+
+    /// <summary>Returns the ratios of the rates, and the latency.</summary>
+    public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
+    {
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: true).ConfigureAwait(false);
+        var one = new KeySet(cluster.Store, 'a', Regions * RegionKeys, ValueBytes);
+        var many = new KeySet(cluster.Store, 'b', Regions * RegionKeys, ValueBytes);
+        await SplitAsync(first: 0, end: Regions).ConfigureAwait(false);
+        var stores = await cluster.ReadStoresAsync().ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, Regions).Select(region => cluster.ChangeAsync(
+            many.KeyOf(region * RegionKeys), Goal.OfLeader(stores[region % stores.Count])))).ConfigureAwait(false);
+        foreach (var keys in (KeySet[])[one, many])
+        {
+            await keys.FillAsync(run.Cancellation).ConfigureAwait(false);
+            await OfAsync(keys, callers: 256).ConfigureAwait(false);
+        }
+
+        var figures = new List<Figure>();
+        foreach (var (callers, limit) in ((int, double)[])[(64, 0.5), (1024, 0.8)])
+        {
+            var (own, other) = ($"24 regions, {callers} callers", $"1 region, {callers} callers");
+            for (var i = 0; i < run.Runs; i++)
+            {
+                run.Add(other, await OfAsync(one, callers).ConfigureAwait(false));
+                run.Add(own, await OfAsync(many, callers).ConfigureAwait(false));
+            }
+
+            var ratio = run.Ratio(own, other, sample => sample.Rate);
+            figures.Add(new Figure($"{own}, compared with one", ratio, limit, "x") { IsMinimum = true });
+        }
+
+        var latency = run.Median("24 regions, 1024 callers", sample => sample.P999);
+        return [.. figures, new("24 regions, 1024 callers: p99.9", latency, 100, "ms"), run.Failures("24 regions")];
+
+        Task<Sample> OfAsync(KeySet keys, int callers) => cluster.MeasureAsync(
+            callers, (caller, random) => OperateAsync(keys, caller, random), run.WaitAsync(run.Duration));
+
+        // Both parts of a region can be split at the same time.
+        async Task SplitAsync(int first, int end)
+        {
+            if (first < end)
+            {
+                var middle = (first + end) / 2;
+                var key = many.KeyOf(middle * RegionKeys);
+                await cluster.ChangeAsync(key, Goal.OfSplit(0, key)).ConfigureAwait(false);
+                await Task.WhenAll(SplitAsync(first, middle), SplitAsync(middle + 1, end)).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static ValueTask OperateAsync(KeySet keys, int caller, Prng random) =>
+        random.Chance(9, 10) ? keys.PutAsync(caller, random) : keys.GetAsync(caller, random);
+}

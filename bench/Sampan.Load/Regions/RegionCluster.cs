@@ -1,0 +1,248 @@
+using System.Diagnostics;
+using System.Globalization;
+using Sampan.Base;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Placement.Commands;
+using Sampan.Placement.Queries;
+using Sampan.Placement.State;
+
+namespace Sampan.Load.Regions;
+
+/// <summary>Three members of <c>sampan server</c> on this machine, and a client of their key-value store.</summary>
+internal sealed class RegionCluster : IDisposable
+{
+    /// <summary>The number of members.</summary>
+    public const int Members = 3;
+
+    private const int PeerPorts = 100;
+
+    private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan _waitMax = TimeSpan.FromMinutes(15);
+
+    private readonly RegionRun _run;
+    private readonly long _memoryBytes;
+    private readonly string _path = Directory.CreateTempSubdirectory("sampan-load-").FullName;
+    private readonly Process?[] _processes = new Process?[Members];
+    private readonly SampanClient _client = new([.. Enumerable.Range(0, Members).Select(AddressOf)]);
+    private readonly RemoteGroup<PlacementState> _placement;
+
+    private RegionCluster(RegionRun run, long memoryBytes)
+    {
+        (_run, _memoryBytes) = (run, memoryBytes);
+        _placement = _client.Group(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
+        Store = _client.KeyValues();
+    }
+
+    /// <summary>The client.</summary>
+    public KeyValueStore Store { get; }
+
+    /// <summary>The most memory that one of the running members has had.</summary>
+    public long PeakBytes => Running().Max(process => process.PeakWorkingSet64);
+
+    /// <summary>The size of the first member's files.</summary>
+    public long DiskBytes => new DirectoryInfo(Path.Combine(_path, "m0"))
+        .EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
+
+    /// <summary>Returns the address of a member for clients.</summary>
+    public static string AddressOf(int member) =>
+        string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{Programs.FirstPort + member}");
+
+    /// <summary>Starts a cluster, and waits until the placement group knows all members and the first region.</summary>
+    /// <param name="run">The run.</param>
+    /// <param name="isPaused">Whether regions change only on request.</param>
+    /// <param name="memoryBytes">The memory that each member may use; 0 for all.</param>
+    public static async Task<RegionCluster> StartAsync(RegionRun run, bool isPaused, long memoryBytes = 0)
+    {
+        var cluster = new RegionCluster(run, memoryBytes);
+        try
+        {
+            for (var member = 0; member < Members; member++)
+            {
+                cluster.Start(member, isJoining: false);
+            }
+
+            await cluster.WaitAsync(async () => (await cluster.ReadStoresAsync().ConfigureAwait(false)).Count == Members
+                && (await cluster.ReadRegionsAsync().ConfigureAwait(false)).Count > 0).ConfigureAwait(false);
+            var until = isPaused ? run.Time.GetUtcNow().AddDays(1) : default(DateTimeOffset?);
+            await cluster._placement.ProposeAsync(new PauseDecisions(until), run.Cancellation).ConfigureAwait(false);
+            return cluster;
+        }
+        catch
+        {
+            cluster.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Starts a member with the data that it has. Its errors are shown.</summary>
+    public void Start(int member, bool isJoining)
+    {
+        string[] peers = [.. Enumerable.Range(PeerPorts, Members).Select(AddressOf)];
+        var start = ServerProcess.Describe(Programs.Sampan, isEtcd: false, _path, member, AddressOf(member), peers);
+        start.ArgumentList[start.ArgumentList.IndexOf("new")] = isJoining ? "existing" : "new";
+        if (_memoryBytes > 0)
+        {
+            start.Environment["DOTNET_GCHeapHardLimit"] = _memoryBytes.ToString("X", CultureInfo.InvariantCulture);
+        }
+
+        var process = _processes[member] = ServerProcess.Start(start);
+        process.ErrorDataReceived += (_, line) =>
+        {
+            if (line.Data?.Split(' ') is [_, not ("info:" or "warn:"), ..])
+            {
+                Console.Error.WriteLine($"m{member}: {line.Data}");
+            }
+        };
+    }
+
+    /// <summary>Kills a member.</summary>
+    public void Kill(int member)
+    {
+        using var process = _processes[member];
+        _processes[member] = null;
+        process?.Kill();
+        process?.WaitForExit();
+    }
+
+    /// <summary>Replaces a killed member by one without data, as an administrator does.</summary>
+    public async Task ReplaceAsync(int member)
+    {
+        Directory.Delete(Path.Combine(_path, $"m{member}"), recursive: true);
+        await WaitAsync(async () =>
+        {
+            string[] arguments = ["member", "replace", $"m{member}", "--endpoints", AddressOf((member + 1) % Members)];
+            using var command = ServerProcess.Start(new ProcessStartInfo(Programs.Sampan, arguments)
+            {
+                RedirectStandardError = true,
+                RedirectStandardOutput = true,
+                UseShellExecute = false,
+            });
+            await command.WaitForExitAsync(_run.Cancellation).ConfigureAwait(false);
+            return command.ExitCode == 0;
+        }).ConfigureAwait(false);
+        Start(member, isJoining: true);
+    }
+
+    /// <summary>Returns the CPU time that the running members have used.</summary>
+    public double ReadCpuSeconds() => Running().Sum(process => process.TotalProcessorTime.TotalSeconds);
+
+    /// <summary>Measures callers that repeat an operation until a task completes.</summary>
+    public Task<Sample> MeasureAsync(int callers, Func<int, Prng, ValueTask> operate, Task end) =>
+        Sample.MeasureAsync(_run.Time, ReadCpuSeconds, callers, operate, end);
+
+    /// <summary>Returns the members that were not removed.</summary>
+    public async Task<IReadOnlyList<ulong>> ReadStoresAsync() =>
+    [
+        .. (await _placement.ReadAsync(new ListStores(), _run.Cancellation).ConfigureAwait(false))
+            .Where(store => !store.IsRemoved).Select(store => store.Report.Store),
+    ];
+
+    /// <summary>Returns the regions that have keys.</summary>
+    public async Task<IReadOnlyList<ReportedRegion>> ReadRegionsAsync() =>
+    [
+        .. (await _placement.ReadAsync(new ListRegions(), _run.Cancellation).ConfigureAwait(false))
+            .Select(region => region.Report).OfType<ReportedRegion>().Where(region => region.Keys is not null),
+    ];
+
+    /// <summary>Waits until no region was split for longer than the members take to report their sizes.</summary>
+    public Task SettleAsync()
+    {
+        var changed = _run.Time.GetTimestamp();
+        return WaitAsync(async () =>
+        {
+            var regions = await _placement.ReadAsync(new ListRegions(), _run.Cancellation).ConfigureAwait(false);
+            changed = regions.Any(region => region.Goal?.Kind == GoalKind.Split) ? _run.Time.GetTimestamp() : changed;
+            return _run.Time.GetElapsedTime(changed) > TimeSpan.FromSeconds(12);
+        });
+    }
+
+    /// <summary>Shows the latest decisions as progress.</summary>
+    public async Task ShowDecisionsAsync()
+    {
+        var all = await _placement.ReadAsync(new ListDecisions(0, 200), _run.Cancellation).ConfigureAwait(false);
+        foreach (var one in all.Reverse())
+        {
+            var seconds = (one.EndTime - one.Time)?.TotalSeconds;
+            await Console.Error.WriteLineAsync(FormattableString.Invariant(
+                $"{one.Time:T}, {seconds:F1} s: region {one.Region}: {one.Text}; {one.Reason} {one.Failure}"))
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Gives the region with a key a goal, and waits until it is reached.</summary>
+    public async Task ChangeAsync(byte[] key, Goal goal)
+    {
+        var (region, number) = (0UL, 0UL);
+        await WaitAsync(async () =>
+        {
+            var regions = await ReadRegionsAsync().ConfigureAwait(false);
+            if (regions.FirstOrDefault(one => one.Keys?.Range.Contains(key) == true) is not { } found)
+            {
+                return false;
+            }
+
+            region = found.Region;
+            number = await _placement.ProposeAsync(Decide.For(found, goal, "a benchmark"), _run.Cancellation)
+                .ConfigureAwait(false);
+            return true;
+        }).ConfigureAwait(false);
+        await WaitAsync(async () =>
+        {
+            var all = await _placement.ReadAsync(new ListDecisions(region), _run.Cancellation).ConfigureAwait(false);
+            var decision = all.Single(one => one.Number == number);
+            return decision.Failure is { } failure
+                ? throw new InvalidOperationException($"region {region}: {failure}")
+                : decision.EndTime is not null;
+        }).ConfigureAwait(false);
+    }
+
+    /// <summary>Repeats a question until the answer is true. Fails if a member has ended by itself.</summary>
+    public async Task WaitAsync(Func<Task<bool>> isReached)
+    {
+        var reason = "the cluster did not reach the expected state";
+        for (var begin = _run.Time.GetTimestamp(); _run.Time.GetElapsedTime(begin) < _waitMax;)
+        {
+            _ = ReadCpuSeconds();
+            try
+            {
+                if (await isReached().ConfigureAwait(false))
+                {
+                    return;
+                }
+            }
+            catch (Exception failure) when (failure is RaftException or CommandException)
+            {
+                // A member starts, or a region was not reported yet.
+                reason = failure.Message;
+            }
+
+            await _run.WaitAsync(_interval).ConfigureAwait(false);
+        }
+
+        throw new TimeoutException(reason);
+    }
+
+    /// <summary>Stops all members and deletes their data.</summary>
+    public void Dispose()
+    {
+        _client.Dispose();
+        for (var member = 0; member < Members; member++)
+        {
+            Kill(member);
+        }
+
+        Directory.Delete(_path, recursive: true);
+    }
+
+    private IEnumerable<Process> Running()
+    {
+        foreach (var process in _processes.OfType<Process>())
+        {
+            process.Refresh();
+            yield return process.HasExited
+                ? throw new InvalidOperationException($"a member ended with exit code {process.ExitCode}")
+                : process;
+        }
+    }
+}

@@ -1,0 +1,61 @@
+using Sampan.Base;
+using Sampan.Load.Kit;
+
+namespace Sampan.Load.Regions;
+
+/// <summary>
+/// Kills a member that has all keys, and replaces it by an empty one, while 64 callers put random keys as fast as they
+/// can.
+/// </summary>
+internal static class StoreLoss
+{
+    private const int Callers = 64;
+    private const int Lost = 2;
+
+    /// <summary>Returns the rate from the kill until all regions have three voters again, and the latency.</summary>
+    public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
+    {
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: false).ConfigureAwait(false);
+        var keys = KeySet.OfSize(cluster.Store, run.LostMebibytes);
+        await LargeStore.FillAsync(run, cluster, keys).ConfigureAwait(false);
+        var before = await cluster.ReadStoresAsync().ConfigureAwait(false);
+        await WriteAsync(run.WaitAsync(run.Duration)).ConfigureAwait(false);
+        run.Add("loss, before", await WriteAsync(run.WaitAsync(run.Duration * 3)).ConfigureAwait(false));
+        cluster.Kill(Lost);
+        var begin = run.Time.GetTimestamp();
+        run.Add("loss", await WriteAsync(RestoreAsync()).ConfigureAwait(false));
+        var seconds = run.Time.GetElapsedTime(begin).TotalSeconds;
+        await cluster.ShowDecisionsAsync().ConfigureAwait(false);
+        run.Note($"loss: restored in {seconds:F1} s, at most {cluster.PeakBytes >> 20} MiB resident in a member");
+
+        // The new member answers from its own copies.
+        using var client = new SampanClient(RegionCluster.AddressOf(Lost));
+        var wrong = await keys.CountWrongAsync(client.KeyValues(), run.Cancellation).ConfigureAwait(false);
+        return
+        [
+            new($"loss of a store with {run.LostMebibytes} MiB: copies", run.LostMebibytes / seconds, 30, "MiB/s")
+            {
+                IsMinimum = true,
+            },
+            new("loss: p99, compared with before", run.Ratio("loss", "loss, before", one => one.P99), 2, "x"),
+            new("loss: wrong keys in the new member", wrong, 0, string.Empty),
+            run.Failures("loss"),
+        ];
+
+        Task<Sample> WriteAsync(Task end) => cluster.MeasureAsync(Callers, PutAsync, end);
+
+        ValueTask PutAsync(int caller, Prng random) => keys.PutOwnAsync(caller, Callers, isConditional: false, random);
+
+        async Task RestoreAsync()
+        {
+            await cluster.ReplaceAsync(Lost).ConfigureAwait(false);
+            await cluster.WaitAsync(async () =>
+            {
+                var stores = await cluster.ReadStoresAsync().ConfigureAwait(false);
+                var regions = await cluster.ReadRegionsAsync().ConfigureAwait(false);
+                return stores.Except(before).Any()
+                    && regions.All(region => region.Voters.Intersect(stores).Count() == RegionCluster.Members);
+            }).ConfigureAwait(false);
+        }
+    }
+}
