@@ -1,5 +1,6 @@
 using System.Globalization;
 using Sampan.Cli.Commands;
+using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Storage.Recovery;
 using Spectre.Console;
@@ -52,7 +53,7 @@ internal static class RecoveryView
                 ? $"; outgoing {Printing.Ids(configuration.VotersOutgoing)}"
                 : string.Empty;
             table.AddTexts(
-                RegionNumber.Of(group.Found.Group) is > 0 and var region ? $"region {region}" : $"{group.Found.Group}",
+                NameOf(group.Found.Group),
                 Printing.Id(group.Found.Replica.Value),
                 Printing.Ids(configuration.Voters) + outgoing,
                 $"term {Number(group.Last.Term)}, index {Number(group.Last.Index)}",
@@ -87,6 +88,10 @@ internal static class RecoveryView
                 + "leader until they are recovered too.");
         }
     }
+
+    private static string NameOf(GroupId group) => group == RegionNumber.Placement ? "placement"
+        : RegionNumber.Of(group) is > 0 and var region ? $"region {region}"
+        : $"{group}";
 
     private static string TextOf(RecoveryOutcome outcome) => outcome switch
     {

@@ -21,12 +21,13 @@ internal sealed class PlacementAccess
     private static readonly TimeProvider _time = new BootTimeProvider();
 
     private readonly RemoteGroup<PlacementState> _group;
+    private KnownStore[] _stores = [];
 
     private PlacementAccess(SampanClient client) =>
         _group = client.Group(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
 
     /// <summary>The members, by ID.</summary>
-    public IReadOnlyList<KnownStore> Members { get; private set; } = [];
+    public IReadOnlyList<KnownStore> Members => [.. _stores.Where(store => !store.IsRemoved)];
 
     /// <summary>The regions, by number.</summary>
     public IReadOnlyList<KnownRegion> Regions { get; private set; } = [];
@@ -61,7 +62,7 @@ internal sealed class PlacementAccess
     /// <summary>Reads the members and the regions again.</summary>
     public async Task ReadAsync(CancellationToken cancellation)
     {
-        Members = await _group.ReadAsync(new ListStores(), cancellation).ConfigureAwait(false);
+        _stores = await _group.ReadAsync(new ListStores(WithRemoved: true), cancellation).ConfigureAwait(false);
         var regions = new List<KnownRegion>();
         var page = new ListRegions();
         while (await _group.ReadAsync(page, cancellation).ConfigureAwait(false) is { Length: > 0 } next)
@@ -84,7 +85,7 @@ internal sealed class PlacementAccess
 
     /// <summary>The name of a member; its ID if it is not known.</summary>
     public string NameOf(ulong member) =>
-        Members.FirstOrDefault(known => known.Report.Store == member)?.Name ?? Printing.Id(member);
+        _stores.FirstOrDefault(known => known.Report.Store == member)?.Name ?? Printing.Id(member);
 
     /// <summary>The names of members.</summary>
     public string NamesOf(IEnumerable<ulong> members) =>
@@ -156,7 +157,7 @@ internal sealed class PlacementAccess
 
         return rescue is not { Failure: null }
             ? await Commands.Running.FailAsync(
-                console, $"The rescue has not ended: {rescue?.Failure ?? "see `sampan region history`"}.")
+                console, $"The rescue failed: {rescue?.Failure ?? "the history has no result"}.")
                 .ConfigureAwait(false)
             : await SayAsync(written.Count == 0 ? "No keys were without a majority." : "All keys are available again.")
                 .ConfigureAwait(false);

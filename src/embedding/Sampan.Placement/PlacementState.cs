@@ -80,7 +80,8 @@ public sealed class PlacementState
         Stores.TryGetValue(store, out var known) ? known.Name : new Model.StoreId(store).ToString();
 
     /// <summary>Returns the names of stores for messages.</summary>
-    public string NamesOf(IEnumerable<ulong> stores) => string.Join(' ', stores.Select(NameOf));
+    public string NamesOf(IEnumerable<ulong> stores) =>
+        string.Join(' ', stores.Select(NameOf).Order(StringComparer.Ordinal));
 
     /// <summary>
     /// The regions that a store has to create, each empty and with this store as its only voter. No other store may do

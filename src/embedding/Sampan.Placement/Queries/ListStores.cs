@@ -3,8 +3,10 @@ using Sampan.Placement.State;
 namespace Sampan.Placement.Queries;
 
 /// <summary>Lists the stores of the cluster, by ID.</summary>
-public sealed record ListStores : IQuery<PlacementState, KnownStore[]>
+/// <param name="WithRemoved">Whether it includes those that were removed.</param>
+public sealed record ListStores(bool WithRemoved = false) : IQuery<PlacementState, KnownStore[]>
 {
     /// <inheritdoc/>
-    public KnownStore[] Read(PlacementState state) => [.. state.Stores.Values.Where(store => !store.IsRemoved)];
+    public KnownStore[] Read(PlacementState state) =>
+        [.. state.Stores.Values.Where(store => WithRemoved || !store.IsRemoved)];
 }
