@@ -73,6 +73,15 @@ internal sealed class RegionRouter
                 await WaitAsync(key, begin, delay, cancellation).ConfigureAwait(false);
                 region = await ReadOwnerAsync(key, cancellation).ConfigureAwait(false) ?? region;
             }
+            catch (RaftException exception)
+                when (exception is { Code: RaftErrorCode.TimedOut, InnerException: not null })
+            {
+                throw new RaftException(
+                    exception.Code,
+                    exception.Outcome,
+                    $"region {RegionNumber.Of(region)}, which has the key, is unavailable: {exception.Message}",
+                    exception);
+            }
         }
     }
 
