@@ -1,8 +1,10 @@
 using System.CommandLine;
 using Grpc.Core;
+using Sampan.Cli.KeyValues;
 using Sampan.Cli.Snapshots;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 using Command = System.CommandLine.Command;
 
 namespace Sampan.Cli.Commands;
@@ -65,6 +67,9 @@ internal static class SnapshotSaveCommand
                     .ConfigureAwait(false);
                 await console.Output.WriteLineAsync(
                     revision > 0 ? $"Saved {path}, revision {revision}." : $"Saved {path}.").ConfigureAwait(false);
+                await KvConnection.RunAsync(
+                    parsed, [endpoint], access.User.Find(parsed), access.Tls, client => WarnAsync(client, console))
+                    .ConfigureAwait(false);
                 return 0;
             }
             catch (RpcException exception) when (exception.StatusCode
@@ -88,6 +93,23 @@ internal static class SnapshotSaveCommand
 
         return await Running.FailAsync(console, $"No endpoint answers. {string.Join(' ', failures)}")
             .ConfigureAwait(false);
+    }
+
+    // Otherwise an administrator would learn this only when the backup is needed.
+    private static async Task<int> WarnAsync(SampanClient client, InvocationConfiguration console)
+    {
+        try
+        {
+            await client.Group(RegionNumber.Placement.Value).ReadStatusAsync().ConfigureAwait(false);
+            await console.Error.WriteLineAsync("The keys of `sampan kv` are not in it; `sampan kv export` saves them.")
+                .ConfigureAwait(false);
+        }
+        catch (RaftException)
+        {
+            // The server is etcd, or its key-value store was never used.
+        }
+
+        return 0;
     }
 
     private static string Explain(RpcException exception) => GrpcClient.ReasonOf(exception) switch

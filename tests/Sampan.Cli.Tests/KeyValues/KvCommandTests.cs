@@ -57,6 +57,8 @@ public sealed class KvCommandTests : IDisposable
         Assert.StartsWith($"Saved {file}: 301 keys, ", await RunAsync("export", file));
         var lines = await File.ReadAllLinesAsync(file);
         Assert.Equal(("key\tvalue", "# 301 keys"), (lines[0], lines[^1]));
+        var saved = await CommandRun.OfAsync("snapshot", "save", $"{file}.db", "--endpoints", store.Endpoint);
+        Assert.Contains("`sampan kv export` saves them", saved.Error, StringComparison.Ordinal);
 
         await RunAsync("delete", "load/", "--prefix");
         Assert.StartsWith("Wrote 301 keys, ", await RunAsync("import", file));

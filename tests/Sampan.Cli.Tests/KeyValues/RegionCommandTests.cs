@@ -31,6 +31,7 @@ public sealed class RegionCommandTests : IDisposable
         await UntilListedAsync("(first) .. (last)");
         Assert.Contains("an administrator requested it", await RunAsync("region", "history", "2"));
 
+        Assert.Contains("No keys were without a majority", await RunAsync("region", "rescue"));
         Assert.Contains("Only repairs until", await RunAsync("region", "pause", "--for", "2h"));
         Assert.Contains("Only repairs until", await RunAsync("region", "list"), StringComparison.Ordinal);
         await RunAsync("region", "resume");

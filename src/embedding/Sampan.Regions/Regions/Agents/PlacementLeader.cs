@@ -13,6 +13,7 @@ namespace Sampan.Regions.Agents;
 internal sealed class PlacementLeader
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _firstReports = TimeSpan.FromSeconds(10);
 
     private readonly StoreHost _host;
     private readonly PlacementOptions _options;
@@ -31,6 +32,7 @@ internal sealed class PlacementLeader
             PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, _host), _interval * 5, _host.Time);
         var reader = new PlacementReader();
         var heard = new Dictionary<ulong, long>();
+        var begun = _host.Time.GetTimestamp();
         string[] obstacle = [];
         while (_host.Groups is { } groups && groups.TryGet(RegionNumber.Placement, out var placement))
         {
@@ -38,6 +40,14 @@ internal sealed class PlacementLeader
             {
                 // The leader has the latest state. A decision of a former one is refused because of its term.
                 var state = await reader.ReadAsync(placement, term.Ended).ConfigureAwait(false);
+                if (state.Regions.Values.Any(region => region.Report?.Voters.All(state.Stores.ContainsKey) == false)
+                    && _host.Time.GetElapsedTime(begun) < _firstReports)
+                {
+                    // In a new cluster, a store without a report would count as removed.
+                    await Task.Delay(_interval, _host.Time, term.Ended).ConfigureAwait(false);
+                    continue;
+                }
+
                 var overview = new ClusterOverview(state, Measure(state, heard), _host.Time.GetUtcNow(), _options);
                 var isRescue = state.Rescue > 0
                     || state.RecoveryGeneration != placement.Status.Configuration.RecoveryGeneration;
