@@ -60,6 +60,10 @@ public sealed class SchedulerTests
         ["one store has all leaders"] = () => Of(3)
             .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
             .Region(TestPlacement.Region(2, "m..", [1, 2, 3], requests: 700)),
+        ["store without leaders has just stopped"] = () => Of(3)
+            .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
+            .Region(TestPlacement.Region(2, "m..", [1, 2, 3], requests: 700))
+            .Silent(3, minutes: 1 / 60.0),
         ["few requests"] = () => Of(3)
             .Region(TestPlacement.Region(1, "..h", [1, 2, 3], requests: 19))
             .Region(TestPlacement.Region(2, "h..p", [1, 2, 3], requests: 19))
@@ -110,6 +114,9 @@ public sealed class SchedulerTests
     [InlineData(
         "one store has all leaders",
         "1: make c its leader: a leads 2 regions with 1200 requests/s, and c 0 with 0")]
+    [InlineData(
+        "store without leaders has just stopped",
+        "1: make b its leader: a leads 2 regions with 1200 requests/s, and b 0 with 0")]
     [InlineData("few requests", null)]
     [InlineData("one store has no replicas", "2: change its members to b c d: a has 270 MiB and d 0 MiB")]
     public void Decisions(string situation, string? decision) => Assert.Equal(decision, _cases[situation]().Next());

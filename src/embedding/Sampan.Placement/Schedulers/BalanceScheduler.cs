@@ -13,10 +13,14 @@ namespace Sampan.Placement.Schedulers;
 /// </remarks>
 public static class BalanceScheduler
 {
+    // A store that has just stopped leads nothing, so it would get leaders. Each attempt blocks a region's writes.
+    private static readonly TimeSpan _silenceMax = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Finds the next decision; null if the stores are balanced.</summary>
     public static Decide? FindNext(ClusterOverview overview)
     {
-        var stores = overview.Stores.Where(overview.IsAvailable).ToArray();
+        var stores = overview.Stores.Where(store => overview.IsAvailable(store) && store.Silence < _silenceMax)
+            .ToArray();
         return stores.Length < 2
             ? null
             : FindSpace(overview, stores) ?? FindLeader(overview, stores) ?? FindReplica(overview, stores);

@@ -27,7 +27,7 @@ internal sealed class SchedulerCase
     }
 
     /// <summary>Silences a store.</summary>
-    public SchedulerCase Silent(ulong store, int minutes)
+    public SchedulerCase Silent(ulong store, double minutes)
     {
         _silence[store] = TimeSpan.FromMinutes(minutes);
         return this;

@@ -204,6 +204,10 @@ internal sealed class RegionAgent
             case StepKind.ChangeMembers when step.Change is { } change:
                 await found.ChangeMembershipAsync(change, stopping).ConfigureAwait(false);
                 return true;
+            case StepKind.TransferLeadership when present.Members.TryGetMember(step.NextLeader, out var next)
+                && _host.Transport?.IsConnected(next.Store) == false:
+                // The region would refuse writes until the attempt ends.
+                return false;
             case StepKind.TransferLeadership:
                 await found.TransferLeadershipAsync(step.NextLeader, stopping).ConfigureAwait(false);
                 return false;
