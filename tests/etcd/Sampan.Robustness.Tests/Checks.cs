@@ -59,10 +59,19 @@ internal static class Checks
             Assert.Equal(Writers.ValueOf(key), kept.Value);
         }
 
-        // Every put created its own revision, so there must be no gap.
-        Assert.Equal(
-            Enumerable.Range(2, (int)revision - 1).Select(each => (long)each),
-            found.Values.Select(kept => kept.Revision).Order());
+        // Every put created its own revision. The leader creates others if a member is away for a minute: an alarm.
+        long[] all = [.. Enumerable.Range(2, (int)revision - 1).Select(each => (long)each)];
+        long[] ofPuts = [.. found.Values.Select(kept => kept.Revision)];
+        foreach (var other in all.Except(ofPuts).Except(writers.RevisionsOfServer).ToArray())
+        {
+            var before = await ReadOwnKeysAsync(cluster, member, other - 1);
+            Assert.False(
+                before.Kvs.SequenceEqual((await ReadOwnKeysAsync(cluster, member, other)).Kvs),
+                $"revision {other} belongs to no put and to no key of the server");
+            writers.RevisionsOfServer.Add(other);
+        }
+
+        Assert.Equal(all, ofPuts.Concat(writers.RevisionsOfServer).Order());
         writers.CheckHistory();
         return revision;
     }
@@ -82,4 +91,12 @@ internal static class Checks
 
         Assert.Single(hashes.Distinct());
     }
+
+    private static Task<RangeResponse> ReadOwnKeysAsync(MemberCluster cluster, int member, long revision) =>
+        cluster.CallAsync<RangeRequest, RangeResponse>(member, new RangeRequest
+        {
+            Key = ByteString.CopyFromUtf8("/sampan/"),
+            RangeEnd = ByteString.CopyFromUtf8("/sampan0"),
+            Revision = revision,
+        });
 }

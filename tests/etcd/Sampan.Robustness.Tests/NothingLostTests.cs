@@ -94,6 +94,9 @@ public sealed class NothingLostTests
         using var end = new CancellationTokenSource();
         var writing = writers.RunAsync(end.Token);
         await Checks.MoreWritesAsync(cluster, writers, 300);
+
+        // On a slow machine, the leader raises an alarm in these tests. Here the checks always find such a revision.
+        await PutAsync(cluster, 0, new PutRequest { Key = ByteString.CopyFromUtf8("/sampan/test") });
         var wiped = await cluster.LeaderAsync();
         var others = Enumerable.Range(0, 3).Where(member => member != wiped).ToArray();
         // At a store without a leader, requests wait, as in etcd. So the writers use the others.

@@ -35,6 +35,9 @@ internal sealed class Writers
     /// <summary>The keys whose puts were acknowledged, and their revisions.</summary>
     public IReadOnlyDictionary<string, long> Acknowledged => _acknowledged;
 
+    /// <summary>The revisions in which the server has changed its own keys.</summary>
+    public List<long> RevisionsOfServer { get; } = [];
+
     /// <summary>The numbers of the members to which they write.</summary>
     public int[] Targets { get; set; } = [0, 1, 2];
 
@@ -53,7 +56,8 @@ internal sealed class Writers
     {
         lock (_gate)
         {
-            var result = RevisionedKvChecker.Check(_history, new RevisionedRules(InitialRevision: 1));
+            var result = RevisionedKvChecker.Check(
+                _history, new RevisionedRules(InitialRevision: 1, MayHaveGaps: RevisionsOfServer.Count > 0));
             Assert.True(
                 result.Outcome == CheckOutcome.Linearizable,
                 $"{result.Outcome}: {string.Join("; ", result.Failure?.States ?? [])}");

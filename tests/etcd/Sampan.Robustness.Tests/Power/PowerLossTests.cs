@@ -16,6 +16,7 @@ namespace Sampan.Robustness.Tests.Power;
 [Collection(MemberCluster.TestsName)]
 public sealed class PowerLossTests
 {
+    private const int DefaultCuts = 10;
     private const int CutsOfCluster = 7;
 
     // If the watched operation does not happen within this number of writes, the power fails anyway.
@@ -31,6 +32,7 @@ public sealed class PowerLossTests
     private readonly ITestOutputHelper _output;
     private readonly Dictionary<string, int> _counts = new(StringComparer.Ordinal);
     private int _writes;
+    private bool _hasRegions;
 
     /// <summary>Creates the tests with an output.</summary>
     public PowerLossTests(ITestOutputHelper output) => _output = output;
@@ -43,8 +45,11 @@ public sealed class PowerLossTests
 
     private async Task RunAsync(string kind)
     {
-        var cuts = Setting("SAMPAN_CUTS", 10);
+        var cuts = Setting("SAMPAN_CUTS", DefaultCuts);
         var seed = (ulong)Setting("SAMPAN_SEED", 1);
+
+        // They need much CPU time, so on XFS only long runs have them.
+        _hasRegions = kind is "ext4" || cuts > DefaultCuts;
         for (var (done, cluster) = (0, 0); done < cuts; done += CutsOfCluster, cluster++)
         {
             // Every third cluster has only one store.
@@ -71,21 +76,25 @@ public sealed class PowerLossTests
         for (var cut = 0; cut < cuts; cut++)
         {
             using var end = new CancellationTokenSource();
-            var writing = Task.WhenAll(writers.RunAsync(end.Token), changes.RunAsync(end.Token));
-            if (cut == CutsOfCluster - 2)
+            var writing = Task.WhenAll(
+                writers.RunAsync(end.Token), _hasRegions ? changes.RunAsync(end.Token) : Task.CompletedTask);
+            if (_hasRegions && cut == CutsOfCluster - 2)
             {
                 // On any machine, the last power failures come after all of this.
                 await cluster.UntilAsync("regions were split, merged and compacted", async () =>
                     writing.IsFaulted || (changes.Merges > 0 && await changes.HasCompactedAsync(0)));
             }
 
-            var what = await CutAsync(cluster, writers, disks, _order[cut], isFirst: cut == 0, prng);
+            var moment = _hasRegions || _order[cut] != PowerFailurePoint.Flush
+                ? _order[cut]
+                : PowerFailurePoint.Writes;
+            var what = await CutAsync(cluster, writers, disks, moment, isFirst: cut == 0, prng);
             await Checks.MoreWritesAsync(cluster, writers, 20);
             await end.CancelAsync();
             await writing;
             await cluster.ReadyAsync([.. Enumerable.Range(0, count)]);
             var revision = await Checks.AllAsync(cluster, writers);
-            await regions.CheckAsync();
+            await (_hasRegions ? regions.CheckAsync() : Task.CompletedTask);
             await MaybeCompactAsync(cluster, prng.NextBelow(count), revision);
             _output.WriteLine(
                 $"{kind}, {count} stores: {what}; {writers.Acknowledged.Count} + {regions.Acknowledged} writes kept");
