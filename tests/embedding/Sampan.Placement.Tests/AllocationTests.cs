@@ -64,7 +64,7 @@ public sealed class AllocationTests
         cluster.GrowthBytes = 4 << 20;
         cluster.Run(85);
         cluster.GrowthBytes = 0;
-        cluster.Run(30);
+        cluster.Run(35);
 
         Assert.True(cluster.Regions.Count() > 50);
         // A growth by less than a tenth is not reported.
