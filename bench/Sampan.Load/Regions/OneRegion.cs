@@ -21,6 +21,7 @@ internal static class OneRegion
             await filling.FillAsync(progress: null, run.Cancellation).ConfigureAwait(false);
         }
 
+        using var calls = new KvCalls(keys, ValueBytes);
         var figures = new List<Figure>();
         foreach (var (kind, name) in ((LoadKind, string)[])[(LoadKind.Put, "put"), (LoadKind.Get, "get")])
         {
@@ -35,6 +36,9 @@ internal static class OneRegion
                     run.Add(own, await OfRegionAsync(kind, callers).ConfigureAwait(false));
                 }
 
+                run.Add($"one region by Kv: {name}, {callers} callers", await cluster.MeasureAsync(
+                    callers, kind == LoadKind.Put ? calls.PutAsync : calls.GetAsync, run.WaitAsync(run.Duration))
+                    .ConfigureAwait(false));
                 var ratio = run.Ratio(own, other, sample => sample.Rate);
                 figures.Add(new Figure($"{own}, compared with etcd's API", ratio, 0.9, "x") { IsMinimum = true });
             }

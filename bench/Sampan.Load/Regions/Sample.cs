@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Sampan.Base;
 using Sampan.Cli.Bench;
 using Sampan.MultiRaft.Abstractions;
@@ -46,7 +47,7 @@ internal sealed record Sample(
                         await operate(caller, random).ConfigureAwait(false);
                         latencies.Add((long)time.GetElapsedTime(begin).TotalMicroseconds);
                     }
-                    catch (Exception failure) when (failure is RaftException or InvalidDataException)
+                    catch (Exception failure) when (failure is RaftException or RpcException or InvalidDataException)
                     {
                         if (Interlocked.Increment(ref failed) <= ShownFailuresMax)
                         {
