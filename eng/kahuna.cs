@@ -65,7 +65,6 @@ async Task<(List<double> Latencies, int Failed)> PutAsync(IKahuna leader, Stopwa
         KeyValueResponseType answer;
         do
         {
-            // Kahuna asks for a retry while another put of the key is open.
             (answer, _, _) = await leader.LocateAndTrySetKeyValue(
                 HLCTimestamp.Zero, key, value, null, 0, KeyValueFlags.Set, 0, KeyValueDurability.Persistent, default);
             await Task.Delay(answer == KeyValueResponseType.Set ? 0 : 1);
@@ -78,7 +77,6 @@ async Task<(List<double> Latencies, int Failed)> PutAsync(IKahuna leader, Stopwa
         else
         {
             failed++;
-            Console.Error.WriteLine($"Kahuna answered a put with {answer}");
         }
     }
 
