@@ -21,7 +21,8 @@ public readonly record struct Bytes(ReadOnlyMemory<byte> Memory)
     public static implicit operator Bytes(string text) => new(Encoding.UTF8.GetBytes(text));
 
     /// <summary>The same bytes.</summary>
-    public static implicit operator Bytes(byte[] bytes) => new(bytes);
+    public static implicit operator Bytes(byte[] bytes) =>
+        new(bytes ?? throw new ArgumentNullException(nameof(bytes)));
 
     /// <summary>The same bytes.</summary>
     public static implicit operator Bytes(ReadOnlyMemory<byte> bytes) => new(bytes);

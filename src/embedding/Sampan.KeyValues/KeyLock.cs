@@ -56,9 +56,14 @@ public sealed class KeyLock : IAsyncDisposable
     /// </summary>
     public CancellationToken Lost { get; }
 
-    /// <summary>Waits for the lock and takes it.</summary>
-    internal static async Task<KeyLock> TakeAsync(
-        KeyValueStore store, Bytes key, TimeSpan? lease, TimeProvider time, CancellationToken cancellation)
+    /// <summary>Waits for the lock and takes it. A caller that is not patient gets null if a holder works.</summary>
+    internal static async Task<KeyLock?> TakeAsync(
+        KeyValueStore store,
+        Bytes key,
+        TimeSpan? lease,
+        bool isPatient,
+        TimeProvider time,
+        CancellationToken cancellation)
     {
         var length = lease ?? _defaultLease;
         if (length < _shortestLease || length > _longestLease)
@@ -76,15 +81,21 @@ public sealed class KeyLock : IAsyncDisposable
             var current = await store.GetAsync(key, cancellation: cancellation).ConfigureAwait(false);
             if (current?.Revision != seen.Revision)
             {
+                if (!isPatient && current is not null && seen.Revision > 0)
+                {
+                    return null;
+                }
+
                 // The lease of this holder is not older than this read.
                 seen = (current?.Revision ?? 0, time.GetTimestamp());
             }
 
             if (current is not { } holder || time.GetElapsedTime(seen.Since) > LeaseIn(holder) * 1.1)
             {
+                // If this write were canceled, it could take a lock that no caller holds.
                 var take = KeyWrite.Put(key, value);
                 var result = await store.WriteAsync(
-                    [current is { } old ? take.IfRevision(old.Revision) : take.IfAbsent()], cancellation)
+                    [current is { } old ? take.IfRevision(old.Revision) : take.IfAbsent()], CancellationToken.None)
                     .ConfigureAwait(false);
                 if (result.Succeeded)
                 {
@@ -114,6 +125,10 @@ public sealed class KeyLock : IAsyncDisposable
         {
             // The lock ends with its lease.
         }
+        catch (ObjectDisposedException)
+        {
+            // The same, if the client was disposed first.
+        }
 
         _lost.Dispose();
         _released.Dispose();
@@ -123,7 +138,7 @@ public sealed class KeyLock : IAsyncDisposable
     {
         var text = holder.Value.ToString();
         var end = text.IndexOf(' ', StringComparison.Ordinal);
-        return end > 0 && long.TryParse(
+        return end > 0 && Guid.TryParseExact(text.AsSpan(end + 1), "N", out _) && long.TryParse(
             text.AsSpan(0, end), NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
             ? TimeSpan.FromMilliseconds(Math.Min(milliseconds, _longestLease.TotalMilliseconds))
             : throw new CommandException(

@@ -156,7 +156,8 @@ public sealed class KeyValueStore
     public async ValueTask<long> DeleteRangeAsync(Bytes from, Bytes to, CancellationToken cancellation = default)
     {
         var deleted = 0L;
-        for (ReadOnlyMemory<byte>? next = from.Memory; next is { } start;)
+        var isEmpty = !to.IsEmpty && from.Span.SequenceCompareTo(to.Span) >= 0;
+        for (ReadOnlyMemory<byte>? next = from.Memory; !isEmpty && next is { } start;)
         {
             // A page belongs to one region, and so do its keys, unless they move meanwhile.
             var query = RegionFormat.Scan(start.Span, to.Span, RegionLimits.KeysMax);
@@ -240,13 +241,24 @@ public sealed class KeyValueStore
 
     /// <summary>
     /// Waits for a lock and takes it. Another caller gets it at the latest a lease after this program has ended.
+    /// Throws a <see cref="RaftException"/> if the key is unavailable meanwhile.
     /// </summary>
     /// <param name="key">The key of the lock, for which nothing else is stored.</param>
     /// <param name="lease">How long the lock remains after the last renewal; 10 seconds by default.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public Task<KeyLock> LockAsync(
+    public async Task<KeyLock> LockAsync(
         Bytes key, TimeSpan? lease = null, CancellationToken cancellation = default) =>
-        KeyLock.TakeAsync(this, key, lease, _time, cancellation);
+        await KeyLock.TakeAsync(this, key, lease, isPatient: true, _time, cancellation).ConfigureAwait(false)
+            ?? throw new System.Diagnostics.UnreachableException("a patient caller returns only with the lock");
+
+    /// <summary>
+    /// Takes a lock, or returns null if another caller holds it. That is known at its next renewal, so this takes up to
+    /// a third of its lease. If the holder has ended, this waits for a lease and takes the lock.
+    /// </summary>
+    /// <inheritdoc cref="LockAsync"/>
+    public Task<KeyLock?> TryLockAsync(
+        Bytes key, TimeSpan? lease = null, CancellationToken cancellation = default) =>
+        KeyLock.TakeAsync(this, key, lease, isPatient: false, _time, cancellation);
 
     private async IAsyncEnumerable<KeyValue> ScanAsync(
         Bytes from,
@@ -297,6 +309,7 @@ public sealed class KeyValueStore
             writes[0].Key,
             writes,
             static (region, all, ended) => region.WriteAsync(RegionFormat.Write(all), ended),
+            ReadConsistency.Linearizable,
             cancellation);
 
     private async ValueTask<RegionResult> ReadAsync(
@@ -306,6 +319,7 @@ public sealed class KeyValueStore
             key,
             (Query: query, Consistency: consistency),
             static (region, read, ended) => region.ReadAsync(read.Query, read.Consistency, ended),
+            consistency,
             cancellation).ConfigureAwait(false);
         return result.Status == RegionStatus.Done
             ? result

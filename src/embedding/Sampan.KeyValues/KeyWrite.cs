@@ -3,7 +3,7 @@ using Sampan.Regions.Machine.Writes;
 namespace Sampan;
 
 /// <summary>
-/// One operation of an atomic write, with an optional condition. It sees the effects of the operations before it.
+/// One operation of an atomic write, with at most one condition. It sees the effects of the operations before it.
 /// </summary>
 /// <remarks>
 /// With <c>using static Sampan.KeyWrite;</c> a write reads as
@@ -29,16 +29,21 @@ public readonly record struct KeyWrite
     public static KeyWrite Delete(Bytes key) => new(WriteOperation.Delete(key.Memory));
 
     /// <summary>The same operation, if the key is absent.</summary>
-    public KeyWrite IfAbsent() => new(Operation.IfAbsent());
+    public KeyWrite IfAbsent() => new(WithoutCondition().IfAbsent());
 
     /// <summary>The same operation, if the last write of the key has this revision.</summary>
-    public KeyWrite IfRevision(ulong revision) => new(Operation.IfRevision(revision));
+    public KeyWrite IfRevision(ulong revision) => new(WithoutCondition().IfRevision(revision));
 
     /// <summary>The same operation, if the key has this value.</summary>
-    public KeyWrite IfValue(Bytes value) => new(Operation.IfValue(value.Memory));
+    public KeyWrite IfValue(Bytes value) => new(WithoutCondition().IfValue(value.Memory));
 
     /// <summary>
     /// The same operation, with the key's previous value in <see cref="KeyWriteResult.Previous"/>.
     /// </summary>
     public KeyWrite ReturnPrevious() => new(Operation.ReturnPrevious());
+
+    private WriteOperation WithoutCondition() => Operation.Condition == ConditionKind.None
+        ? Operation
+        : throw new InvalidOperationException(
+            $"the operation on \"{new Bytes(Operation.Key)}\" has a condition already; it can have one");
 }

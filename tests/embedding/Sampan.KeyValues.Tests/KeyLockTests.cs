@@ -51,9 +51,27 @@ public sealed class KeyLockTests
     }
 
     [Fact]
+    public async Task Trying_caller_gives_way_to_a_working_holder_only()
+    {
+        SynchronizationContext.SetSynchronizationContext(null);
+        var holderTime = new ManualTime();
+        Assert.NotNull(await new KeyValueStore(_regions, _lease, holderTime).TryLockAsync("import", _lease));
+        var refused = _store.TryLockAsync("import", _lease);
+        holderTime.Advance(_lease / 3);
+        await _time.AdvanceUntilAsync(refused, TimeSpan.FromMilliseconds(100));
+        Assert.Null(await refused);
+
+        // The time of the holder stands still from now on.
+        var taken = _store.TryLockAsync("import", _lease);
+        await _time.AdvanceUntilAsync(taken, TimeSpan.FromSeconds(1));
+        await using var held = await taken;
+        Assert.NotNull(held);
+    }
+
+    [Fact]
     public async Task Key_with_other_data_is_no_lock()
     {
-        await _store.PutAsync("import", "data");
+        await _store.PutAsync("import", "1000 apples");
         var refused = await Assert.ThrowsAsync<CommandException>(() => _store.LockAsync("import"));
         Assert.Equal("the key \"import\" has a value that is not a lock: use another key", refused.Message);
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _store.LockAsync("lock", TimeSpan.Zero));

@@ -48,6 +48,15 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
+    public async Task Mistaken_arguments_change_nothing()
+    {
+        await _store.PutAsync("a", "1");
+        Assert.Throws<InvalidOperationException>(() => Put("a", "2").IfRevision(9).IfValue("1"));
+        Assert.Throws<ArgumentNullException>(() => (Bytes)default(byte[])!); // Callers without null checks do this.
+        Assert.Equal((0, 0), (await _store.DeleteRangeAsync("a", "a"), await _store.DeleteRangeAsync("b", "a")));
+    }
+
+    [Fact]
     public async Task Counters_and_sequences_never_give_a_number_twice()
     {
         Assert.Equal((1, 2, 1002), (

@@ -64,6 +64,10 @@ public sealed class SchedulerTests
             .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
             .Region(TestPlacement.Region(2, "m..", [1, 2, 3], requests: 700))
             .Silent(3, minutes: 1 / 60.0),
+        ["rule after a split"] = () => Of(3)
+            .Region(TestPlacement.Region(1, "..a/1/m", [1, 2, 3], mebibytes: 60))
+            .Region(TestPlacement.Region(2, "a/1/m..", [2, 1, 3], mebibytes: 50))
+            .Apply(new SetRule(TestPlacement.Rule(string.Empty, keepTogether: 2))),
         ["few requests"] = () => Of(3)
             .Region(TestPlacement.Region(1, "..h", [1, 2, 3], requests: 19))
             .Region(TestPlacement.Region(2, "h..p", [1, 2, 3], requests: 19))
@@ -117,6 +121,7 @@ public sealed class SchedulerTests
     [InlineData(
         "store without leaders has just stopped",
         "1: make b its leader: a leads 2 regions with 1200 requests/s, and b 0 with 0")]
+    [InlineData("rule after a split", "2: merge it into region 1: the keys before and after a/1/m stay together")]
     [InlineData("few requests", null)]
     [InlineData("one store has no replicas", "2: change its members to b c d: a has 270 MiB and d 0 MiB")]
     public void Decisions(string situation, string? decision) => Assert.Equal(decision, _cases[situation]().Next());

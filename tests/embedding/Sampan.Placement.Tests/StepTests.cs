@@ -85,6 +85,17 @@ public sealed class StepTests
                 isOneChunk ? Goal.OfSplitAtEnd(2) : Goal.OfSplit(2),
                 Region(2, 1, Three, moved, movedMebibytes)));
 
+    [Theory]
+    [InlineData("a/1/m", "MoveChunk 2 at the end")]
+    [InlineData("a/1/", "Reached")]
+    public void Split_does_not_end_within_keys_that_stay_together(string boundary, string step)
+    {
+        _placement.Apply(new SetRule(TestPlacement.Rule(string.Empty, keepTogether: 2)));
+        var next = Next(
+            Region(1, 1, Three, $"..{boundary}", 80), Goal.OfSplit(2), Region(2, 1, Three, $"{boundary}..", 80));
+        Assert.StartsWith(step, next, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Split_waits_until_the_new_region_has_the_same_members()
     {

@@ -46,6 +46,14 @@ public sealed class ChunkTests
         Assert.Equal(".. b/", Find(new ChunkSearch { KeepTogether = 1 }));
     }
 
+    [Fact]
+    public void Region_whose_keys_all_stay_together_is_not_split()
+    {
+        Add(Large, "b/1", "b/2", "b/3");
+        Assert.Null(Find(new ChunkSearch { IsAtEnd = true, KeepTogether = 1 }));
+        Assert.Equal("b/2 ..", Find(new ChunkSearch { IsAtEnd = true, KeepTogether = 1, MayEmptyRegion = true }));
+    }
+
     /// <summary>A store refuses a larger entry, so the region could never be split.</summary>
     [Theory]
     [InlineData(true)]

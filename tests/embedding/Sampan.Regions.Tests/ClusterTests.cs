@@ -32,6 +32,10 @@ public sealed class ClusterTests
         }
 
         Assert.Equal("200", (await cluster.Store(leader).KeyValues().GetAsync("sum"))?.Value.ToString());
+
+        // A local read needs no majority, also for the routes of a new client.
+        await cluster.Store(other).KeyValues().GetAsync("sum");
+        Array.ForEach([.. cluster.Stores.Where(one => one != other)], cluster.Kill);
         Assert.Equal("200", (await cluster.Store(other).KeyValues()
             .GetAsync("sum", ReadConsistency.Local))?.Value.ToString());
     }

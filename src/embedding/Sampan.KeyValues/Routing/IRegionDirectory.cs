@@ -1,4 +1,5 @@
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Routing;
 using Sampan.Sessions;
 
@@ -12,7 +13,8 @@ internal interface IRegionDirectory
 
     /// <summary>
     /// Reads which regions have changed since the previous call. Throws a
-    /// <see cref="MultiRaft.Abstractions.RaftException"/> if no store answers.
+    /// <see cref="RaftException"/> if no store answers.
     /// </summary>
-    Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(CancellationToken cancellation);
+    Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(
+        ReadConsistency consistency, CancellationToken cancellation);
 }

@@ -50,13 +50,13 @@ internal sealed class RegionDirectory : IRegionDirectory
     public IGroupChannel Open(GroupId region) => _open(region);
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(
+        ReadConsistency consistency, CancellationToken cancellation)
     {
         var routes = new List<RegionRoute>();
         while (true)
         {
-            var changed = await _placement.ReadAsync(
-                new ReadRoutes(Since), ReadConsistency.Linearizable, cancellation)
+            var changed = await _placement.ReadAsync(new ReadRoutes(Since), consistency, cancellation)
                 .ConfigureAwait(false);
             routes.AddRange(changed.Routes.Select(
                 route => new RegionRoute(RegionNumber.ToGroup(route.Region), route.Keys?.Range, route.Version)));

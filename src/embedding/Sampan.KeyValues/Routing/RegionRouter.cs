@@ -22,9 +22,10 @@ internal sealed class RegionRouter
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<GroupId, RegionClient> _clients = new();
 
-    // Guards the table.
+    // Guards the table, and the latest reads of routes.
     private readonly Lock _gate = new();
     private readonly RegionTable _table = new();
+    private readonly Dictionary<ReadConsistency, Task> _reads = [];
 
     /// <summary>A router that knows no region yet.</summary>
     public RegionRouter(IRegionDirectory directory, TimeSpan requestTimeout, TimeProvider time)
@@ -42,14 +43,16 @@ internal sealed class RegionRouter
     /// <param name="key">The first key of the request.</param>
     /// <param name="request">The request, which is passed to each attempt.</param>
     /// <param name="send">Sends the request to a region. It may be called again after <c>NotHere</c> only.</param>
+    /// <param name="consistency">How routes are read. A local read must not need a majority for them.</param>
     /// <param name="cancellation">Ends the wait, not the request.</param>
     public async ValueTask<RegionResult> SendAsync<TRequest>(
         ReadOnlyMemory<byte> key,
         TRequest request,
         Func<RegionClient, TRequest, CancellationToken, ValueTask<RegionResult>> send,
+        ReadConsistency consistency,
         CancellationToken cancellation)
     {
-        var region = Find(key.Span) ?? await ReadOwnerAsync(key, cancellation).ConfigureAwait(false)
+        var region = Find(key.Span) ?? await ReadOwnerAsync(key, consistency, cancellation).ConfigureAwait(false)
             ?? RegionNumber.ToGroup(RegionNumber.First);
         var begin = _time.GetTimestamp();
         for (var delay = TimeSpan.Zero; ; delay = Next(delay))
@@ -64,14 +67,14 @@ internal sealed class RegionRouter
                 }
 
                 await WaitAsync(key, begin, delay, cancellation).ConfigureAwait(false);
-                region = await FindNextAsync(key, region, report, cancellation).ConfigureAwait(false);
+                region = await FindNextAsync(key, region, report, consistency, cancellation).ConfigureAwait(false);
             }
             catch (RaftException exception) when (exception.Outcome == RequestOutcome.NotApplied
                 && exception is { Code: RaftErrorCode.UnknownGroup, IsFinal: true })
             {
                 // The region had lost its majority, and others have its keys now.
                 await WaitAsync(key, begin, delay, cancellation).ConfigureAwait(false);
-                region = await ReadOwnerAsync(key, cancellation).ConfigureAwait(false) ?? region;
+                region = await ReadOwnerAsync(key, consistency, cancellation).ConfigureAwait(false) ?? region;
             }
             catch (RaftException exception)
                 when (exception is { Code: RaftErrorCode.TimedOut, InnerException: not null })
@@ -106,14 +109,29 @@ internal sealed class RegionRouter
                 $"no region served the key \"{KeyText.Of(key.Span)}\" within {_requestTimeout}: it is moving, "
                 + "or its region is unavailable");
 
-    private async ValueTask<GroupId?> ReadOwnerAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation)
+    // The first requests of a client share one read.
+    private async ValueTask<GroupId?> ReadOwnerAsync(
+        ReadOnlyMemory<byte> key, ReadConsistency consistency, CancellationToken cancellation)
     {
-        foreach (var known in await _directory.ReadRoutesAsync(cancellation).ConfigureAwait(false))
+        Task? reading;
+        lock (_gate)
+        {
+            if (!_reads.TryGetValue(consistency, out reading) || reading.IsCompleted)
+            {
+                _reads[consistency] = reading = ReadRoutesAsync(consistency, CancellationToken.None);
+            }
+        }
+
+        await reading.WaitAsync(cancellation).ConfigureAwait(false);
+        return Find(key.Span);
+    }
+
+    private async Task ReadRoutesAsync(ReadConsistency consistency, CancellationToken cancellation)
+    {
+        foreach (var known in await _directory.ReadRoutesAsync(consistency, cancellation).ConfigureAwait(false))
         {
             Learn(known);
         }
-
-        return Find(key.Span);
     }
 
     private RegionClient ClientOf(GroupId region) => _clients.GetOrAdd(
@@ -132,7 +150,11 @@ internal sealed class RegionRouter
 
     // The region has refused the key.
     private async ValueTask<GroupId> FindNextAsync(
-        ReadOnlyMemory<byte> key, GroupId region, RegionReport report, CancellationToken cancellation)
+        ReadOnlyMemory<byte> key,
+        GroupId region,
+        RegionReport report,
+        ReadConsistency consistency,
+        CancellationToken cancellation)
     {
         Learn(new RegionRoute(region, report.Range, report.Version));
         if (report.Move is { } move && move.Chunk.Contains(key.Span))
@@ -147,7 +169,7 @@ internal sealed class RegionRouter
             return other;
         }
 
-        if (report.LastTarget != default && report.LastTarget != region)
+        if (consistency != ReadConsistency.Local && report.LastTarget != default && report.LastTarget != region)
         {
             var last = await DescribeAsync(report.LastTarget, cancellation).ConfigureAwait(false);
             Learn(last);
@@ -157,7 +179,7 @@ internal sealed class RegionRouter
             }
         }
 
-        return await ReadOwnerAsync(key, cancellation).ConfigureAwait(false) ?? region;
+        return await ReadOwnerAsync(key, consistency, cancellation).ConfigureAwait(false) ?? region;
     }
 
     private async ValueTask<RegionRoute> DescribeAsync(GroupId region, CancellationToken cancellation)

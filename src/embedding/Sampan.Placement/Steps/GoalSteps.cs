@@ -125,15 +125,18 @@ public static class GoalSteps
             return Impossible($"region {goal.Target} has other keys: {moved}");
         }
 
+        // More keys than a chunk has can stay together. The split goes on until all of them have moved.
+        var parts = new RuleTable(state.Rules).Find(keys.Start).KeepTogether;
         var isReached = goal.Key is { } key ? !keys.CanDivideAt(key)
-            : target.Range is not null && (goal.IsOneChunk || target.Bytes >= region.Bytes);
+            : target.Range is { } range && KeyGroups.MayBeginWith(range.Start.Span, parts)
+                && (goal.IsOneChunk || target.Bytes >= region.Bytes);
         return isReached ? new RegionStep { Kind = StepKind.Reached } : new RegionStep
         {
             Kind = StepKind.MoveChunk,
             Target = goal.Target,
             IsAtEnd = true,
             FirstKey = goal.Key,
-            KeepTogether = new RuleTable(state.Rules).Find(keys.Start).KeepTogether,
+            KeepTogether = parts,
         };
     }
 

@@ -141,7 +141,10 @@ internal readonly record struct ChunkSearch
 
             if (bytes > 0 && bytes + size > Limit)
             {
-                return starts.Count > 0 ? starts[^1].Start : last;
+                // If all keys stay together, a split could end only within them.
+                return starts.Count > 0 ? starts[^1].Start
+                    : mayBeAll || !BeginsIn(KeyGroups.StartOf(last.Span, KeepTogether), range, keys, view) ? last
+                    : default(ReadOnlyMemory<byte>?);
             }
 
             bytes += size;
@@ -159,5 +162,12 @@ internal readonly record struct ChunkSearch
 
         var half = bytes / 2;
         return starts.Count == 0 ? null : starts.MinBy(one => Math.Abs(one.Bytes - half)).Start;
+    }
+
+    private bool BeginsIn(ReadOnlySpan<byte> group, in KeyRange range, RegionKeys keys, IStorageView view)
+    {
+        using var cursor = view.Scan(keys.Range(range));
+        return KeepTogether > 0 && cursor.Next()
+            && KeyGroups.StartOf(RegionKeys.KeyOf(cursor.Key).Span, KeepTogether).SequenceEqual(group);
     }
 }

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Routing;
 using Sampan.Routing;
 using Sampan.Sessions;
@@ -14,7 +15,8 @@ internal sealed class RegionReports(SimulationWorld world, RegisterClients clien
     public IGroupChannel Open(GroupId region) => new RegionChannel(world, clients, region, prng);
 
     /// <inheritdoc/>
-    public Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(CancellationToken cancellation)
+    public Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(
+        ReadConsistency consistency, CancellationToken cancellation)
     {
         var routes = new List<RegionRoute>();
         foreach (var region in world.Groups.Keys.Select(RegionStores.RegionOf))

@@ -43,7 +43,8 @@ internal sealed class TestRegions : IRegionDirectory
         return found;
     }
 
-    public Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(CancellationToken cancellation)
+    public Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(
+        ReadConsistency consistency, CancellationToken cancellation)
     {
         Listings++;
         return Task.FromResult<IReadOnlyCollection<RegionRoute>>(
