@@ -18,7 +18,8 @@ app.MapPost("/{article}/orders", async (string article, uint count, KeyValueStor
     var order = $"{article}/order/{await store.NextAsync($"{article}/last"):D8}";
     while (await store.GetAsync($"{article}/stock") is { } stock && long.Parse(stock.Value.ToString()) >= count)
     {
-        // Both keys change, or none if another order has changed the stock meanwhile.
+        // Both keys change, or none if another order has changed the stock meanwhile. To keep them in one region:
+        // sampan rule set tea/ --keep-together 1
         var written = await store.WriteAsync(
             Add(stock.Key, -count).IfRevision(stock.Revision), Put(order, count.ToString()));
         if (written.Succeeded)

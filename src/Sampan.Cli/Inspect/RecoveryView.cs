@@ -55,7 +55,8 @@ internal static class RecoveryView
             table.AddTexts(
                 NameOf(group.Found.Group),
                 Printing.Id(group.Found.Replica.Value),
-                Printing.Ids(configuration.Voters) + outgoing,
+                (RegionNumber.Of(group.Found.Group) > 0 ? StoresOf(configuration) : Printing.Ids(configuration.Voters))
+                    + outgoing,
                 $"term {Number(group.Last.Term)}, index {Number(group.Last.Index)}",
                 Printing.Time(group.Found.TimeTicks),
                 Number(group.UncommittedEntries),
@@ -88,6 +89,12 @@ internal static class RecoveryView
                 + "leader until they are recovered too.");
         }
     }
+
+    // The replicas of regions have other IDs than their stores.
+    private static string StoresOf(Configuration region) => "on " + string.Join(
+        ", ",
+        region.Members.ToArray().Where(member => region.IsIncomingVoter(member.Replica))
+            .Select(member => Printing.Id(member.Store.Value)));
 
     private static string NameOf(GroupId group) => group == RegionNumber.Placement ? "placement"
         : RegionNumber.Of(group) is > 0 and var region ? $"region {region}"

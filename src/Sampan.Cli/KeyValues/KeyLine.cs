@@ -13,7 +13,7 @@ internal static class KeyLine
     public const char Separator = '\t';
 
     /// <summary>Returns a line without its end.</summary>
-    public static string Of(in KeyValue found)
+    public static string Of(KeyValue found)
     {
         var line = new StringBuilder();
         Append(line, found.Key.Span);

@@ -39,6 +39,7 @@ internal static class RegionCommand
             Merge(connection),
             Move(connection),
             Lead(connection),
+            Drain(connection),
             Pause(connection),
             Resume(connection),
             Rescue(connection),
@@ -156,6 +157,28 @@ internal static class RegionCommand
             : (Goal.OfLeader(Find(parsed, to, placement).Member), null));
     }
 
+    // Programs with their own stores have no members of etcd's API, which `sampan member drain` needs.
+    private static Command Drain(KvConnection connection)
+    {
+        var from = MemberOption("--from", "The member that gives all its replicas away.");
+        var isEnd = new Option<bool>("--end") { Description = "Lets the member have regions again." };
+        var command = new Command("drain", "Moves all regions of a member or embedded store to others.")
+        {
+            from, isEnd,
+        };
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+        {
+            var console = parsed.InvocationConfiguration;
+            var placement = await PlacementAccess.OpenAsync(client, cancellation).ConfigureAwait(false);
+            var (id, problem) = Find(parsed, from, placement);
+            var member = new Protocol.Etcd.Member { ID = id, Name = placement.NameOf(id) };
+            return await (problem is not null ? Commands.Running.FailAsync(console, problem)
+                : parsed.GetValue(isEnd) ? MemberRegions.EndDrainingAsync(client, member, console, cancellation)
+                : MemberRegions.DrainAsync(client, member, console, cancellation)).ConfigureAwait(false);
+        }));
+        return command;
+    }
+
     private static Command Pause(KvConnection connection)
     {
         var time = new Option<TimeSpan>("--for")
@@ -206,9 +229,10 @@ internal static class RegionCommand
             "rescue",
             "Gives the keys of regions that lost their majority to other regions.",
             """
-            First remove the members that are lost for good, by `sampan member remove`.
-            All others must run. The keys are copied from the newest replica that is left,
-            so the last writes can be missing. Regions with a majority keep their keys.
+            First remove the members that are lost for good, by `sampan member remove`;
+            embedded stores by `sampan group 4294967296 remove`. All others must run. The
+            keys are copied from the newest replica that is left, so the last writes can
+            be missing. Regions with a majority keep their keys.
             """);
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
             await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false) is { } placement

@@ -134,7 +134,7 @@ public sealed class KeyLock : IAsyncDisposable
         _released.Dispose();
     }
 
-    private static TimeSpan LeaseIn(in KeyValue holder)
+    private static TimeSpan LeaseIn(KeyValue holder)
     {
         var text = holder.Value.ToString();
         var end = text.IndexOf(' ', StringComparison.Ordinal);

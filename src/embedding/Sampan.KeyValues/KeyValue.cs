@@ -6,4 +6,4 @@ namespace Sampan;
 /// <param name="Revision">
 /// The revision of the last write to the key. It rises with each write, so a later write can use it as a condition.
 /// </param>
-public readonly record struct KeyValue(Bytes Key, Bytes Value, ulong Revision);
+public sealed record KeyValue(Bytes Key, Bytes Value, ulong Revision);

@@ -227,8 +227,8 @@ public sealed class KeyValueStore
             RegionStatus.ConditionFailed => new KeyWriteResult(
                 result.Revision, result.Failed, PreviousOf(writes, result, first: result.Failed)),
             RegionStatus.NotHere => throw new CommandException(
-                "the keys are in different regions, so they cannot change as a whole: add a rule that keeps them "
-                + "together"),
+                "the keys are in different regions, so they cannot change as a whole: no rule keeps all of them "
+                + $"together with \"{new Bytes(writes[0].Key)}\""),
             RegionStatus.NotANumber => throw new CommandException(
                 $"the value of \"{new Bytes(writes[result.Failed].Key)}\" is not a number, or the sum is too large"),
             RegionStatus.TooLarge => throw new CommandException(

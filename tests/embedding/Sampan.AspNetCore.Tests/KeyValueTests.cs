@@ -1,5 +1,8 @@
+using System.Net;
+using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.AspNetCore.Tests;
 
@@ -25,6 +28,22 @@ public sealed class KeyValueTests : IDisposable
         using var channel = GrpcChannel.ForAddress(host.Address);
         var found = await channel.CreateCallInvoker().AsyncUnaryCall(get, host: null, default, [10, 1, (byte)'a']);
         Assert.Equal(1, new Bytes(found).ToString().Split("value").Length - 1);
+    }
+
+    /// <summary>After a rescue, the addresses of lost stores must not hide the answer that a region is gone.</summary>
+    [Fact]
+    public async Task A_final_answer_counts_although_another_store_is_lost()
+    {
+        await using var host = await StoreHost.StartAsync(_folder);
+        using var closed = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        await using var client = new SampanClient(new SampanClientOptions
+        {
+            Addresses = { $"http://127.0.0.1:{(closed.LocalEndPoint as IPEndPoint)?.Port}", host.Address },
+            RequestTimeout = TimeSpan.FromMinutes(2),
+        });
+        var failure = await Assert.ThrowsAsync<RaftException>(() => client.KeyValues().GetAsync("a").AsTask());
+        Assert.Equal((RaftErrorCode.UnknownGroup, true), (failure.Code, failure.IsFinal));
     }
 
     [Fact]

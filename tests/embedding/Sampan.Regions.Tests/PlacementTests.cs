@@ -60,6 +60,18 @@ public sealed class PlacementTests
         await WaitAsync(placement, state => state.Stores.Count == 3 && state.Regions.Count == 1);
     }
 
+    [Fact]
+    public async Task Region_leaves_a_removed_store_that_leads_it()
+    {
+        await using var cluster = await TestCluster.StartAsync(4, groups => groups.AddKeyValues());
+        var placement = cluster.Group<PlacementState>(1);
+        await WaitAsync(placement, state => state.Stores.Count == 4 && state.Regions.Count == 1);
+        var leader = await cluster.LeaderAsync(RegionNumber.ToGroup(RegionNumber.First).Value);
+        placement = cluster.Group<PlacementState>((leader % 4) + 1);
+        await Fixture.Decisions.RemoveAsync(placement, leader);
+        await WaitAsync(placement, state => !StoresOf(state).Contains(leader));
+    }
+
     private static async Task WaitAsync(Group<PlacementState> placement, Func<PlacementState, bool> isReached)
     {
         while (!await placement.ReadAsync(state =>

@@ -1,5 +1,3 @@
-using Sampan.Model;
-using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.State;
@@ -47,8 +45,8 @@ public sealed class RescueTests
         // The members could return, so their regions are not lost.
         Assert.Contains("Start each member, or remove it", await RescueAsync(), StringComparison.Ordinal);
 
-        await placement.Raft.ChangeMembershipAsync(MembershipChange.Remove(new StoreId(4)), CancellationToken.None);
-        await placement.Raft.ChangeMembershipAsync(MembershipChange.Remove(new StoreId(5)), CancellationToken.None);
+        await RemoveAsync(placement, 4);
+        await RemoveAsync(placement, 5);
         await WaitAsync(state => state.Warnings.Any(warning => warning.Contains("rescue", StringComparison.Ordinal)));
         Assert.Null(await RescueAsync());
 
@@ -61,8 +59,8 @@ public sealed class RescueTests
         Assert.Equal(revision, (await store.GetAsync("c"))?.Revision);
         await store.PutAsync("c", "new");
         Assert.True((await cluster.Store(2).KeyValues().GetAsync("c"))?.Revision > uint.MaxValue);
-        await WaitAsync(state => state.Warnings.Length == 0
-            && state.Regions.Values.ToArray() is [{ Region: 2, Report.Voters: [1, 2, 3] }]);
+        await WaitAsync(state => state.Warnings.Length == 0 && !state.Regions.ContainsKey(1)
+            && state.Regions.Values.All(region => region.Report is { Keys: null } or { Voters: [1, 2, 3] }));
         await WaitAsync(state => !cluster.Store(3).Raft.TryGet(RegionNumber.ToGroup(1), out _));
 
         async Task<string?> RescueAsync()

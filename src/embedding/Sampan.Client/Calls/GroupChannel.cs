@@ -250,7 +250,9 @@ internal sealed class GroupChannel : IGroupChannel
             }
         }
 
-        return insufficient ?? throw Join(failures);
+        // All stores give the same final answer about a region, so those that cannot be reached do not matter.
+        return insufficient
+            ?? throw (Batches is not null && failures.Find(one => one.IsFinal) is { } final ? final : Join(failures));
     }
 
     private async Task<TResponse> SendAsync<TRequest, TResponse>(

@@ -126,13 +126,16 @@ internal sealed class StoreHost : IDisposable
                 await Groups.CreateAsync(group, initial, cancellation).ConfigureAwait(false);
             }
             catch (RaftException exception) when (exception.Code == RaftErrorCode.InvalidChange
-                && (Groups.List().Count > 0 || Store?.WasRemoved(group) == true))
+                && (Groups.List().Count > 0 || WasRemoved(group)))
             {
                 // The store was removed from the group, for example. Then it waits until a change adds it again.
                 _events.OnRemark($"group {group} is not created on this store: {exception.Message}");
             }
         }
     }
+
+    /// <summary>Whether a group had removed this store before its start.</summary>
+    public bool WasRemoved(GroupId group) => Store?.WasRemoved(group) == true;
 
     /// <summary>Finds how a group was declared; null if it was not.</summary>
     public GroupRange? Find(GroupId group) => _declared.Find(group);
@@ -165,8 +168,16 @@ internal sealed class StoreHost : IDisposable
     }
 
     /// <summary>Transfers the leadership of the groups that this store leads, before it stops.</summary>
-    public Task HandOverAsync(CancellationToken cancellation) =>
-        LeaderHandOver.RunAsync(Groups?.List() ?? [], _options.Store.ElectionTimeout, _events, _time, cancellation);
+    public Task HandOverAsync(CancellationToken cancellation) => HandOverAsync(_ => true, cancellation);
+
+    /// <summary>The same for some groups.</summary>
+    public Task HandOverAsync(Func<GroupId, bool> isSelected, CancellationToken cancellation) =>
+        LeaderHandOver.RunAsync(
+            [.. (Groups?.List() ?? []).Where(group => isSelected(group.Id))],
+            _options.Store.ElectionTimeout,
+            _events,
+            _time,
+            cancellation);
 
     /// <summary>
     /// Stops the store, then its connections, and closes what the state machines share. Waiting requests are answered.

@@ -5,6 +5,9 @@ namespace Sampan.Placement.Schedulers;
 /// <summary>Finds what no decision can improve, so that administrators have to act.</summary>
 public static class PlacementWarnings
 {
+    // Longer than a restart takes.
+    private static readonly TimeSpan _silence = TimeSpan.FromSeconds(5);
+
     /// <summary>Lists up to a number of warnings, as sentences, by region.</summary>
     public static IReadOnlyList<string> Find(ClusterOverview overview, int count = 100) =>
         [.. overview.State.Regions.Values.Select(region => Of(overview, region.Report)).OfType<string>().Take(count)];
@@ -16,17 +19,15 @@ public static class PlacementWarnings
             return null;
         }
 
-        if (!overview.IsRunning(region))
+        if (FindMissing(overview, region) is { } missing)
         {
-            var missing = region.Voters.Where(
-                voter => overview.Find(voter) is not { } store || overview.IsSilent(store));
             var isLost = region.Voters.Count(voter => overview.Find(voter) is not null) <= region.Voters.Length / 2;
             return $"region {region.Region} has no majority without {overview.State.NamesOf(missing)}; "
                 + (isLost ? "`sampan region rescue` gives its keys to others" : "its keys are unavailable");
         }
 
         if (overview.State.Regions.GetValueOrDefault(region.MoveTarget)?.Report is { } target
-            && !overview.IsRunning(target))
+            && FindMissing(overview, target) is not null)
         {
             return $"some keys of region {region.Region} are unavailable: they move to region {target.Region}";
         }
@@ -41,4 +42,11 @@ public static class PlacementWarnings
             + (region.IsMedianKeyHot ? "half of them are for the key" : "keys stay together with")
             + $" {KeyText.Of(median)}";
     }
+
+    // Returns the voters that do not answer; null if the others are a majority.
+    private static ulong[]? FindMissing(ClusterOverview overview, ReportedRegion region) =>
+        region.Voters.Where(voter => !(overview.Find(voter)?.Silence < _silence)).ToArray() is var missing
+        && missing.Length * 2 >= region.Voters.Length
+            ? missing
+            : null;
 }

@@ -1,3 +1,5 @@
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.State;
@@ -32,6 +34,23 @@ internal static class Decisions
             catch (CommandException)
             {
                 // The region is not reported yet, or has changed meanwhile.
+            }
+        }
+    }
+
+    /// <summary>Removes a store from the cluster.</summary>
+    public static async Task RemoveAsync(Group<PlacementState> placement, ulong store)
+    {
+        while (!await placement.ReadAsync(state => state.Stores[store].IsRemoved))
+        {
+            try
+            {
+                await placement.Raft.ChangeMembershipAsync(
+                    MembershipChange.Remove(new StoreId(store)), CancellationToken.None);
+            }
+            catch (RaftException)
+            {
+                // The leader has changed, or an earlier attempt has succeeded.
             }
         }
     }

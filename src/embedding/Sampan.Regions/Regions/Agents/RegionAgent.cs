@@ -51,10 +51,16 @@ internal sealed class RegionAgent
         {
             while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
             {
-                if (_host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true)
+                if (_host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true
+                    && !placement.Status.IsRemoved)
                 {
                     var hasGoals = await TryCheckAsync(placement, stopping).ConfigureAwait(false);
                     timer.Period = hasGoals ? _interval : _idleInterval;
+                }
+                else if (_replicas.State.Stores.Count > 0 || _host.WasRemoved(RegionNumber.Placement))
+                {
+                    // The store was removed, and gets no goals anymore. The next leaders replace its replicas.
+                    await _host.HandOverAsync(group => RegionNumber.Of(group) > 0, stopping).ConfigureAwait(false);
                 }
             }
         }
