@@ -22,7 +22,9 @@ internal sealed class Recovery
     private readonly LeaseHolders? _holders;
     private readonly RegionWorkload? _regions;
     private readonly TimeSpan _timeLimit;
+    private readonly SortedDictionary<GroupId, ulong> _committed = [];
     private Instant _end;
+    private long _backlog;
 
     /// <summary>Creates the checks.</summary>
     public Recovery(SimulationWorld world, RegisterClients clients, LeaseHolders? holders, RegionWorkload? regions)
@@ -52,6 +54,12 @@ internal sealed class Recovery
 
         if (_regions is not null)
         {
+            foreach (var group in _world.Groups.Keys)
+            {
+                _committed[group] = StatusesOf(group).Select(status => status.CommitIndex).Append(0UL).Max();
+            }
+
+            _backlog = CountBacklog();
             BeginWait(times: 3);
             Await(_regions.HaveAllEnded, _regions.Describe);
             BeginWait();
@@ -119,13 +127,34 @@ internal sealed class Recovery
     {
         while (!isReached())
         {
-            if (!_world.Timeline.Step() || _world.Timeline.Now > _end)
+            if (!_world.Timeline.Step() || (_world.Timeline.Now > _end && !MaybeWaitForBacklog()))
             {
                 throw new SimulationFailedException(
                     $"not within {_timeLimit.TotalMilliseconds} ms after the faults: {complaint()}: {Describe()}");
             }
         }
     }
+
+    // Moves let a single voter get hundreds of entries ahead, and a seed can allow one entry for each round trip. So
+    // the limit begins again while replicas receive entries from before the end of the faults.
+    private bool MaybeWaitForBacklog()
+    {
+        var before = _backlog;
+        _backlog = _regions is null ? 0 : CountBacklog();
+        if (_backlog < before)
+        {
+            BeginWait();
+        }
+
+        return _backlog < before;
+    }
+
+    private long CountBacklog() => _committed.Sum(group => StatusesOf(group.Key)
+        .Sum(status => Math.Max(0, (long)group.Value - (long)status.AppliedIndex)));
+
+    private IEnumerable<GroupStatus> StatusesOf(GroupId group) => _world.Stores
+        .Select(store => store.Groups?.TryGet(group, out var found) == true ? found.Status : null)
+        .OfType<GroupStatus>();
 
     // A write or read through a store must succeed, possibly after some retries.
     private void Probe(SimulatedStore store, GroupId group, bool isRead)

@@ -7,7 +7,6 @@ using Sampan.Base;
 using Sampan.Cli;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
-using Sampan.Robustness.Tests.Power;
 
 namespace Sampan.Robustness.Tests;
 
@@ -130,18 +129,6 @@ internal sealed class MemberCluster : IDisposable
         }
     }
 
-    /// <summary>Stops the stores in these <see cref="SmallMember"/>s, and waits for their end.</summary>
-    public Task EndAsync(params int[] members) => Task.WhenAll(members.Select(member =>
-    {
-        var count = CountEnds(Members[member].Said);
-        Members[member].Press();
-        return UntilAsync($"m{member} has ended", () => Task.FromResult(CountEnds(Members[member].Said) > count));
-    }));
-
-    /// <summary>Checks that each failure of a <see cref="SmallMember"/> had a message for operators.</summary>
-    public void AssertNoUntoldFailure() => Assert.Empty(string.Join('\n', Members.SelectMany(member => member.Said
-        .SkipWhile(line => !line.Contains(SmallMember.Untold, StringComparison.Ordinal)).Take(20))));
-
     /// <summary>Waits for a condition. Failed calls are repeated.</summary>
     public async Task UntilAsync(string what, Func<Task<bool>> condition)
     {
@@ -186,9 +173,6 @@ internal sealed class MemberCluster : IDisposable
             Directory.Delete(_ownPath, recursive: true);
         }
     }
-
-    private static int CountEnds(IEnumerable<string> said) =>
-        said.Count(line => line.EndsWith($": {SmallMember.Ended}", StringComparison.Ordinal));
 
     // Finds ports below the range that the system uses for outgoing connections, so that no other program gets them in
     // the meantime.

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Sampan.Base;
+using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation.Checks;
@@ -151,7 +152,8 @@ internal sealed class CheckedMachine : ISimulatedMachine
         return hash;
     }
 
-    // An exception of a user's machine ends the simulation with a message, instead of stopping only its group.
+    // An exception of a user's machine ends the simulation with a message, instead of stopping only its group. A
+    // snapshot that cannot be read is a fault of the disk, which the store handles.
     private void Guard(string call, Action action)
     {
         try
@@ -163,7 +165,7 @@ internal sealed class CheckedMachine : ISimulatedMachine
             _checker.Failed(failure);
             throw;
         }
-        catch (Exception cause)
+        catch (Exception cause) when (call != nameof(Install) || cause is not FileSystemException)
         {
             _checker.Threw(_store, LastIndex, call, cause);
         }
