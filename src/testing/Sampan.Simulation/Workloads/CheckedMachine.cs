@@ -165,7 +165,7 @@ internal sealed class CheckedMachine : ISimulatedMachine
             _checker.Failed(failure);
             throw;
         }
-        catch (Exception cause) when (call != nameof(Install) || cause is not FileSystemException)
+        catch (Exception cause) when (call is not nameof(Install) || cause is not FileSystemException)
         {
             _checker.Threw(_store, LastIndex, call, cause);
         }
