@@ -90,7 +90,7 @@ internal sealed class RegionAgent
         var state = await _reader.ReadAsync(placement, stopping).ConfigureAwait(false);
         _replicas.State = state;
         var led = FindLed();
-        var isRegular = _reporter.MaybeMeasure(led);
+        var isRegular = _reporter.MaybeMeasure();
         await ReportAsync(state, led, isRegular, stopping).ConfigureAwait(false);
         var generation = placement.Status.Configuration.RecoveryGeneration;
         await CreateAndDeleteAsync(state, generation, stopping).ConfigureAwait(false);

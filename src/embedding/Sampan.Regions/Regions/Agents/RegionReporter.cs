@@ -18,7 +18,7 @@ internal sealed class RegionReporter
     private readonly RegionStore _regions;
     private readonly KeyValueOptions _options;
 
-    // The latest measurements of the regions that this store leads.
+    // The latest measurements of the regions of this store.
     private readonly Dictionary<ulong, (RegionLoad.Measured Load, long PerSecond)> _measured = [];
     private long _measuredAt;
     private long _measuredBytes;
@@ -33,10 +33,10 @@ internal sealed class RegionReporter
     }
 
     /// <summary>
-    /// Measures the load of the regions that this store leads, every 10 s. After many writes it does so earlier, or
-    /// regions would be far too large when they split.
+    /// Measures the load of all regions of this store, so that a new leader knows it, every 10 s. After many writes it
+    /// does so earlier, or regions would be far too large when they split.
     /// </summary>
-    public bool MaybeMeasure(IReadOnlyCollection<ulong> led)
+    public bool MaybeMeasure()
     {
         var (seconds, written) = (_host.Time.GetElapsedTime(_measuredAt).TotalSeconds, _regions.Database.WrittenBytes);
         if (seconds < (written - _measuredBytes > _options.Placement.SplitBytes / 8 ? 1 : 10))
@@ -46,13 +46,12 @@ internal sealed class RegionReporter
 
         (_measuredAt, _measuredBytes) = (_host.Time.GetTimestamp(), written);
         _measured.Clear();
-        foreach (var region in led)
+        foreach (var group in _host.Groups?.List() ?? [])
         {
-            var group = RegionNumber.ToGroup(region);
-            if (_regions.Machines.Find(group) is { } machine)
+            if (_regions.Machines.Find(group.Id) is { } machine)
             {
                 var load = machine.TakeLoad();
-                _measured[region] = (load, (long)(load.Requests / seconds));
+                _measured[RegionNumber.Of(group.Id)] = (load, (long)(load.Requests / seconds));
             }
         }
 
