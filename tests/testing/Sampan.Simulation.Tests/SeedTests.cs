@@ -57,10 +57,11 @@ public sealed class SeedTests
         Assert.True(total.Moves >= RegionSeedsMax, $"only {total.Moves} chunks moved");
     }
 
-    /// <summary>Learners that are far behind, and a snapshot that cannot be read, are no violations.</summary>
+    /// <summary>Learners that are far behind, an unreadable snapshot and a late move are no violations.</summary>
     [Theory]
     [InlineData(20_000_716)]
     [InlineData(20_001_229)]
+    [InlineData(40_000_096)]
     public void Rare_histories_of_regions_are_accepted(ulong seed) => Assert.True(
         Run(new SimulationOptions { Seed = seed, Events = 50_000, Workload = SimulatedWorkload.Regions }).Writes > 0);
 

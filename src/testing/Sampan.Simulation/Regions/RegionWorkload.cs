@@ -132,7 +132,15 @@ internal sealed class RegionWorkload
         }
 
         CheckTable();
-        await _newUser().ReadAllAsync().ConfigureAwait(false);
+        var reading = _newUser().ReadAllAsync();
+        while (!reading.IsCompleted)
+        {
+            // A late copy of PrepareMove can still open a move. The agents of real stores never stop.
+            await (_checker.HasOpenMove ? agent.EndAllAsync() : Task.CompletedTask).ConfigureAwait(false);
+            await DelayAsync(milliseconds: 10).ConfigureAwait(false);
+        }
+
+        await reading.ConfigureAwait(false);
     }
 
     // Reports can arrive in any order, and old ones again.
