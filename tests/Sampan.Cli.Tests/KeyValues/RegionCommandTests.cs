@@ -34,15 +34,16 @@ public sealed class RegionCommandTests : IDisposable
         Assert.Contains("No keys were without a majority", await RunAsync("region", "rescue"));
         Assert.Contains("Only repairs until", await RunAsync("region", "pause", "--for", "2h"));
         Assert.Contains("Only repairs until", await RunAsync("region", "list"), StringComparison.Ordinal);
-        await RunAsync("region", "resume");
-        Assert.DoesNotContain("Only repairs", await RunAsync("region", "list"), StringComparison.Ordinal);
 
+        // Without the pause, the rule would split the region.
         await RunAsync("rule", "set", "order/", "--voters", "1", "--leader-zone", "north", "--keep-together", "2");
         Assert.Contains("in north", await RunAsync("rule", "list"), StringComparison.Ordinal);
         Assert.Contains("no store is there; the zones are north", await FailAsync(
             "rule", "set", "a", "--leader-zone", "south"));
         await RunAsync("rule", "remove", "order/");
         Assert.Contains("There is no rule of order/", await FailAsync("rule", "remove", "order/"));
+        await RunAsync("region", "resume");
+        Assert.DoesNotContain("Only repairs", await RunAsync("region", "list"), StringComparison.Ordinal);
 
         Assert.Contains("There is no region 9.", await FailAsync("region", "merge", "9"), StringComparison.Ordinal);
         Assert.Contains("has no neighbor", await FailAsync("region", "merge", "1"), StringComparison.Ordinal);
