@@ -19,12 +19,13 @@ internal sealed class PlacementAccess
 
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeProvider _time = new BootTimeProvider();
+    private static readonly CommandSet<PlacementState> _commands = PlacementCommands.CreateSet();
 
     private readonly RemoteGroup<PlacementState> _group;
     private KnownStore[] _stores = [];
 
     private PlacementAccess(SampanClient client) =>
-        _group = client.Group(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
+        _group = client.Group(RegionNumber.Placement.Value, _commands);
 
     /// <summary>The members, by ID.</summary>
     public IReadOnlyList<KnownStore> Members => [.. _stores.Where(store => !store.IsRemoved)];
