@@ -67,6 +67,8 @@ async Task<(List<double> Latencies, int Failed)> PutAsync(IKahuna leader, Stopwa
         {
             (answer, _, _) = await leader.LocateAndTrySetKeyValue(
                 HLCTimestamp.Zero, key, value, null, 0, KeyValueFlags.Set, 0, KeyValueDurability.Persistent, default);
+
+            // A refused caller pauses, or its retries would take CPU time from the nodes that are measured.
             await Task.Delay(answer == KeyValueResponseType.Set ? 0 : 1);
         }
         while (answer == KeyValueResponseType.MustRetry && clock.Elapsed < 2 * duration);
