@@ -8,22 +8,9 @@ internal sealed class MemoryStore : IAlarmStore
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, string> _keys = new(StringComparer.Ordinal);
     private IReadOnlyList<KeyValuePair<string, string>>? _read;
-    private TaskCompletionSource _nextRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Whether writes of the sender are refused.</summary>
     public bool IsReadOnly { get; set; }
-
-    /// <summary>Completes when the sender reads the alarms again.</summary>
-    public Task NextRead
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _nextRead.Task;
-            }
-        }
-    }
 
     public void Put(string key, string? value)
     {
@@ -45,8 +32,6 @@ internal sealed class MemoryStore : IAlarmStore
     {
         lock (_gate)
         {
-            _nextRead.SetResult();
-            _nextRead = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             return Task.FromResult(_read ??= [.. _keys]);
         }
     }

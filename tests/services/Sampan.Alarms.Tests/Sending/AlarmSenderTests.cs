@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Sampan.Alarms.Tests.Fixture;
 using Sampan.Sending;
 using Sampan.Server.Tests.Fixture;
@@ -13,7 +14,8 @@ public sealed class AlarmSenderTests : IDisposable
     private readonly TestReceiver _chat = new("chat");
     private readonly TestReceiver _log = new("log");
     private readonly LogLines _lines = new();
-    private Task _running = Task.CompletedTask;
+    private readonly Looks _looks = new();
+    private Task _stopped = Task.CompletedTask;
 
     public void Dispose() => _lines.Dispose();
 
@@ -126,12 +128,8 @@ public sealed class AlarmSenderTests : IDisposable
         string? message;
         while (!receiver.Messages.TryRead(out message))
         {
-            // One look of the sender after the other, however long each takes.
-            var next = _store.NextRead;
             _time.Advance(TimeSpan.FromSeconds(1));
-            var failure = _lines.WhenAsync("send alarms");
-            await Task.WhenAny(next, failure, _running);
-            Assert.False(failure.IsCompleted || _running.IsCompleted, string.Join('\n', _lines.All));
+            await IdleAsync();
         }
 
         return message;
@@ -142,9 +140,34 @@ public sealed class AlarmSenderTests : IDisposable
         using var ended = new CancellationTokenSource();
         var sender = new AlarmSender(
             new AlarmKeys("/sampan"), _store, () => [_log, _chat], _time, _lines);
-        _running = sender.RunAsync([], ended.Token);
+        var running = sender.RunAsync([_looks], ended.Token);
+        _stopped = Task.WhenAny(running, _lines.WhenAsync("send alarms"));
+        await IdleAsync();
         await check();
         await ended.CancelAsync();
-        await _running;
+        await running;
+    }
+
+    // The sender looks at the alarms once at its start, and once each second. A test goes on only after the end of the
+    // look. Otherwise two receivers could see different times or settings in the same look.
+    private async Task IdleAsync()
+    {
+        await Task.WhenAny(_looks.NextEndAsync(), _stopped);
+        Assert.False(_stopped.IsCompleted, string.Join('\n', _lines.All));
+    }
+
+    // The sender calls its checks at the end of each look.
+    private sealed class Looks : IAlarmChecks
+    {
+        private readonly Channel<bool> _ends = Channel.CreateUnbounded<bool>();
+
+        public async Task NextEndAsync() => await _ends.Reader.ReadAsync();
+
+        public Task<IReadOnlyList<KeyValuePair<string, string>>> FindChangesAsync(
+            IReadOnlySet<string> stored, CancellationToken cancellation)
+        {
+            _ends.Writer.TryWrite(true);
+            return Task.FromResult<IReadOnlyList<KeyValuePair<string, string>>>([]);
+        }
     }
 }
