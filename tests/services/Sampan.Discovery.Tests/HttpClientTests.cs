@@ -66,6 +66,50 @@ public sealed class HttpClientTests(SharedClusters clusters)
         Assert.Equal("Unspecified/unknown:80", await ResolveAsync(caller, "http://unknown"));
     }
 
+    [Fact]
+    public async Task The_name_of_an_endpoint_is_a_zone_unless_it_is_configured_or_the_service_has_no_zones()
+    {
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        await cluster.PutAsync("/sampan/services/zoned/1", """{"uris":{"http":"http://127.0.0.1:1"},"zone":"a"}""");
+        await cluster.PutAsync("/sampan/services/zoned/2", """{"uris":{"http":"http://127.0.0.1:2"},"zone":"b"}""");
+        await cluster.PutAsync("/sampan/services/plain/1", """{"uris":{"http":"http://127.0.0.1:3"}}""");
+        await using var caller = CallerOf(cluster, new() { ["Services:zoned:admin:0"] = "http://c:4" }, zone: "b");
+        Assert.Equal("http://127.0.0.1:1/", await ResolveAsync(caller, "http://_a.zoned"));
+        Assert.Equal("http://127.0.0.1:2/", await ResolveAsync(caller, "http://zoned"));
+        Assert.Equal("http://127.0.0.1:1/ http://127.0.0.1:2/", await ResolveAsync(caller, "http://_c.zoned"));
+        Assert.Equal("http://c:4/", await ResolveAsync(caller, "http://_admin.zoned"));
+
+        // The system resolves these.
+        Assert.Equal("Unspecified/plain:80", await ResolveAsync(caller, "http://_admin.plain"));
+        Assert.Equal("Unspecified/unknown:80", await ResolveAsync(caller, "http://_admin.unknown"));
+        Assert.Equal("Unspecified/zoned:9000", await ResolveAsync(caller, "http://_metrics.zoned:9000"));
+    }
+
+    [Fact]
+    public async Task Other_zones_get_the_requests_for_a_zone_that_refuses_connections_until_it_is_tried_again()
+    {
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        for (var i = 1; i <= 4; i++)
+        {
+            await cluster.PutAsync(
+                $"/sampan/services/cells/{i}",
+                $$"""{"uris":{"http":"http://127.0.0.1:{{i}}"},"zone":"{{(i <= 2 ? "a" : "b")}}"}""");
+        }
+
+        var time = new EarlyTime();
+        using var connection = cluster.Connect();
+        await using var registry = new ServiceRegistry(
+            connection, new SampanDiscoveryOptions(), time, NullLogger.Instance);
+        Assert.Equal("1 2", NamesOf(await registry.GetAsync("cells", "a", default)));
+        Assert.Equal("2", await NextAsync(registry, () => registry.Refused(new("http://127.0.0.1:1")), "cells", "a"));
+        Assert.Equal("3 4", await NextAsync(registry, () => registry.Refused(new("http://127.0.0.1:2")), "cells", "a"));
+
+        var elapsing = Task.CompletedTask;
+        Assert.DoesNotContain(
+            '3', await NextAsync(registry, () => elapsing = time.ElapseAsync(TimeSpan.FromSeconds(10)), "cells", "a"));
+        await elapsing;
+    }
+
     [Theory]
     [OnServer(ServerKind.Sampan)]
     [OnServer(ServerKind.Etcd)]
@@ -194,24 +238,26 @@ public sealed class HttpClientTests(SharedClusters clusters)
     }
 
     // Returns the instances that HttpClient uses after an event, which changes them.
-    private static async Task<string> NextAsync(ServiceRegistry registry, Action cause)
+    private static async Task<string> NextAsync(
+        ServiceRegistry registry, Action cause, string service = "tried", string? zone = null)
     {
-        var before = await registry.GetAsync("tried", default);
+        var before = await registry.GetAsync(service, zone, default);
         var replaced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var registration = before.Replaced.Register(replaced.SetResult);
         cause();
         await replaced.Task;
-        return NamesOf(await registry.GetAsync("tried", default));
+        return NamesOf(await registry.GetAsync(service, zone, default));
     }
 
     private static string NamesOf(InstanceList list) =>
         string.Join(' ', list.Reachable.Select(instance => instance.Name));
 
-    private static ServiceProvider CallerOf(Cluster cluster, Dictionary<string, string?>? settings = null)
+    private static ServiceProvider CallerOf(
+        Cluster cluster, Dictionary<string, string?>? settings = null, string? zone = null)
     {
         var services = new ServiceCollection().AddLogging()
             .AddSingleton<IConfiguration>(new ConfigurationBuilder().AddInMemoryCollection(settings).Build())
-            .AddEtcdClient(cluster.Addresses[0].ToString()).AddSampanDiscovery();
+            .AddEtcdClient(cluster.Addresses[0].ToString()).AddSampanDiscovery(options => options.Zone = zone);
         services.AddHttpClient("cart", http => http.BaseAddress = new Uri("http://cart")).AddServiceDiscovery();
         return services.BuildServiceProvider();
     }

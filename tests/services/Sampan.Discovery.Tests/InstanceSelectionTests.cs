@@ -38,6 +38,22 @@ public sealed class InstanceSelectionTests
             string.Join(' ', InstanceSelection.Select([.. known.Split(' ').Select(Of)], zone, _now)
                 .Select(instance => instance.Name)));
 
+    [Theory]
+    [InlineData("1 2", "1a+ 2a+ 3b+")]
+    [InlineData("1", "1A+ 2b+")]
+    [InlineData("1", "1a+ 2a- 3b+")]
+    [InlineData("1 4 5", "1a+ 2a- 3a- 4b+ 5b+")]
+    [InlineData("2 3", "1ad 2b+ 3c+")]
+    [InlineData("1 2", "1b+ 2c+")]
+    // Rule 2 keeps the failed majority, but it does not get all requests.
+    [InlineData("1 2 3", "1a- 2a- 3b+")]
+    public void A_named_zone_is_used_while_half_of_its_instances_work(string expected, string instances)
+    {
+        List<KnownInstance> known = [.. instances.Split(' ').Select(Of)];
+        var selected = InstanceSelection.SelectInZone(known, InstanceSelection.Select(known, zone: null, _now), "a");
+        Assert.Equal(expected, string.Join(' ', selected.Select(instance => instance.Name)));
+    }
+
     [Fact]
     public void A_deleted_record_counts_as_failed_unless_the_instance_was_draining()
     {

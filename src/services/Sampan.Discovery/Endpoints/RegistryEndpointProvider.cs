@@ -18,7 +18,9 @@ internal sealed class RegistryEndpointProvider(ServiceRegistry registry, Service
             return;
         }
 
-        var list = await registry.GetAsync(query.ServiceName, cancellationToken).ConfigureAwait(false);
+        // In http://_a.cart, the name of the endpoint is a zone.
+        var list = await registry.GetAsync(query.ServiceName, query.EndpointName, cancellationToken)
+            .ConfigureAwait(false);
         endpoints.AddChangeToken(new CancellationChangeToken(list.Replaced));
         foreach (var uri in list.Reachable.Select(instance => UriOf(instance.Record)).OfType<Uri>())
         {

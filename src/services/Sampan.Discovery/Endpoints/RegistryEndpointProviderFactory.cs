@@ -12,9 +12,10 @@ internal sealed class RegistryEndpointProviderFactory(ServiceRegistry registry) 
     public bool TryCreateProvider(
         ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
-        // Named endpoints, as in http://_admin.cart, are only in the configuration.
-        provider = query.EndpointName is null && query.ServiceName is not "localhost"
-            && RegistryKeys.IsName(query.ServiceName)
+        // A named endpoint with a port, as in http://_admin.cart:9000, is no zone: instances have their own ports.
+        var isOtherPort = query.EndpointName is not null
+            && $"{query}".Contains($".{query.ServiceName}:", StringComparison.OrdinalIgnoreCase);
+        provider = !isOtherPort && query.ServiceName is not "localhost" && RegistryKeys.IsName(query.ServiceName)
             ? new RegistryEndpointProvider(registry, query)
             : null;
         return provider is not null;

@@ -5,7 +5,9 @@ namespace Sampan.Selection;
 
 /// <summary>The instances that get requests, by name. The list never changes, but a newer one can replace it.</summary>
 /// <param name="Instances">The instances.</param>
-/// <param name="Reachable">Those of them that have not refused a connection of this program recently.</param>
+/// <param name="Reachable">
+/// Those of them that have not refused a connection of this program recently, and are selected for a named zone.
+/// </param>
 /// <param name="Calls">The gRPC calls of this program to the instances.</param>
 /// <param name="Replaced">Is canceled when there is a newer list.</param>
 internal sealed record InstanceList(

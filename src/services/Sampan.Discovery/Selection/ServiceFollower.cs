@@ -52,6 +52,9 @@ internal sealed class ServiceFollower : IAsyncDisposable
         _current = new InstanceList([], [], _calls, _replaced.Token);
     }
 
+    /// <summary>The zone that the requests name, as in <c>http://_a.cart</c>. It replaces that of the caller.</summary>
+    public string? NamedZone { get; init; }
+
     /// <summary>The number of instances that get requests.</summary>
     public int InstancesInUse
     {
@@ -59,7 +62,8 @@ internal sealed class ServiceFollower : IAsyncDisposable
         {
             lock (_gate)
             {
-                return _current.Instances.Count(instance => _calls.ExclusionOf(_calls.Of(instance)) is null);
+                var used = NamedZone is null ? _current.Instances : _current.Reachable;
+                return used.Count(instance => _calls.ExclusionOf(_calls.Of(instance)) is null);
             }
         }
     }
@@ -178,10 +182,12 @@ internal sealed class ServiceFollower : IAsyncDisposable
 
     private async Task PublishAsync()
     {
-        var selected = _table.Select(_zone, _time.GetElapsedTime(0));
+        // A named zone is applied last. So all of its instances can be excluded, if other zones have as many.
+        var selected = _table.Select(NamedZone is null ? _zone : null, _time.GetElapsedTime(0));
         var reachable = _calls.HasExcluded
             ? selected.FindAll(instance => _calls.ExclusionOf(_calls.Of(instance)) is null)
             : selected;
+        reachable = NamedZone is null ? reachable : _table.SelectInZone(reachable, NamedZone);
         if (_hasRead.Task.IsCompleted && _current.HasSame(selected, reachable))
         {
             return;

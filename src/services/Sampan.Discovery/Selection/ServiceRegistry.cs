@@ -32,22 +32,27 @@ internal sealed class ServiceRegistry : IHealthCheck, IAsyncDisposable
     /// <summary>Returns the newest instances of a service that get requests.</summary>
     /// <exception cref="EtcdException">The cluster has not answered yet.</exception>
     /// <exception cref="InvalidOperationException">The program already calls too many services.</exception>
-    public Task<InstanceList> GetAsync(string service, CancellationToken cancellation)
+    public Task<InstanceList> GetAsync(string service, CancellationToken cancellation) =>
+        GetAsync(service, zone: null, cancellation);
+
+    /// <summary>The same for requests that name a zone. Each zone counts as a service of its own.</summary>
+    public Task<InstanceList> GetAsync(string service, string? zone, CancellationToken cancellation)
     {
+        var name = zone is null ? service : $"_{zone}.{service}";
         lock (_gate)
         {
-            if (!_services.TryGetValue(service, out var follower))
+            if (!_services.TryGetValue(name, out var follower))
             {
                 ObjectDisposedException.ThrowIf(_isDisposed, this);
                 if (_services.Count == ServicesMax)
                 {
                     throw new InvalidOperationException(
-                        $"{service} cannot be called: the program already calls {ServicesMax} services.");
+                        $"{name} cannot be called: the program already calls {ServicesMax} services.");
                 }
 
-                follower = new ServiceFollower(_connection, service, _options, _time, _logger);
-                _services.Add(service, follower);
-                _ = _loops.Start($"instances of {service}", follower.FollowAsync);
+                follower = new ServiceFollower(_connection, service, _options, _time, _logger) { NamedZone = zone };
+                _services.Add(name, follower);
+                _ = _loops.Start($"instances of {name}", follower.FollowAsync);
             }
 
             return follower.GetAsync(cancellation);

@@ -21,6 +21,27 @@ internal static class InstanceSelection
         return InZone(known, WithoutFailed(enabled), zone);
     }
 
+    /// <summary>
+    /// Selects the instances for <c>http://_a.cart</c>: those of zone a while half of them work, otherwise all. If the
+    /// service has no zones, the name means another endpoint, such as a port for administrators, and none is selected.
+    /// </summary>
+    /// <param name="known">All instances of the service, by name.</param>
+    /// <param name="usable">Those that a caller without a zone would use.</param>
+    /// <param name="zone">The zone. It is a part of a host name, so its case is unknown.</param>
+    public static List<KnownInstance> SelectInZone(List<KnownInstance> known, List<KnownInstance> usable, string zone)
+    {
+        if (known.TrueForAll(instance => instance.Record.Zone is null))
+        {
+            return [];
+        }
+
+        var working = usable.FindAll(instance => IsInZone(instance) && instance.FailedSince is null);
+        return working.Count > 0 && 2 * working.Count >= known.Count(IsInZone) ? working : usable;
+
+        bool IsInZone(KnownInstance instance) =>
+            string.Equals(instance.Record.Zone, zone, StringComparison.OrdinalIgnoreCase);
+    }
+
     // If most instances seem to have failed, the likely cause is the network or a dependency that they share. Then the
     // others would get too many requests.
     private static List<KnownInstance> WithoutFailed(List<KnownInstance> enabled)

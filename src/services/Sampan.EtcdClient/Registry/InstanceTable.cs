@@ -76,6 +76,10 @@ internal sealed class InstanceTable
         return InstanceSelection.Select(_known, zone, now);
     }
 
+    /// <summary>Returns those of the usable instances that get the requests for a named zone.</summary>
+    public List<KnownInstance> SelectInZone(List<KnownInstance> usable, string zone) =>
+        InstanceSelection.SelectInZone(_known, usable, zone);
+
     // The index of an instance. If it is unknown, the result is negative: the complement of where it belongs.
     private int IndexOf(string name)
     {
