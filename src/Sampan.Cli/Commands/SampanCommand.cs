@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Sampan.Cli.KeyValues;
 using Sampan.Cli.Regions;
+using Sampan.Cli.Shards;
 
 namespace Sampan.Cli.Commands;
 
@@ -40,6 +41,7 @@ internal static class SampanCommand
             ServicesCommand.Create(),
             JobsCommand.Create(),
             SagasCommand.Create(),
+            ShardsCommand.Create(),
             AlarmsCommand.Create(),
             DiscoveryCommand.Create(),
             GroupCommand.Create(),

@@ -66,6 +66,9 @@ public sealed record SampanConfigurationOptions
     /// <summary>The checks, in the order of their calls.</summary>
     internal List<SectionCheck> Checks { get; } = [];
 
+    /// <summary>Returns what is wrong with the values of this source alone, or null.</summary>
+    internal Func<IReadOnlyDictionary<string, string?>, string?>? FindMistake { get; set; }
+
     /// <summary>The name in the cluster.</summary>
     internal string ServiceName => Service ?? Documents.LastOrDefault() ?? "keys";
 

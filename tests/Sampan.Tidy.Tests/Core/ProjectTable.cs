@@ -190,7 +190,15 @@ internal static class ProjectTable
             ],
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Load", "Services"],
+            Friends = ["Cli", "Load", "Npgsql", "Services"],
+        },
+        new("Npgsql", ProjectKind.Async, ["Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
+        {
+            Namespace = Embedded,
+            Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions", "Npgsql", "System.IO.Hashing"],
+            MayLock = true,
+            MayInject = true,
+            Friends = ["Cli"],
         },
         new("Locks", ProjectKind.Async, ["EtcdClient"], FirstEventId: 14000)
         {
@@ -296,17 +304,18 @@ internal static class ProjectTable
             [
                 "Client", "Commands", "Configuration", "Embedding", "EtcdClient", "Server", "Grpc", "Protocol",
                 "Storage", "Io", "Etcd.Machine", "Mvcc", "Engine", "MultiRaft.Abstractions", "Model", "Base",
-                "Discovery.Server", "Quartz", "Alarms", "Sagas", "KeyValues", "Placement",
+                "Discovery.Server", "Quartz", "Alarms", "Sagas", "KeyValues", "Placement", "Npgsql",
             ],
             FirstEventId: 9000)
         {
             Packages =
             [
-                Protobuf, .. _grpcClient, "System.CommandLine", "Spectre.Console",
+                Protobuf, .. _grpcClient, "System.CommandLine", "Spectre.Console", "Npgsql",
                 "OpenTelemetry.Exporter.OpenTelemetryProtocol", "OpenTelemetry.Instrumentation.AspNetCore",
             ],
             IsWeb = true,
             MayLock = true,
+            Friends = ["Npgsql.Tests"],
         },
         new("Aspire.Hosting", ProjectKind.Async, ["Cli"])
         {

@@ -111,9 +111,9 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
 
     private string? FindMistake(IReadOnlyDictionary<string, string?> values)
     {
-        if (_options.Checks.Count == 0)
+        if (_options.FindMistake?.Invoke(values) is var own && (own is not null || _options.Checks.Count == 0))
         {
-            return null;
+            return own;
         }
 
         // If the program inserts a source, this provider loads while an earlier one of the same source is in use.

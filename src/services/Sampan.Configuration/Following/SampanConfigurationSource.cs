@@ -7,6 +7,9 @@ namespace Sampan.Following;
 internal sealed class SampanConfigurationSource(SampanConfigurationOptions options, TimeProvider? time = null)
     : IConfigurationSource
 {
+    /// <summary>The settings.</summary>
+    public SampanConfigurationOptions Options => options;
+
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder) => new SampanConfigurationProvider(
         options, builder as IConfigurationRoot, builder.Sources.IndexOf(this), time ?? new BootTimeProvider());

@@ -1,0 +1,87 @@
+using System.Globalization;
+using Npgsql;
+using Sampan.Sharding;
+
+namespace Sampan.Cli.Shards;
+
+/// <summary>How the command and PostgreSQL's own programs connect to a server.</summary>
+internal sealed class ServerAddress
+{
+    private const int ConnectSeconds = 5;
+
+    private readonly string _settings;
+
+    /// <summary>Creates the address from a connection string of the map, and settings that override it.</summary>
+    public ServerAddress(string name, string connectionString, string? overrides)
+    {
+        Name = name;
+        _settings = $"Timeout={ConnectSeconds};Database=postgres;"
+            + $"{new NpgsqlConnectionStringBuilder(connectionString) { Database = null }.ConnectionString};"
+            + ShardMapReader.Parse("--connection", overrides).ConnectionString;
+    }
+
+    /// <summary>The name in the map.</summary>
+    public string Name { get; }
+
+    /// <summary>The primary and its standbys, each as <c>host</c> or <c>host:port</c>.</summary>
+    public string[] Hosts => (Settings().Host ?? string.Empty).Split(',', StringSplitOptions.TrimEntries);
+
+    /// <summary>A copy of the settings.</summary>
+    public NpgsqlConnectionStringBuilder Settings() => new(_settings);
+
+    /// <summary>The connection string of libpq for a database on the host of a connection, without password.</summary>
+    public string ForLibpq(NpgsqlConnection connection, string database)
+    {
+        var settings = Settings();
+        var mode = settings.SslMode switch
+        {
+            SslMode.VerifyCA => "verify-ca",
+            SslMode.VerifyFull => "verify-full",
+            var other => other.ToString().ToLowerInvariant(),
+        };
+        (string Name, string? Value)[] pairs =
+        [
+            ("host", connection.Host), ("port", connection.Port.ToString(CultureInfo.InvariantCulture)),
+            ("user", connection.UserName), ("dbname", database), ("sslmode", mode),
+            ("sslrootcert", settings.RootCertificate), ("sslcert", settings.SslCertificate),
+            ("sslkey", settings.SslKey),
+            ("connect_timeout", "10"),
+
+            // Without it, the first copy of a subscription silently lacks the rows that a policy hides.
+            ("options", "-c row_security=off -c statement_timeout=0 -c idle_in_transaction_session_timeout=0"),
+        ];
+        return string.Join(
+            ' ', pairs.Where(pair => pair.Value is not null).Select(pair => Pair(pair.Name, pair.Value)));
+    }
+
+    /// <summary>One setting of libpq.</summary>
+    public static string Pair(string name, string? value) => $"{name}='"
+        + value?.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("'", @"\'", StringComparison.Ordinal) + "'";
+
+    /// <summary>The password that Npgsql uses for a connection. Another server needs it for a subscription.</summary>
+    public string? FindPassword(NpgsqlConnection connection)
+    {
+        var settings = Settings();
+        var file = settings.Passfile ?? Environment.GetEnvironmentVariable("PGPASSFILE") ?? (OperatingSystem.IsWindows()
+            ? Path.Combine(
+                Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData), "postgresql/pgpass.conf")
+            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".pgpass"));
+        string?[] wanted =
+        [
+            connection.Host, connection.Port.ToString(CultureInfo.InvariantCulture), connection.Database,
+            connection.UserName,
+        ];
+        return settings.Password ?? Environment.GetEnvironmentVariable("PGPASSWORD")
+            ?? (File.Exists(file) ? File.ReadAllLines(file) : []).Where(line => !line.StartsWith('#')).Select(Fields)
+                .FirstOrDefault(fields => fields.Length > wanted.Length && wanted.Zip(fields).All(
+                    pair => pair.Second is "*" || pair.Second.Equals(pair.First, StringComparison.Ordinal)))
+                ?[wanted.Length];
+    }
+
+    // A backslash escapes a colon or another backslash.
+    private static string[] Fields(string line) =>
+    [
+        .. line.Replace(@"\\", "\u0001", StringComparison.Ordinal).Replace(@"\:", "\u0002", StringComparison.Ordinal)
+            .Split(':').Select(field => field.Replace('\u0001', '\\').Replace('\u0002', ':')),
+    ];
+}

@@ -1,0 +1,351 @@
+using System.CommandLine;
+using Sampan.Cli.Commands;
+using Sampan.Cli.Regions;
+using Sampan.Server;
+using Sampan.Sharding;
+
+namespace Sampan.Cli.Shards;
+
+/// <summary><c>sampan shards</c>: PostgreSQL databases on several servers, and their moves.</summary>
+internal sealed class ShardsCommand
+{
+    private const int SchemaBytesMax = 64 << 20;
+
+    private readonly ConfigConnection _cluster = new();
+    private readonly Argument<string> _map = new("MAP") { Description = "The name of the shard map, such as shop." };
+    private readonly Argument<string> _shard = new("SHARD") { Description = "The number of a shard, or a tenant." };
+
+    private readonly Option<string?> _connection = new("--connection")
+    {
+        Description = "Settings of Npgsql for all servers, such as Username=admin. They are not stored.",
+        HelpName = "settings",
+    };
+
+    private readonly Option<string[]> _servers = new("--server")
+    {
+        Description = "A server: its name and a connection string of Npgsql. Repeat it for each.",
+        HelpName = "name=settings",
+    };
+
+    private readonly Option<string[]> _names = new("--names")
+    {
+        Description = "Tenants, each with a database. TENANT=DATABASE uses an existing one with another name.",
+        HelpName = "tenant,...",
+    };
+
+    private readonly Option<string?> _schema = new("--schema")
+    {
+        Description = "An SQL script, which psql runs in each new database.",
+        HelpName = "file",
+    };
+
+    private readonly Option<string?> _on = new("--on")
+    {
+        Description = "The server of new databases. [default: the one with the fewest shards]",
+        HelpName = "server",
+    };
+
+    /// <summary>Creates the command.</summary>
+    public static Command Create()
+    {
+        var shards = new ShardsCommand();
+        var command = new ExplainedCommand(
+            "shards",
+            "Divides users among PostgreSQL servers, and moves them while programs write.",
+            """
+            Each shard is a database. .NET programs open it by AddShardedNpgsql. The commands
+            need psql, pg_dump and pg_restore; passwords come from PGPASSWORD or ~/.pgpass.
+
+            Examples:
+              sampan shards create shop --count 16 --schema shop.sql \
+                --server "a=Host=10.0.0.1" --server "b=Host=10.0.0.2"
+              sampan shards list shop
+              sampan shards move shop 3 --to a --online
+            """)
+        {
+            shards.CreateMap(), shards.Add(), shards.List(), shards.Move(), shards.Abort(), shards.Check(),
+            shards.Clean(),
+        };
+        shards._cluster.AddTo(command);
+        return command;
+    }
+
+    private ExplainedCommand CreateMap()
+    {
+        var count = new Option<int?>("--count")
+        {
+            Description = $"The number of shards, 1 to {ShardMapReader.CountMax}. It never changes.",
+            HelpName = "number",
+            CustomParser = parsed => Numbers.Parse(parsed, "--count", (1, ShardMapReader.CountMax)),
+        };
+        var command = new ExplainedCommand(
+            "create",
+            "Creates a shard map and its databases.",
+            """
+            With --count, a hash of the user's ID selects the shard. With --names, each tenant
+            has one. A database that exists is used where it is, and is not changed.
+
+            Examples:
+              sampan shards create shop --count 16 --schema shop.sql --server "a=Host=10.0.0.1"
+              sampan shards create crm --names contoso,acme=AcmeDb --server "a=Host=10.0.0.1"
+            """)
+        {
+            _map, count, _names, _servers, _schema, _on,
+        };
+        return With(command, (parsed, run) => parsed.GetValue(_servers) is not [_, ..]
+            ? throw new ShardsException("--server is missing; write it as in --server \"a=Host=10.0.0.1\".")
+            : parsed.GetValue(count) is null == (Tenants(parsed) is [])
+                ? throw new ShardsException("Give either --count for numbered shards, or --names for tenants.")
+                : CreationOf(parsed, run, parsed.GetValue(count)).RunAsync(isNew: true));
+    }
+
+    private ExplainedCommand Add()
+    {
+        var command = new ExplainedCommand(
+            "add",
+            "Adds servers or tenants to a map.",
+            """
+            A new server is empty until shards move to it.
+
+            Examples:
+              sampan shards add shop --server "c=Host=10.0.0.3"
+              sampan shards add crm --names fabrikam --schema crm.sql
+            """)
+        {
+            _map, _names, _servers, _schema, _on,
+        };
+        return With(command, (parsed, run) => Tenants(parsed) is [] && parsed.GetValue(_servers) is not [_, ..]
+            ? throw new ShardsException("Nothing to add: give --server or --names.")
+            : CreationOf(parsed, run, count: null).RunAsync(isNew: false));
+    }
+
+    private Command List()
+    {
+        var map = new Argument<string?>("MAP")
+        {
+            Description = "Without it, all maps.", Arity = ArgumentArity.ZeroOrOne,
+        };
+        var format = new Option<string>("--write-out", "-w") { Description = "table or json.", HelpName = "format" };
+        format.AcceptOnlyFromAmong("table", "json");
+        var command = new Command("list", "Shows where each shard is, its size, and moves.")
+        {
+            map, format, _connection,
+        };
+        command.SetAction((parsed, cancellation) => RunAsync(parsed, async cluster =>
+        {
+            var names = parsed.GetValue(map) is { } one
+                ? [one]
+                : await MapDocument.ListAsync(cluster.Connection, cancellation).ConfigureAwait(false);
+            var rows = new List<ShardRow>();
+            foreach (var run in names.Select(name => RunOf(parsed, cluster, name, cancellation)))
+            {
+                await InspectAsync(run, async (inspection, servers) =>
+                {
+                    rows.AddRange(await inspection.ListAsync().ConfigureAwait(false));
+                    foreach (var failure in servers.Failures.Values)
+                    {
+                        await Commands.Running.FailAsync(parsed.InvocationConfiguration, failure).ConfigureAwait(false);
+                    }
+                }).ConfigureAwait(false);
+            }
+
+            Action<TextWriter, List<ShardRow>> write =
+                parsed.GetValue(format) is "json" ? ShardsTable.WriteJson : ShardsTable.Write;
+            write(parsed.InvocationConfiguration.Output, rows);
+        }, cancellation));
+        return command;
+    }
+
+    private ExplainedCommand Move()
+    {
+        var to = new Option<string>("--to")
+        {
+            Description = "The target server.", HelpName = "server", Required = true,
+        };
+        var online = new Option<bool>("--online")
+        {
+            Description = "Copies by logical replication, so that the shard is closed only for about a second.",
+        };
+        var command = new ExplainedCommand(
+            "move",
+            "Moves a shard to another server, while programs write.",
+            """
+            Requests wait while the shard is closed, for at most 10 s. Without --online, it is
+            closed while pg_dump copies it. If the command is killed, run it again. After an
+            error or Ctrl+C, it opens the shard where it was.
+
+            Example:
+              sampan shards move shop 3 --to b --online
+            """)
+        {
+            _map, _shard, to, online,
+        };
+        return With(command, async (parsed, run) =>
+        {
+            var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
+            await new ShardMove(
+                run,
+                map,
+                ShardsRun.ShardOf(map, parsed.GetRequiredValue(_shard)),
+                ShardsRun.ServerOf(map, "--to", parsed.GetRequiredValue(to)),
+                parsed.GetValue(online)).RunAsync().ConfigureAwait(false);
+        });
+    }
+
+    private ExplainedCommand Abort() => With(
+        new ExplainedCommand(
+            "abort",
+            "Ends an interrupted move, and opens the shard where it was.",
+            "For a closed shard, both servers must answer. A shard that is open at the target stays there.")
+        {
+            _map, _shard,
+        },
+        async (parsed, run) =>
+        {
+            var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
+            await run.SayAsync(
+                await MoveAbort.RunAsync(run, map, ShardsRun.ShardOf(map, parsed.GetRequiredValue(_shard)))
+                .ConfigureAwait(false)).ConfigureAwait(false);
+        });
+
+    private ExplainedCommand Check()
+    {
+        var fix = new Option<bool>("--fix")
+        {
+            Description = "Closes a second database of a shard. It deletes nothing.",
+        };
+        var command = new ExplainedCommand(
+            "check",
+            "Compares the map with the servers.",
+            """
+            The exit code is 1 if there is a problem. A server that is restored from a backup can
+            have shards that have moved since: use --fix before programs can reach it.
+            """)
+        {
+            _map, fix,
+        };
+        return With(command, (parsed, run) => InspectAsync(run, async (inspection, _) =>
+        {
+            if (!await inspection.CheckAsync(parsed.GetValue(fix)).ConfigureAwait(false))
+            {
+                throw new ShardsException($"{run.Document.Name} has problems.");
+            }
+        }));
+    }
+
+    private ExplainedCommand Clean()
+    {
+        var age = new Option<string>("--older-than")
+        {
+            Description = "The time since the beginning of the move, in s, m, h or d.",
+            HelpName = "time",
+            DefaultValueFactory = _ => "7d",
+        };
+        var command = new ExplainedCommand(
+            "clean",
+            "Deletes the closed databases that moves have left.",
+            "It keeps those of a shard that is not open at its place in the map.")
+        {
+            _map, age,
+        };
+        return With(command, (parsed, run) => Durations.TryParse(parsed.GetRequiredValue(age)) is { } time
+            ? InspectAsync(run, async (inspection, servers) =>
+            {
+                await inspection.CleanAsync(time).ConfigureAwait(false);
+                if (servers.Failures.Count > 0)
+                {
+                    throw new ShardsException(string.Join(' ', servers.Failures.Values));
+                }
+            })
+            : throw new ShardsException(
+                $"--older-than is '{parsed.GetValue(age)}'; it must be a time like 0s, 12h or 7d."));
+    }
+
+    private static async Task InspectAsync(ShardsRun run, Func<MapInspection, MapServers, Task> inspect)
+    {
+        var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
+        var servers = await MapServers.ConnectAsync(run, map).ConfigureAwait(false);
+        await using var closing = servers.ConfigureAwait(false);
+        await inspect(new MapInspection(run, servers), servers).ConfigureAwait(false);
+    }
+
+    private static string ReadSchema(string path)
+    {
+        try
+        {
+            return TextFile.Read(path, SchemaBytesMax);
+        }
+        catch (InvalidDataException exception)
+        {
+            throw new ShardsException(exception.Message);
+        }
+        catch (IOException exception)
+        {
+            throw new ShardsException($"--schema {path} cannot be read: {exception.Message}");
+        }
+        catch (UnauthorizedAccessException exception)
+        {
+            throw new ShardsException($"--schema {path} cannot be read: {exception.Message}");
+        }
+    }
+
+    private string[] Tenants(ParseResult parsed) =>
+    [
+        .. (parsed.GetValue(_names) ?? []).SelectMany(
+            names => names.Split([',', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)),
+    ];
+
+    private MapCreation CreationOf(ParseResult parsed, ShardsRun run, int? count) => new(run)
+    {
+        Servers = parsed.GetValue(_servers) ?? [],
+        Count = count,
+        Tenants = Tenants(parsed),
+        Schema = parsed.GetValue(_schema) is { } path ? ReadSchema(path) : null,
+        On = parsed.GetValue(_on),
+    };
+
+    private ShardsRun RunOf(ParseResult parsed, ClusterAccess cluster, string name, CancellationToken cancellation)
+    {
+        ShardMapReader.CheckName(name);
+        ShardMapReader.Parse("--connection", parsed.GetValue(_connection));
+        return new ShardsRun(
+            new MapDocument(cluster, name), cluster.Time, parsed.InvocationConfiguration.Output, cancellation)
+        {
+            Connection = parsed.GetValue(_connection),
+        };
+    }
+
+    private ExplainedCommand With(ExplainedCommand command, Func<ParseResult, ShardsRun, Task> run)
+    {
+        command.Add(_connection);
+        command.SetAction((parsed, cancellation) => RunAsync(
+            parsed,
+            cluster => run(parsed, RunOf(parsed, cluster, parsed.GetRequiredValue(_map), cancellation)),
+            cancellation));
+        return command;
+    }
+
+    private Task<int> RunAsync(ParseResult parsed, Func<ClusterAccess, Task> run, CancellationToken cancellation) =>
+        _cluster.RunAsync(parsed, async cluster =>
+        {
+            var console = parsed.InvocationConfiguration;
+            try
+            {
+                await run(cluster).ConfigureAwait(false);
+                return 0;
+            }
+            catch (ShardsException exception)
+            {
+                return await Commands.Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+            }
+            catch (FormatException exception)
+            {
+                return await Commands.Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            {
+                return await Commands.Running.FailAsync(console, "The command was stopped; it can be run again.")
+                    .ConfigureAwait(false);
+            }
+        });
+}

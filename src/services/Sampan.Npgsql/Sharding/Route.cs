@@ -1,0 +1,7 @@
+namespace Sampan.Sharding;
+
+/// <summary>The database of a shard on one server.</summary>
+/// <param name="Shard">The shard.</param>
+/// <param name="Server">The name of the server.</param>
+/// <param name="IsPooled">Whether connections stay open after their use.</param>
+internal readonly record struct Route(string Shard, string Server, bool IsPooled);

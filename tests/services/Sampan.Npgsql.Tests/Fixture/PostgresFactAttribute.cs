@@ -1,0 +1,8 @@
+namespace Sampan.Npgsql.Tests.Fixture;
+
+/// <summary>A test that needs PostgreSQL. It is skipped with a reason if that is not installed.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class PostgresFactAttribute : FactAttribute
+{
+    public PostgresFactAttribute() => Skip = Postgres.Absence;
+}

@@ -1,0 +1,8 @@
+namespace Sampan.Npgsql.Tests.Fixture;
+
+/// <summary>Tests that need PostgreSQL. They are skipped with a reason if that is not installed.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class PostgresTheoryAttribute : TheoryAttribute
+{
+    public PostgresTheoryAttribute() => Skip = Postgres.Absence;
+}
