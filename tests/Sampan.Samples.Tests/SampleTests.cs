@@ -1,8 +1,7 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using Sampan.Clients.Tests;
 using Sampan.EtcdClient.Tests.Fixture;
+using Sampan.Server.Tests.Fixture;
 
 namespace Sampan.Samples.Tests;
 
@@ -11,7 +10,7 @@ namespace Sampan.Samples.Tests;
 public sealed class SampleTests(SamplePackages packages) : IDisposable
 {
     private readonly string _folder = packages.NewFolder();
-    private readonly int[] _ports = FreePorts(8);
+    private readonly int[] _ports = Ports.Take(8);
     private readonly List<SampleProcess> _running = [];
 
     [Fact]
@@ -200,25 +199,4 @@ public sealed class SampleTests(SamplePackages packages) : IDisposable
         number,
         $"--SampanServices:Endpoints:0={cluster.Addresses[0]}",
         $"--SampanServices:LastGoodFile={Path.Combine(_folder, $"last-good-{number}.json")}");
-
-    // Below the range that the system uses for outgoing connections, so that no other program gets them meanwhile.
-    private static int[] FreePorts(int count)
-    {
-        var first = 10_000 + (Environment.ProcessId % 500 * 16);
-        return [.. Enumerable.Range(first, 5_000).Where(IsFree).Take(count)];
-    }
-
-    private static bool IsFree(int port)
-    {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-    }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Server.Tests.Fixture;
 
 namespace Sampan.Clients.Tests;
 
@@ -15,7 +16,7 @@ internal sealed class EtcdProxy : IDisposable
     /// <summary>Returns when the proxy listens. The kind is <c>gateway</c> or <c>grpc-proxy</c>.</summary>
     public static async Task<EtcdProxy> StartAsync(string kind, string[] endpoints)
     {
-        var port = LocalPorts.Take(7)[6].ToString(CultureInfo.InvariantCulture);
+        var port = Ports.Take(1)[0].ToString(CultureInfo.InvariantCulture);
         var process = new ChildProcess(
             "etcd", kind, "start", $"--endpoints={string.Join(',', endpoints)}", $"--listen-addr=127.0.0.1:{port}");
         await process.LineAsync(kind is "gateway" ? "ready to proxy client requests" : "started gRPC proxy");

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Sampan.Server.Tests.Fixture;
 
 namespace Sampan.Clients.Tests;
 
@@ -65,7 +66,7 @@ public sealed partial class EtcdctlMembersTests
     private static async Task<string> RunAllAsync(string[] endpoints)
     {
         var voter = (await MembersAsync(endpoints, endpoints.Length)).Single(member => member[2] is "m2");
-        var free = $"http://127.0.0.1:{LocalPorts.Take(40)[^1].ToString(CultureInfo.InvariantCulture)}";
+        var free = $"http://127.0.0.1:{Ports.Take(1)[0].ToString(CultureInfo.InvariantCulture)}";
         var learner = "0";
         var said = new List<string>();
         foreach (var command in _commands)

@@ -5,6 +5,7 @@ using Sampan.Etcd.Machine.Backup;
 using Sampan.Io;
 using Sampan.Server;
 using Sampan.Server.Options;
+using Sampan.Server.Tests.Fixture;
 using Sampan.Transport.Tests;
 
 namespace Sampan.Clients.Tests;
@@ -34,7 +35,7 @@ internal sealed class LocalCluster : IAsyncDisposable
         params (string Name, string Value)[] more)
     {
         var scheme = authority is null ? "http" : "https";
-        var ports = LocalPorts.Take(2 * members);
+        var ports = Ports.Take(2 * members);
         var cluster = new LocalCluster(ports.Take(members));
         for (var i = 0; i < members; i++)
         {

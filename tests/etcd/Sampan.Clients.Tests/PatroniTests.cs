@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Sampan.Server.Tests.Fixture;
 
 namespace Sampan.Clients.Tests;
 
@@ -21,7 +22,7 @@ public sealed class PatroniTests
         using var http = new HttpClient { BaseAddress = new Uri($"http://{cluster.Endpoints[0]}") };
         http.Timeout = Timeout.InfiniteTimeSpan;
         using var watch = await WatchAsync(http, Folder, value => value);
-        var ports = LocalPorts.Take(10)[6..];
+        var ports = Ports.Take(4);
         using var first = new PatroniNode("a", ports[..2], store);
         await UntilAsync(watch, state => Leads(state, "a"), first);
         using var second = new PatroniNode("b", ports[2..], store);
@@ -50,8 +51,7 @@ public sealed class PatroniTests
     [ClientFact("patroni", "pg_createcluster", "setpriv", "/usr/lib/python3/dist-packages/consul/base.py")]
     public async Task With_Consul_Patroni_leads_while_it_has_a_session()
     {
-        // The cluster takes the others.
-        var address = $"127.0.0.1:{LocalPorts.Take(3).Except(LocalPorts.Take(2)).Single()}";
+        var address = $"127.0.0.1:{Ports.Take(1)[0]}";
         await using var cluster = await LocalCluster.StartAsync(members: 1, more: ("listen-consul-address", address));
         using var http = new HttpClient { BaseAddress = new Uri($"http://{cluster.Endpoints[0]}") };
         http.Timeout = Timeout.InfiniteTimeSpan;
@@ -63,7 +63,7 @@ public sealed class PatroniTests
             return stored.RootElement.GetProperty("value").GetString() ?? string.Empty;
         });
         var store = $"consul: {{host: '{address}', register_service: true}}";
-        using var node = new PatroniNode("a", LocalPorts.Take(5)[3..], store);
+        using var node = new PatroniNode("a", Ports.Take(2), store);
         await UntilAsync(watch, state => Leads(state, "a"), node);
 
         // Patroni also registers PostgreSQL as a service, with a check that asks Patroni.

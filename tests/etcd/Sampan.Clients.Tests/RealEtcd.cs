@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Server.Tests.Fixture;
 
 namespace Sampan.Clients.Tests;
 
@@ -11,7 +12,7 @@ internal sealed class RealEtcd : IDisposable
     private RealEtcd(int members, string? dataPath, string[] more)
     {
         _dataPath = dataPath ?? Directory.CreateTempSubdirectory("etcd-clients").FullName;
-        var ports = LocalPorts.Take(6 + (2 * members))[6..];
+        var ports = Ports.Take(2 * members);
         Endpoints = [.. ports.Take(members).Select(port => $"127.0.0.1:{Text(port)}")];
         var peers = ports.Skip(members).Select(port => $"http://127.0.0.1:{Text(port)}").ToArray();
         var cluster = string.Join(',', peers.Select((peer, i) => $"m{Text(i)}={peer}"));

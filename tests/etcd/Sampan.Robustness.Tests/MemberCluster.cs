@@ -1,12 +1,10 @@
-using System.Net;
-using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Sampan.Base;
 using Sampan.Cli;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
+using Sampan.Server.Tests.Fixture;
 
 namespace Sampan.Robustness.Tests;
 
@@ -50,7 +48,7 @@ internal sealed class MemberCluster : IDisposable
     private MemberCluster(IReadOnlyList<string> dataPaths, IReadOnlyList<string> program)
     {
         var count = dataPaths.Count;
-        var ports = FreePorts(2 * count);
+        var ports = Ports.Take(2 * count);
         var initial = string.Join(
             ',', Enumerable.Range(0, count).Select(i => $"m{i}={MemberProcess.Url(ports[i + count])}"));
         Members =
@@ -172,29 +170,5 @@ internal sealed class MemberCluster : IDisposable
         {
             Directory.Delete(_ownPath, recursive: true);
         }
-    }
-
-    // Finds ports below the range that the system uses for outgoing connections, so that no other program gets them in
-    // the meantime.
-    private static int[] FreePorts(int count)
-    {
-        var prng = new Prng((ulong)Environment.ProcessId);
-        var ports = new List<int>();
-        while (ports.Count < count)
-        {
-            var port = 20_000 + prng.NextBelow(10_000);
-            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            try
-            {
-                socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
-                ports.Add(port);
-            }
-            catch (SocketException)
-            {
-                // The port is in use. Try the next one.
-            }
-        }
-
-        return [.. ports.Distinct().Concat(Enumerable.Range(30_100, count)).Take(count)];
     }
 }

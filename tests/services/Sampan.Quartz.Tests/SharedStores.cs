@@ -1,5 +1,5 @@
-using Sampan.Clients.Tests;
 using Sampan.EtcdClient.Tests.Fixture;
+using Sampan.Server.Tests.Fixture;
 
 namespace Sampan.Quartz.Tests;
 
@@ -8,7 +8,7 @@ public sealed class SharedStores : IAsyncLifetime
 {
     private readonly SharedClusters _clusters = new();
     private readonly Lazy<PostgresServer> _postgres = new(
-        () => new PostgresServer(LocalPorts.Take(1)[0], isDurable: false));
+        () => new PostgresServer(Ports.Take(1)[0], isDurable: false));
 
     public Task InitializeAsync() => _clusters.InitializeAsync();
 

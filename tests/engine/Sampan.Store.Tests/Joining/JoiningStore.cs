@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Sockets;
 using Sampan.Base;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Raft.Events;
+using Sampan.Server.Tests.Fixture;
 using Sampan.Transport;
 
 namespace Sampan.Store.Tests.Joining;
@@ -140,25 +140,7 @@ internal sealed class JoiningStore : IStateMachineFactory, IStoreEvents, IWorker
     }
 
     /// <summary>Selects another free port for the next start.</summary>
-    public void Move()
-    {
-        // Below the port range that the operating system uses for outgoing connections. Each store has its own part.
-        var first = 28_000 + (Environment.ProcessId % 100 * 30) + ((int)Id.Value * 5);
-        for (var port = Math.Max(first, Port + 1); ; port++)
-        {
-            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            try
-            {
-                socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
-                Port = port;
-                return;
-            }
-            catch (SocketException)
-            {
-                // The port is in use. The next one may be free.
-            }
-        }
-    }
+    public void Move() => Port = Ports.Take(1)[0];
 
     /// <summary>Stops it and deletes its data.</summary>
     public void Wipe()

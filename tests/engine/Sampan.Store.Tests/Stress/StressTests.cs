@@ -1,9 +1,8 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Server.Tests.Fixture;
 using Xunit.Abstractions;
 
 namespace Sampan.Store.Tests.Stress;
@@ -53,7 +52,7 @@ public sealed class StressTests : IDisposable
     {
         var setting = Environment.GetEnvironmentVariable("SAMPAN_STRESS");
         var requests = int.TryParse(setting, CultureInfo.InvariantCulture, out var set) ? set : 400;
-        var ports = FreePorts();
+        var ports = Ports.Take(StoreCount);
         _stores = [.. Enumerable.Range(0, StoreCount).Select(i => new StressStore(i, ports, _path, isFused))];
         Array.ForEach(_stores, store => store.Start());
         await WithinPatienceAsync(CreateAsync());
@@ -69,27 +68,6 @@ public sealed class StressTests : IDisposable
     }
 
     private static GroupId GroupOf(int number) => new((ulong)number + 1);
-
-    // Below the port range that the operating system uses for outgoing connections.
-    private static int[] FreePorts()
-    {
-        var ports = new List<int>();
-        for (var port = 27_000 + (Environment.ProcessId % 900); ports.Count < StoreCount; port++)
-        {
-            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            try
-            {
-                socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
-                ports.Add(port);
-            }
-            catch (SocketException)
-            {
-                // The port is in use. The next one may be free.
-            }
-        }
-
-        return [.. ports];
-    }
 
     private async Task CreateAsync()
     {

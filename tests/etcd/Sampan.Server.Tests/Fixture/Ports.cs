@@ -5,45 +5,39 @@ namespace Sampan.Server.Tests.Fixture;
 
 /// <summary>
 /// Finds free ports for stores that must know the ports of other stores before those listen. The ports are below the
-/// range that the system uses for outgoing connections, so that no connection takes one in the meantime.
+/// range that the system uses for outgoing connections, so that no connection takes one in the meantime. No other test
+/// gets them, also not in another process, so they stay free while a store starts or is down.
 /// </summary>
 internal static class Ports
 {
     private const int First = 10_000;
     private const int Count = 20_000;
+    private const int BlockSize = 20;
 
-    // Test processes that run at the same time start at different ports, and tests of one process never get the same
-    // port.
-    private static int _taken = Environment.ProcessId * 97 % Count;
+    // Guards the fields below.
+    private static readonly Lock _gate = new();
+    private static readonly Dictionary<int, Socket> _reserved = [];
+    private static int _next = Environment.ProcessId % Count * 97 * BlockSize % Count;
 
     /// <summary>Returns this many different free ports of the loopback address.</summary>
     public static int[] Take(int count)
     {
-        var held = new List<Socket>();
-        try
+        var ports = new List<int>();
+        lock (_gate)
         {
-            while (held.Count < count)
+            for (var tried = 0; ports.Count < count; tried++)
             {
-                var next = First + (Interlocked.Increment(ref _taken) % Count);
-                var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-                held.Add(socket);
-                try
+                Assert.True(tried < Count, "no port is free");
+                var port = First + _next;
+                _next = (_next + 1) % Count;
+                if (TryReserve(port / BlockSize) && IsFree(port))
                 {
-                    socket.Bind(new IPEndPoint(IPAddress.Loopback, next));
-                }
-                catch (SocketException)
-                {
-                    held.Remove(socket);
-                    socket.Dispose();
+                    ports.Add(port);
                 }
             }
+        }
 
-            return [.. held.Select(socket => ((IPEndPoint?)socket.LocalEndPoint)?.Port ?? 0)];
-        }
-        finally
-        {
-            held.ForEach(socket => socket.Dispose());
-        }
+        return [.. ports];
     }
 
     /// <summary>Returns the first of this many free ports with consecutive numbers.</summary>
@@ -56,5 +50,43 @@ internal static class Ports
         }
 
         return ports[0];
+    }
+
+    // The name of an abstract socket reserves a block of ports. Linux releases it when the process ends.
+    private static bool TryReserve(int block)
+    {
+        if (!OperatingSystem.IsLinux() || _reserved.ContainsKey(block))
+        {
+            return true;
+        }
+
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        if (!TryBind(socket, new UnixDomainSocketEndPoint($"\0sampan-test-ports-{block}")))
+        {
+            socket.Dispose();
+            return false;
+        }
+
+        _reserved.Add(block, socket);
+        return true;
+    }
+
+    private static bool IsFree(int port)
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        return TryBind(socket, new IPEndPoint(IPAddress.Loopback, port));
+    }
+
+    private static bool TryBind(Socket socket, EndPoint address)
+    {
+        try
+        {
+            socket.Bind(address);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
     }
 }
