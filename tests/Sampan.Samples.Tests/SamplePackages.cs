@@ -4,7 +4,7 @@ using Sampan.Tidy.Tests.Core;
 namespace Sampan.Samples.Tests;
 
 /// <summary>
-/// Makes the packages in a local folder and builds the samples from them, as a user does, one of them with Native AOT.
+/// Makes the packages in a local folder and builds the samples from them, as a user does.
 /// Programs can be made from the templates too.
 /// Packages that are not Sampan's come from the folder of the machine. Nothing is left in the global folder, because
 /// the version is always the same.
@@ -30,13 +30,12 @@ public sealed class SamplePackages : IAsyncLifetime
         "Orders/Orders", "Orders/Payments", "Orders/AppHost",
     ];
 
-    // The packages for services are marked as compatible with Native AOT. This sample shows that they are.
-    private const string NativeSample = "Orders/Orders";
-
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-samples-").FullName;
+    private readonly HashSet<string> _native = [];
 
     /// <summary>Returns the program of a sample, which is given by its folder.</summary>
-    public string ProgramOf(string sample) => Path.Combine(_folder, sample, "out", Path.GetFileName(sample));
+    public string ProgramOf(string sample) => Path.Combine(
+        _folder, sample, _native.Contains(sample) ? "native" : "bin/Release/net10.0", Path.GetFileName(sample));
 
     /// <summary>Returns a new folder for the data of a test.</summary>
     public string NewFolder() => Directory.CreateDirectory(Path.Combine(_folder, Path.GetRandomFileName())).FullName;
@@ -54,22 +53,36 @@ public sealed class SamplePackages : IAsyncLifetime
             $"""
             <Project>
               <Target Name="Pack">
-                <MSBuild Projects="{string.Join(';', files)}" Targets="Pack" BuildInParallel="true"
-                  Properties="Configuration=Release;NoBuild=true;PackageOutputPath={Packages}" />
+                <MSBuild Projects="{string.Join(';', files)}" Targets="Pack"
+                  Properties="Configuration=Release;NoBuild=true;IncludeSymbols=false;PackageOutputPath={Packages}" />
               </Target>
             </Project>
             """);
-        await RunAsync(RepositoryRoot.Path, "msbuild", all, "-t:Pack", "-m", "-v:q");
+        await RunAsync(RepositoryRoot.Path, "msbuild", all, "-t:Pack", "-v:q");
         await RunAsync(
             _folder, ["new", "install", Directory.GetFiles(Packages, "Sampan.Templates.*.nupkg").Single(), .. Hive]);
 
+        // The same is true for the samples. As parts of one solution, they are restored and built only once.
         foreach (var sample in _samples)
         {
-            var copy = CopyOf(sample, Path.Combine(_folder, sample));
-            string[] build = string.Equals(sample, NativeSample, StringComparison.Ordinal) && HasLinker
-                ? ["publish", "-p:PublishAot=true", "-warnaserror"]
-                : ["build"];
-            await BuildAsync(copy, [.. build, "-c", "Release", "-o", "out"]);
+            CopyOf(sample, Path.Combine(_folder, sample));
+        }
+
+        var projects = _samples.Select(sample => $"<Project Path=\"{sample}/{Path.GetFileName(sample)}.csproj\" />");
+        await File.WriteAllTextAsync(
+            Path.Combine(_folder, "samples.slnx"), $"<Solution>{string.Concat(projects)}</Solution>");
+        await BuildAsync(_folder, "build", "samples.slnx", "-c", "Release", "-m:1");
+    }
+
+    /// <summary>Compiles the program of a sample with Native AOT, if this machine can link it.</summary>
+    public async Task MakeNativeAsync(string sample)
+    {
+        if (HasLinker && _native.Add(sample))
+        {
+            var folder = Path.Combine(_folder, sample);
+            await BuildAsync(
+                folder, "publish", "-c", "Release", "-p:PublishAot=true", "-p:NativeDebugSymbols=false",
+                "-p:DebugType=none", "-warnaserror", "-o", "native");
         }
     }
 
@@ -100,6 +113,7 @@ public sealed class SamplePackages : IAsyncLifetime
             $"-p:RestoreAdditionalProjectSources={Packages}",
             $"-p:RestorePackagesPath={Path.Combine(_folder, "restored")}",
             $"-p:RestoreFallbackFolders={GlobalPackages}",
+            "-p:NuGetAudit=false", // It needs the network, and its warnings would be errors.
         ]);
 
     /// <inheritdoc/>

@@ -131,6 +131,8 @@ public sealed class SampleTests(SamplePackages packages) : IDisposable
     [OnServer(ServerKind.Etcd)]
     public async Task Orders_find_all_instances_of_the_payments(ServerKind kind)
     {
+        // The packages for services are marked as compatible with Native AOT. This sample shows that they are.
+        await packages.MakeNativeAsync("Orders/Orders");
         await using var cluster = await Cluster.StartAsync(kind);
         await Task.WhenAll(StartServiceAsync("Payments", 1, cluster), StartServiceAsync("Payments", 2, cluster));
         using (var connection = cluster.Connect())
