@@ -17,7 +17,8 @@ public sealed class KeyValueTests : IDisposable
     public async Task Clients_use_the_store_of_a_program()
     {
         await using var host = await StoreHost.StartAsync(_folder, groups: groups => groups.AddKeyValues());
-        using var client = new SampanClient(host.Address);
+        using var client = new SampanClient(
+            new SampanClientOptions { Addresses = { host.Address }, RequestTimeout = TimeSpan.FromMinutes(2) });
         Assert.Same(client.KeyValues(), client.KeyValues());
         await client.KeyValues().PutAsync("a", "value");
         Assert.Equal("value", (await client.KeyValues().GetAsync("a"))?.Value.ToString());

@@ -34,6 +34,7 @@ public sealed class KeyLockTests
     [Fact]
     public async Task Holder_that_cannot_renew_loses_the_lock_before_another_caller_gets_it()
     {
+        SynchronizationContext.SetSynchronizationContext(null);
         var holderTime = new ManualTime();
         var first = await new KeyValueStore(_regions, TimeSpan.FromSeconds(5), holderTime).LockAsync("import", _lease);
         var waiting = _store.LockAsync("import", _lease);

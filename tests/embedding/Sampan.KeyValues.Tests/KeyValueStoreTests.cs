@@ -147,6 +147,8 @@ public sealed class KeyValueStoreTests
     [Fact]
     public async Task Requests_for_moving_keys_wait()
     {
+        // With the context of the test, a retry would run on another thread while the test changes the regions.
+        SynchronizationContext.SetSynchronizationContext(null);
         await _store.PutAsync("m", "1");
         _regions.Prepare(0, 1, KeyRange.All);
         var adding = _store.AddAsync("m", 1).AsTask();

@@ -64,12 +64,13 @@ public sealed class HostedGroupCreationTests : IDisposable
         await using var cluster = await StartAsync(options, counters);
         await Task.WhenAll(cluster.Stores.Select(store => store.Server.Published));
         Assert.All(counters, counter => Assert.Null(counter.Replica));
-        var leader = Array.FindIndex(counters, counter => counter.Etcd.Status.IsLeader);
+
+        // During an election, any store will do.
+        var leader = Math.Max(0, Array.FindIndex(counters, counter => counter.Etcd.Status.IsLeader));
         var asking = cluster.Stores[(leader + 1) % 3];
         await Task.WhenAll(CounterGroup.EnsureAsync(asking), CounterGroup.EnsureAsync(asking));
-        await cluster.Stores[Math.Max(leader, 0)].DisposeAsync();
-        await using var again = await HostedStores.StartAsync(
-            options[Math.Max(leader, 0)], new CounterGroup(isOnDemand: true));
+        await cluster.Stores[leader].DisposeAsync();
+        await using var again = await HostedStores.StartAsync(options[leader], new CounterGroup(isOnDemand: true));
         Assert.Equal(5, await CounterGroup.AddAsync(asking, 5));
         await CounterGroup.EnsureAsync(again);
         Assert.Equal(7, await CounterGroup.AddAsync(again, 2));
