@@ -7,8 +7,8 @@ namespace Sampan.Cli.Shards;
 /// <summary>The configuration document of a shard map.</summary>
 internal sealed class MapDocument(ClusterAccess cluster, string name)
 {
-    // Commands for other shards change the same document.
-    private const int AttemptsMax = 10;
+    // Commands for other shards change the same document. Of those that do so at the same time, one succeeds.
+    private const int AttemptsMax = 200;
 
     private readonly DocumentReader _reader = new(cluster.Connection, ShardMap.DocumentOf(name));
 

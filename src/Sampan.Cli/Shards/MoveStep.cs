@@ -9,7 +9,7 @@ internal enum MoveStep
     /// <summary>Online: the copy has the schema.</summary>
     SchemaCopied,
 
-    /// <summary>Online: the source has the publication.</summary>
+    /// <summary>Online: the source has the publication and the slot.</summary>
     Published,
 
     /// <summary>Online: the copy has the subscription.</summary>

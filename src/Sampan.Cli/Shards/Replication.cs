@@ -93,10 +93,15 @@ internal sealed class Replication(MapServers servers, ShardDatabase copy, Shards
         await session.RunAsync(
             $"CREATE PUBLICATION {_name} {(tables.Count > 0 ? "FOR TABLE" : "")} {string.Join(", ", tables)}; "
             + $"COMMENT ON PUBLICATION {_name} IS {Session.Text(comment)}").ConfigureAwait(false);
+
+        // A new slot waits for all transactions of its server. CREATE SUBSCRIPTION would wait for it in a transaction
+        // of the target, so two moves in opposite directions would wait for each other for ever.
+        await session.RunAsync($"SELECT pg_create_logical_replication_slot('{_name}', 'pgoutput')")
+            .ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.Published).ConfigureAwait(false);
         await RunAsync(
             $"CREATE SUBSCRIPTION {_name} CONNECTION {ConnectionOf(source)} PUBLICATION {_name} "
-            + "WITH (disable_on_error = true)").ConfigureAwait(false);
+            + "WITH (create_slot = false, disable_on_error = true)").ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.Subscribed).ConfigureAwait(false);
     }
 
