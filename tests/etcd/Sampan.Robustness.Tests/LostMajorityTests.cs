@@ -1,3 +1,5 @@
+using Sampan.Placement;
+using Sampan.Placement.Queries;
 using Xunit.Abstractions;
 
 namespace Sampan.Robustness.Tests;
@@ -27,6 +29,7 @@ public sealed class LostMajorityTests
         await cluster.UntilAsync("region 1 is split", async () => (await MemberProcess.RunAsync(
             "region", "split", "1", "--at", "m", "--endpoints", $"{cluster.Members[0].Endpoint}")).Code == 0);
         await KeyValuesAsync(0, "kv", "put", "z", "2");
+        await RegionsOnAllAsync(cluster);
         // Every member has all writes, so each of them can be the remaining one.
         await Checks.AllAsync(cluster, writers);
         var left = (await cluster.LeaderAsync() + 1) % 3;
@@ -79,6 +82,15 @@ public sealed class LostMajorityTests
             Assert.True(run.Code == 0, run.Said);
             return run.Said;
         }
+    }
+
+    // A split does not wait for all members. The keys of a region without a replica on the remaining one would be lost.
+    private static async Task RegionsOnAllAsync(MemberCluster cluster)
+    {
+        using var client = new SampanClient(cluster.Members[0].Endpoint.ToString());
+        var placement = client.Group(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
+        await cluster.UntilAsync("all members have all regions", async () =>
+            (await placement.ReadAsync(new ListRegions())).All(region => region.Report?.Voters.Length == 3));
     }
 
     private static async Task WriteAsync(MemberCluster cluster, Writers writers, int count)
