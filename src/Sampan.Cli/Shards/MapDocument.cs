@@ -101,11 +101,17 @@ internal sealed class MapDocument(ClusterAccess cluster, string name)
     }
 
     /// <summary>Waits until all programs use a release. Returns those that do not at the timeout.</summary>
+    /// <exception cref="ShardsException">A program has rejected it, as when PgBouncer cannot be paused.</exception>
     public async Task<string[]> WaitForAsync(int release, TimeSpan timeout, CancellationToken cancellation)
     {
         using var limit = new CancellationTokenSource(timeout, cluster.Time);
         var document = ShardMap.DocumentOf(name);
         var instances = await _reader.WaitForAsync(release, limit.Token, cancellation).ConfigureAwait(false);
-        return [.. instances.Where(one => one.Record.Releases[document] < release).Select(one => one.Instance)];
+        var late = instances.Where(one => one.Record.Releases[document] < release).ToList();
+        return late.Find(one => one.Record.Rejected.GetValueOrDefault(document)?.Release >= release) is { } refusing
+            ? throw new ShardsException(
+                $"{refusing.Instance} cannot use release {release} of {document}: "
+                + refusing.Record.Rejected[document].Reason)
+            : [.. late.Select(one => one.Instance)];
     }
 }

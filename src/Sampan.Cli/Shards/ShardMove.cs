@@ -177,6 +177,9 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
             await run.ReachedAsync(MoveStep.CaughtUp).ConfigureAwait(false);
         }
 
+        // A killed command can have announced the move. PgBouncer pauses the shard only for a new announcement.
+        await run.Document.PlaceAsync(shard, source.Server, $"shard {shard} is on {source.Server}", run.Cancellation)
+            .ConfigureAwait(false);
         var release = await run.Document.PlaceAsync(
             shard,
             $"{source.Server},{target}",

@@ -65,6 +65,7 @@ internal sealed class ShardsCommand
         {
             shards.CreateMap(), shards.Add(), shards.List(), shards.Move(), shards.Abort(), shards.Check(),
             shards.Clean(),
+            FollowCommand.Create(shards._cluster),
         };
         shards._cluster.AddTo(command);
         return command;
