@@ -36,7 +36,14 @@ internal sealed class Session : IAsyncDisposable
         string server, NpgsqlConnectionStringBuilder settings, CancellationToken cancellation)
     {
         (settings.Pooling, settings.CommandTimeout, settings.ApplicationName) = (true, 0, "sampan shards");
-        (settings.TcpKeepAlive, settings.TcpKeepAliveTime) = (true, KeepAliveSeconds);
+
+        // Unix sockets refuse this option.
+        var hosts = (settings.Host ?? string.Empty).Split(',', StringSplitOptions.TrimEntries);
+        if (!hosts.Any(host => Path.IsPathRooted(host) || host.StartsWith('@')))
+        {
+            (settings.TcpKeepAlive, settings.TcpKeepAliveTime) = (true, KeepAliveSeconds);
+        }
+
         settings.Remove("Target Session Attributes");
         var source = new NpgsqlSlimDataSourceBuilder(settings.ConnectionString).EnableTransportSecurity()
             .ConfigureTypeLoading(types => types.EnableTypeLoading(enable: false)).Build();
