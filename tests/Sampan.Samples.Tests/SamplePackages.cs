@@ -21,13 +21,13 @@ public sealed class SamplePackages : IAsyncLifetime
         "Grpc", "Hosting", "Io", "KeyValues", "Linearizability", "Locks", "Model", "MultiRaft",
         "MultiRaft.Abstractions", "Mvcc", "Placement", "Protocol", "Raft", "Regions", "Regions.Machine", "RocksDb",
         "Sagas", "Sagas.EntityFrameworkCore", "Server", "Services", "Simulation", "Storage", "Store", "Templates",
-        "Testing", "Transport",
+        "Testing", "Transport", "Npgsql",
     ];
 
     private static readonly string[] _samples =
     [
         "Bank/Bank", "Bank/Transfers", "Counter", "EmbeddedKv", "Elector", "Grains", "Invoices", "KeyValues",
-        "Orders/Orders", "Orders/Payments", "Orders/AppHost",
+        "Orders/Orders", "Orders/Payments", "Orders/AppHost", "Cells/Gateway", "Cells/Shop",
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-samples-").FullName;

@@ -17,7 +17,7 @@ internal static class ProjectRules
         "Microsoft.Diagnostics.NETCore.Client", "Microsoft.Diagnostics.Tracing.TraceEvent", "Selenium.WebDriver",
         "Npgsql", "OpenTelemetry.Extensions.Hosting", "Consul", "Microsoft.EntityFrameworkCore.Sqlite",
         "Npgsql.EntityFrameworkCore.PostgreSQL", "Microsoft.AspNetCore.Mvc.Testing", "Aspire.Hosting.Testing",
-        "Microsoft.Orleans.Server",
+        "Microsoft.Orleans.Server", "Yarp.ReverseProxy",
     ];
 
     /// <summary>Checks the kind, the references and the friends of a project against the table.</summary>

@@ -1,0 +1,5 @@
+CREATE TABLE orders (
+    id       bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    customer text NOT NULL,
+    item     text NOT NULL
+);
