@@ -69,9 +69,16 @@ internal sealed class PeerView
     /// <summary>The incarnations that a leader may add to a configuration, including this store's, by store.</summary>
     public IReadOnlyList<RecordedStore> Recorded => Facts.Recorded;
 
-    /// <summary>The facts that this store sends to an accepted store.</summary>
+    /// <summary>
+    /// The facts that this store sends to an accepted store. The hello can have had the proof for a lost incarnation of
+    /// it. Without the right one, its replicas would ignore a replica here that asks whether it was removed.
+    /// </summary>
     public Handshake Introduce(StoreId receiver) => _self with
     {
+        Acquaintance = _peers.TryGetValue(receiver, out var peer)
+            && _known.TryGetValue(receiver, out var known) && known.Contains(peer.Incarnation)
+                ? MembershipProof.Of(_self, peer.Incarnation)
+                : 0,
         RecordedReceiver = Recorded.FirstOrDefault(known => known.Store == receiver).Incarnation,
         Contacts = Contacts,
     };

@@ -4,6 +4,7 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation.Checks;
+using Sampan.Testing.Files;
 
 namespace Sampan.Simulation.Workloads;
 
@@ -153,7 +154,7 @@ internal sealed class CheckedMachine : ISimulatedMachine
     }
 
     // An exception of a user's machine ends the simulation with a message, instead of stopping only its group. A
-    // snapshot that cannot be read is a fault of the disk, which the store handles.
+    // snapshot that cannot be read is a fault of the disk, which the store handles, or a crash of its process.
     private void Guard(string call, Action action)
     {
         try
@@ -165,7 +166,8 @@ internal sealed class CheckedMachine : ISimulatedMachine
             _checker.Failed(failure);
             throw;
         }
-        catch (Exception cause) when (call is not nameof(Install) || cause is not FileSystemException)
+        catch (Exception cause) when (call is not nameof(Install)
+            || cause is not (FileSystemException or SimulatedCrashException))
         {
             _checker.Threw(_store, LastIndex, call, cause);
         }

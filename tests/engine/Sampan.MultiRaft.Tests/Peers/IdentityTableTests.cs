@@ -110,6 +110,16 @@ public sealed class IdentityTableTests
         Assert.Contains(true, isLetIn);
     }
 
+    [Fact]
+    public void A_new_directory_gets_its_proof_also_if_the_hello_had_that_of_the_lost_one()
+    {
+        var (here, former, present) = (new TestStore(1, 100), new TestStore(2, 100), new TestStore(2, 200));
+        here.Commit(new GroupId(9), Bound(here, former));
+        here.Commit(new GroupId(8), Bound(here, present));
+        Assert.True(here.Ask(present).IsAccepted);
+        Assert.True(MembershipProof.IsShown(here.Table.Introduce(present.Id), present.Incarnation));
+    }
+
     // Creates a store that knows this about store 2, and a store 2 with this claim. Returns the decision.
     private static PeerDecision Try(PeerKnowledge known, PeerClaim claim)
     {
