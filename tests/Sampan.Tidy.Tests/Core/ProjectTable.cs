@@ -190,7 +190,7 @@ internal static class ProjectTable
             ],
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Load", "Npgsql", "Services"],
+            Friends = ["Cli", "Load", "Npgsql", "Npgsql.Tests", "Services"],
         },
         new("Npgsql", ProjectKind.Async, ["Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
         {

@@ -16,7 +16,7 @@ public sealed class ApiSnapshotTests
         "StoreBuilder", "StoreParts", "PeerTransport", "OsFileSystem", "WorkerThreadRunner", "IStateMachine",
         "IDurableStateMachine", "IRaftGroup", "IGroupDirectory", "SampanStore", "SampanHostExtensions", "SampanClient",
         "SampanClientServiceExtensions", "SampanEndpointExtensions", "TestCluster", "StateSimulation",
-        "SampanBuilderExtensions",
+        "SampanBuilderExtensions", "ShardedNpgsqlExtensions", "ShardedDataSource", "ShardNotFoundException",
     ];
 
     private static readonly SortedDictionary<string, string> _apis = Read();

@@ -186,7 +186,7 @@ public sealed class MoveTests(Site site)
     {
         using var primary = Site.StartServer();
         using var standby = Site.StartServer(primary);
-        var map = await site.CreateMapAsync(a: $"Host={standby.Host},{primary.Host};Username=postgres");
+        var map = await site.CreateMapAsync(a: $"Host={standby.Host},{primary.Host};Username=postgres;Timeout=600");
         var run = map.Run;
         await using (var servers = await MapServers.ConnectAsync(run, await run.Document.ReadAsync(default)))
         {

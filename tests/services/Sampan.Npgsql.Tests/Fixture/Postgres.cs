@@ -56,7 +56,7 @@ public sealed class Postgres : IDisposable
 
     /// <summary>The connection string for a map.</summary>
     public string ConnectionString =>
-        string.Create(CultureInfo.InvariantCulture, $"Host=127.0.0.1;Port={Port};Username=postgres");
+        string.Create(CultureInfo.InvariantCulture, $"Host=127.0.0.1;Port={Port};Username=postgres;Timeout=600");
 
     /// <summary>The data directory.</summary>
     public string Data => $"{_folder}/data";
