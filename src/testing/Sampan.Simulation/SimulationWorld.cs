@@ -200,7 +200,9 @@ internal sealed class SimulationWorld
         StoreStarted?.Invoke(store);
         foreach (var (group, initial) in _groups)
         {
-            if (store.Bootstraps && IsMember(initial, store.Id) && !store.Groups.TryGet(group, out _))
+            // The only initial voter has no other store to ask, and would begin a second group (docs/identity.md).
+            if (store.Bootstraps && !(store.WasWiped && initial.Voters.Length == 1)
+                && IsMember(initial, store.Id) && !store.Groups.TryGet(group, out _))
             {
                 // The store may crash before the group is durable; the next start repeats it. A removed replica is
                 // refused.

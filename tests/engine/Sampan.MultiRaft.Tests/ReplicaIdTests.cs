@@ -50,5 +50,28 @@ public sealed class ReplicaIdTests
         }
     }
 
+    /// <summary>
+    /// After an interrupted replacement, a store has a lost voter and its successor as a learner. If the promotion
+    /// changed nothing, the demotion in the same change would leave no majority.
+    /// </summary>
+    [Theory]
+    [InlineData(MemberChangeKind.AddVoter)]
+    [InlineData(MemberChangeKind.Promote)]
+    public void A_store_with_two_members_is_promoted_by_its_learner(MemberChangeKind kind)
+    {
+        var successor = new Member(new ReplicaId(68), new StoreId(3));
+        var change = new MembershipChange(
+        [
+            new MemberChange(kind, new Member(ReplicaId.None, new StoreId(3))),
+            new MemberChange(MemberChangeKind.AddLearner, new Member(ReplicaId.None, new StoreId(2))),
+        ]);
+        var steps = new MemberSteps(
+            Configuration.Of([Voter(1), Voter(2), Voter(3)], [successor]),
+            change,
+            term: 1,
+            new TestStore(1, incarnation: 1).Table.View);
+        Assert.Equal([68UL, 2UL], steps.Steps.Select(step => step.Member.Replica.Value));
+    }
+
     private static Member Voter(ulong id) => new(new ReplicaId(id), new StoreId(id));
 }

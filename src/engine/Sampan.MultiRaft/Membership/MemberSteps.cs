@@ -176,7 +176,8 @@ internal sealed class MemberSteps
             return step with { Member = member with { Replica = added } };
         }
 
-        if (FindOn(member.Store) is { } known)
+        var promotes = step.Kind is MemberChangeKind.AddVoter or MemberChangeKind.Promote;
+        if (((promotes ? FindLearnerOn(member.Store) : null) ?? FindOn(member.Store)) is { } known)
         {
             // A caller that names only a store changes the role, not the priority.
             var keeps = step.Kind != MemberChangeKind.Update && member.Priority == Member.DefaultPriority;
@@ -195,6 +196,11 @@ internal sealed class MemberSteps
 
     // The member on a store that this change has not removed so far.
     private Member? FindOn(StoreId store) => Find(store, isRemoved: false);
+
+    // After an interrupted replacement of a lost disk, the store also has a voter that no longer exists.
+    private Member? FindLearnerOn(StoreId store) => _newest.Members.ToArray()
+        .Where(member => member.Store == store && _newest.IsLearner(member.Replica))
+        .Where(member => !_removed.Contains(member.Replica)).Cast<Member?>().FirstOrDefault();
 
     private Member? FindFormer(StoreId store) => Find(store, isRemoved: true);
 
