@@ -272,6 +272,11 @@ internal sealed class PreallocatedFiles : IDisposable
             _unfinished = null;
             Invariant.Holds(TryAdd(preallocated));
         }
+        else
+        {
+            // Otherwise syncs of the log would wait at the end, until the disk has the whole segment.
+            _unfinished.File.SyncData();
+        }
     }
 
     private PreallocatedFile Begin()

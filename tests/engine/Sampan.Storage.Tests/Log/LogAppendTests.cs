@@ -12,6 +12,19 @@ public sealed class LogAppendTests
 {
     private static readonly GroupId _slow = new(1);
 
+    /// <summary>One sync of a whole segment would delay those of appends.</summary>
+    [Fact]
+    public void A_large_segment_is_synced_in_parts()
+    {
+        var disk = LogScripts.Disk();
+        using var preallocated = new PreallocatedFiles(disk, "/", segmentBytes: 8 << 20, lastNumber: 0);
+        var before = disk.CountOf(FileCallKind.SyncData);
+
+        preallocated.Prepare();
+
+        Assert.Equal((0, before + 1), (preallocated.Count, disk.CountOf(FileCallKind.SyncData)));
+    }
+
     /// <summary>
     /// An idle group next to one that writes and compacts must not keep many segments. Its entries are copied to the
     /// newest segment, and can be read before and after a restart.
