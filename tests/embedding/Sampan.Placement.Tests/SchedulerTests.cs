@@ -64,6 +64,11 @@ public sealed class SchedulerTests
             .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
             .Region(TestPlacement.Region(2, "m..", [1, 2, 3], requests: 700))
             .Silent(3, minutes: 1 / 60.0),
+        ["store without leaders gets a replica"] = () => Of(3)
+            .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
+            .Region(TestPlacement.Region(2, "m..t", [1, 2, 3], requests: 700))
+            .Region(TestPlacement.Region(3, "t..", [2, 1]))
+            .Apply(Decide.For(TestPlacement.Region(3, "t..", [2, 1]), Goal.OfMembers([1, 2, 3], []), "test")),
         ["rule after a split"] = () => Of(3)
             .Region(TestPlacement.Region(1, "..a/1/m", [1, 2, 3], mebibytes: 60))
             .Region(TestPlacement.Region(2, "a/1/m..", [2, 1, 3], mebibytes: 50))
@@ -121,6 +126,9 @@ public sealed class SchedulerTests
     [InlineData(
         "store without leaders has just stopped",
         "1: make b its leader: a leads 2 regions with 1200 requests/s, and b 0 with 0")]
+    [InlineData(
+        "store without leaders gets a replica",
+        "1: make b its leader: a leads 2 regions with 1200 requests/s, and b 1 with 0")]
     [InlineData("rule after a split", "2: merge it into region 1: the keys before and after a/1/m stay together")]
     [InlineData("few requests", null)]
     [InlineData("one store has no replicas", "2: change its members to b c d: a has 270 MiB and d 0 MiB")]
@@ -152,6 +160,14 @@ public sealed class SchedulerTests
 
         Assert.NotNull(placement.Next());
         Assert.NotNull(placement.Next());
+        Assert.Null(placement.Next(MemberScheduler.FindNext));
+
+        // The new member is a learner until it has the keys.
+        placement.Region(new ReportedRegion
+        {
+            Region = 1, Term = 1, Version = 1, Keys = TestPlacement.Keys("1..2"), Leader = 1, Voters = [1, 2, 3],
+            Learners = [4],
+        });
         Assert.Null(placement.Next(MemberScheduler.FindNext));
         placement.Region(TestPlacement.Region(1, "1..2", [1, 2, 4])).Apply(new EndGoal(1, 1));
         Assert.StartsWith("3:", placement.Next(MemberScheduler.FindNext), StringComparison.Ordinal);

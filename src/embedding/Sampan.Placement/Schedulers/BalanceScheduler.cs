@@ -129,8 +129,10 @@ public static class BalanceScheduler
         return null;
     }
 
+    // A store that gets replicas may still install the snapshot of this one, and clients would wait for that.
     private static bool MayLead(ClusterOverview overview, ReportedRegion region, StoreLoad store) =>
-        region.Voters.Contains(store.Id) && overview.Rules.Find(region).AllowsLeaderIn(store.Store.Report.Zone);
+        store.Changes == 0 && region.Voters.Contains(store.Id)
+        && overview.Rules.Find(region).AllowsLeaderIn(store.Store.Report.Zone);
 
     // Returns the region that makes two stores most equal; null if each one would only exchange their roles.
     private static ReportedRegion? FindBest(IEnumerable<ReportedRegion> regions, long gap) => regions

@@ -195,8 +195,8 @@ public sealed class ClusterOverview
         var merged = goal?.Kind == GoalKind.Merge ? State.Regions.GetValueOrDefault(goal.Target)?.Report : null;
         var voters = goal?.Voters ?? merged?.Voters ?? report.Voters;
         var learners = goal?.Learners ?? merged?.Learners ?? report.Learners;
-        AddReplicas(voters, report);
-        AddReplicas(learners, report);
+        AddReplicas(voters, report, areVoters: true);
+        AddReplicas(learners, report, areVoters: false);
         if (voters != report.Voters)
         {
             foreach (var store in report.Voters.Concat(report.Learners).Except(voters).Except(learners).Select(Find))
@@ -216,7 +216,7 @@ public sealed class ClusterOverview
         }
     }
 
-    private void AddReplicas(ulong[] stores, ReportedRegion region)
+    private void AddReplicas(ulong[] stores, ReportedRegion region, bool areVoters)
     {
         foreach (var id in stores)
         {
@@ -226,10 +226,12 @@ public sealed class ClusterOverview
             }
 
             store.Bytes += WeightOf(region);
-            if (region.Keys is not null && !region.Voters.Contains(id) && !region.Learners.Contains(id))
+            if (region.Keys is not null && !region.Voters.Contains(id))
             {
-                store.ComingBytes += WeightOf(region);
-                store.Changes++;
+                // A new voter is reported as a learner while it gets the keys.
+                var isNew = !region.Learners.Contains(id);
+                store.ComingBytes += isNew ? WeightOf(region) : 0;
+                store.Changes += isNew || areVoters ? 1 : 0;
             }
         }
     }
