@@ -101,7 +101,7 @@ internal static class ProjectTable
         {
             Namespace = Embedded,
             MayLock = true,
-            Friends = ["AspNetCore", "Client", "Regions", "Server", "Simulation"],
+            Friends = ["AspNetCore", "Client", "Regions", "Regions.Tests", "Server", "Simulation"],
         },
         new(
             "Embedding",
@@ -115,7 +115,10 @@ internal static class ProjectTable
             Namespace = Embedded,
             Packages = [Logging],
             MayLock = true,
-            Friends = ["AspNetCore", "Cli", "ClusterTesting", "Hosting", "Regions", "Server", "Server.Tests"],
+            Friends =
+            [
+                "AspNetCore", "Cli", "ClusterTesting", "Hosting", "Regions", "Regions.Tests", "Server", "Server.Tests",
+            ],
         },
         new(
             "Regions",

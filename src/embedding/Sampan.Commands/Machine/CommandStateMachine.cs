@@ -42,6 +42,9 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
     /// <summary>The state, for reads on the thread that applies commands.</summary>
     public TState State { get; private set; } = new();
 
+    /// <summary>Gets the state after commands were applied, on that thread, which also sets it.</summary>
+    public Action<TState>? Observer { get; set; }
+
     /// <summary>Whether a member of the state is this collection, which commands can change.</summary>
     public bool HasMember(IEnumerable collection)
     {
@@ -68,6 +71,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
             context.SetResult(i, Apply(commands[i]));
         }
 
+        Observer?.Invoke(State);
         return commands.Length;
     }
 

@@ -83,13 +83,15 @@ internal sealed class RegionView : IAnswer
 
     private RegionResult FindChunk(ByteReader body)
     {
+        // During a move, this finds the chunk of the following one.
         var search = ChunkSearch.ReadFrom(body);
+        var left = Report is { Range: { } range, Move: { } move } ? range.Without(move.Chunk) : Report.Range;
         return !body.IsComplete ? With(RegionStatus.Invalid) : new RegionResult
         {
             Status = RegionStatus.Done,
             Revision = Report.Revision,
             Region = Report,
-            Chunk = search.Run(Report, _keys, _view),
+            Chunk = search.Run(Report with { Range = left }, _keys, _view),
         };
     }
 

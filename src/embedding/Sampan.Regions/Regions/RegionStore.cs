@@ -50,6 +50,9 @@ internal sealed class RegionStore : IDisposable
     /// <summary>Where the regions are.</summary>
     public RegionReplicas Replicas { get; } = new();
 
+    /// <summary>Says when the goals of regions change.</summary>
+    public GoalSignal Goals { get; } = new();
+
     /// <summary>The state machines.</summary>
     public DurableRegions Machines { get; }
 
@@ -89,8 +92,10 @@ internal sealed class RegionStore : IDisposable
             await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false);
         }
 
-        var leader = new PlacementLeader(host, _options.Placement);
-        await host.LeadAsync(RegionNumber.Placement, leader.LeadAsync, stopping).ConfigureAwait(false);
+        await host.LeadAsync(
+            RegionNumber.Placement,
+            term => new PlacementLeader(host, _options.Placement, Goals, term).LeadAsync(),
+            stopping).ConfigureAwait(false);
     }
 
     /// <summary>Whether the bytes that were written since the previous flush, this long ago, need the next.</summary>

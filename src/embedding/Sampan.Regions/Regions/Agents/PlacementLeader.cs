@@ -9,85 +9,93 @@ using Sampan.Sessions;
 
 namespace Sampan.Regions.Agents;
 
-/// <summary>Proposes what the schedulers find, in the terms in which this store leads the placement group.</summary>
-internal sealed class PlacementLeader
+/// <summary>Proposes what the schedulers find, in one term in which this store leads the placement group.</summary>
+internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, GoalSignal goals, LeaderTerm term)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _firstReports = TimeSpan.FromSeconds(10);
 
-    private readonly StoreHost _host;
-    private readonly PlacementOptions _options;
+    private readonly PlacementReader _reader = new(goals);
+    private readonly CommandClient<PlacementState> _client = new(
+        PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), _interval * 5, host.Time);
 
-    /// <summary>Creates it for a store.</summary>
-    public PlacementLeader(StoreHost host, PlacementOptions options)
+    // A new leader measures the silence of stores from zero.
+    private readonly Dictionary<ulong, long> _heard = [];
+    private string[] _obstacle = [];
+
+    /// <summary>Decides until the term ends.</summary>
+    public async Task LeadAsync()
     {
-        _host = host;
-        _options = options;
+        var begun = host.Time.GetTimestamp();
+        while (host.Groups is { } groups && groups.TryGet(RegionNumber.Placement, out var placement))
+        {
+            // Stores work on few goals at a time, so the end of one can allow the next decision.
+            var changed = goals.Next;
+            if (!await TryDecideAsync(groups, placement, host.Time.GetElapsedTime(begun)).ConfigureAwait(false))
+            {
+                await changed.WaitAsync(_interval, host.Time, term.Ended)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                term.Ended.ThrowIfCancellationRequested();
+            }
+        }
     }
 
-    /// <summary>Decides until the term ends. A new leader measures the silence of stores from zero.</summary>
-    public async Task LeadAsync(LeaderTerm term)
+    /// <summary>Decides once, in a term of this age. Returns whether the next decision can follow at once.</summary>
+    public async Task<bool> TryDecideAsync(IGroupDirectory groups, IRaftGroup placement, TimeSpan age)
     {
-        var client = new CommandClient<PlacementState>(
-            PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, _host), _interval * 5, _host.Time);
-        var reader = new PlacementReader();
-        var heard = new Dictionary<ulong, long>();
-        var begun = _host.Time.GetTimestamp();
-        string[] obstacle = [];
-        while (_host.Groups is { } groups && groups.TryGet(RegionNumber.Placement, out var placement))
+        try
         {
-            try
-            {
-                // The leader has the latest state. A decision of a former one is refused because of its term.
-                var state = await reader.ReadAsync(placement, term.Ended).ConfigureAwait(false);
-                if (state.Regions.Values.Any(region => region.Report?.Voters.All(state.Stores.ContainsKey) == false)
-                    && _host.Time.GetElapsedTime(begun) < _firstReports)
-                {
-                    // In a new cluster, a store without a report would count as removed.
-                    await Task.Delay(_interval, _host.Time, term.Ended).ConfigureAwait(false);
-                    continue;
-                }
+            // The leader has the latest state. A decision of a former one is refused because of its term.
+            var state = await _reader.ReadAsync(placement, term.Ended).ConfigureAwait(false);
 
-                var overview = new ClusterOverview(state, Measure(state, heard), _host.Time.GetUtcNow(), _options);
-                var isRescue = state.Rescue > 0
-                    || state.RecoveryGeneration != placement.Status.Configuration.RecoveryGeneration;
-                string[] warnings = isRescue ? obstacle : [.. PlacementWarnings.Find(overview)];
-                if (!warnings.SequenceEqual(state.Warnings))
-                {
-                    await client.ProposeAsync(new SetWarnings(warnings), term.Token, term.Ended).ConfigureAwait(false);
-                }
-
-                obstacle = [];
-                if (FindRemoved(state, placement.Status) is { } removed)
-                {
-                    await client.ProposeAsync(new RemoveStore(removed), term.Token, term.Ended).ConfigureAwait(false);
-                    continue;
-                }
-
-                if (isRescue)
-                {
-                    await new RegionRescue(_host, groups, placement, client, term).RunAsync().ConfigureAwait(false);
-                    continue;
-                }
-
-                if (PlacementScheduler.FindNext(overview) is { } decision)
-                {
-                    await client.ProposeAsync(decision, term.Token, term.Ended).ConfigureAwait(false);
-                    continue;
-                }
-            }
-            catch (CommandException)
-            {
-                // The region has changed since the state was read.
-            }
-            catch (RaftException exception)
-            {
-                // A disk is slow, or a region has no leader yet, for example.
-                obstacle = [$"the rescue is retried: {exception.Message}"];
-            }
-
-            await Task.Delay(_interval, _host.Time, term.Ended).ConfigureAwait(false);
+            // In a new cluster, a store without a report would count as removed.
+            var isEarly = age < _firstReports
+                && state.Regions.Values.Any(region => region.Report?.Voters.All(state.Stores.ContainsKey) == false);
+            return !isEarly && await DecideAsync(groups, placement, state).ConfigureAwait(false);
         }
+        catch (CommandException)
+        {
+            // The region has changed since the state was read.
+            return false;
+        }
+        catch (RaftException exception)
+        {
+            // A disk is slow, or a region has no leader yet, for example.
+            _obstacle = [$"the rescue is retried: {exception.Message}"];
+            return false;
+        }
+    }
+
+    private async Task<bool> DecideAsync(IGroupDirectory groups, IRaftGroup placement, PlacementState state)
+    {
+        var overview = new ClusterOverview(state, Measure(state), host.Time.GetUtcNow(), options);
+        var isRescue = state.Rescue > 0
+            || state.RecoveryGeneration != placement.Status.Configuration.RecoveryGeneration;
+        string[] warnings = isRescue ? _obstacle : [.. PlacementWarnings.Find(overview)];
+        if (!warnings.SequenceEqual(state.Warnings))
+        {
+            await _client.ProposeAsync(new SetWarnings(warnings), term.Token, term.Ended).ConfigureAwait(false);
+        }
+
+        _obstacle = [];
+        if (FindRemoved(state, placement.Status) is { } removed)
+        {
+            await _client.ProposeAsync(new RemoveStore(removed), term.Token, term.Ended).ConfigureAwait(false);
+        }
+        else if (isRescue)
+        {
+            await new RegionRescue(host, groups, placement, _client, term).RunAsync().ConfigureAwait(false);
+        }
+        else if (PlacementScheduler.FindNext(overview) is { } decision)
+        {
+            await _client.ProposeAsync(decision, term.Token, term.Ended).ConfigureAwait(false);
+        }
+        else
+        {
+            return false;
+        }
+
+        return true;
     }
 
     // The members of the placement group are the stores of the cluster. A store reports only after it has joined.
@@ -108,20 +116,20 @@ internal sealed class PlacementLeader
             store => !store.IsRemoved && !members.Contains(store.Report.Store))?.Report.Store;
     }
 
-    private Dictionary<ulong, TimeSpan> Measure(PlacementState state, Dictionary<ulong, long> heard)
+    private Dictionary<ulong, TimeSpan> Measure(PlacementState state)
     {
         var silence = new Dictionary<ulong, TimeSpan>();
         foreach (var store in state.Stores.Keys)
         {
-            var isConnected = store == _host.Store?.Identity.Store.Value
-                || _host.Transport?.IsConnected(new StoreId(store)) == true;
-            if (isConnected || !heard.TryGetValue(store, out var since))
+            var isConnected = store == host.Store?.Identity.Store.Value
+                || host.Transport?.IsConnected(new StoreId(store)) == true;
+            if (isConnected || !_heard.TryGetValue(store, out var since))
             {
-                since = _host.Time.GetTimestamp();
-                heard[store] = since;
+                since = host.Time.GetTimestamp();
+                _heard[store] = since;
             }
 
-            silence[store] = _host.Time.GetElapsedTime(since);
+            silence[store] = host.Time.GetElapsedTime(since);
         }
 
         return silence;

@@ -10,7 +10,8 @@ namespace Sampan.Regions.Agents;
 /// Copies the state of the placement group on this store, if it has changed since the previous call. One caller at a
 /// time.
 /// </summary>
-internal sealed class PlacementReader : IStateReader
+/// <param name="goals">Gets all later changes of the state.</param>
+internal sealed class PlacementReader(GoalSignal? goals = null) : IStateReader
 {
     private LogId _applied;
     private byte[]? _changed;
@@ -34,8 +35,14 @@ internal sealed class PlacementReader : IStateReader
     {
         if (applied != _applied)
         {
-            var state = ((CommandStateMachine<PlacementState>)machine).State;
-            _changed = JsonSerializer.SerializeToUtf8Bytes(state, PlacementJson.Default.PlacementState);
+            var placement = (CommandStateMachine<PlacementState>)machine;
+            if (goals is not null)
+            {
+                placement.Observer = goals.Notice;
+                goals.Notice(placement.State);
+            }
+
+            _changed = JsonSerializer.SerializeToUtf8Bytes(placement.State, PlacementJson.Default.PlacementState);
             _applied = applied;
         }
     }

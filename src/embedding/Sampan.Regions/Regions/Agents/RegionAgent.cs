@@ -19,6 +19,7 @@ namespace Sampan.Regions.Agents;
 /// </summary>
 internal sealed class RegionAgent
 {
+    private static readonly TimeSpan _creationInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan _idleInterval = TimeSpan.FromSeconds(1);
 
@@ -27,7 +28,8 @@ internal sealed class RegionAgent
     private readonly RegionReporter _reporter;
     private readonly RegionMover _mover;
     private readonly CommandClient<PlacementState> _placement;
-    private readonly PlacementReader _reader = new();
+    private readonly GoalSignal _goals;
+    private readonly PlacementReader _reader;
 
     // The work on regions, by number.
     private readonly Dictionary<ulong, Task> _running = [];
@@ -38,6 +40,8 @@ internal sealed class RegionAgent
         _host = host;
         _replicas = regions.Replicas;
         _reporter = reporter;
+        _goals = regions.Goals;
+        _reader = new PlacementReader(_goals);
         _mover = new RegionMover(group => new RegionClient(new LocalChannel(group, host), requestTimeout, host.Time));
         _placement = new CommandClient<PlacementState>(
             PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), requestTimeout, host.Time);
@@ -46,16 +50,19 @@ internal sealed class RegionAgent
     /// <summary>Works until it is canceled.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(_idleInterval, _host.Time);
+        var (changed, interval) = (_goals.Next, _idleInterval);
         try
         {
-            while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
+            while (true)
             {
+                await changed.WaitAsync(interval, _host.Time, stopping)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                stopping.ThrowIfCancellationRequested();
+                (changed, interval) = (_goals.Next, _idleInterval);
                 if (_host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true
                     && !placement.Status.IsRemoved)
                 {
-                    var hasGoals = await TryCheckAsync(placement, stopping).ConfigureAwait(false);
-                    timer.Period = hasGoals ? _interval : _idleInterval;
+                    interval = await TryCheckAsync(placement, stopping).ConfigureAwait(false);
                 }
                 else if (_replicas.State.Stores.Count > 0 || _host.WasRemoved(RegionNumber.Placement))
                 {
@@ -71,7 +78,7 @@ internal sealed class RegionAgent
         }
     }
 
-    private async Task<bool> TryCheckAsync(IRaftGroup placement, CancellationToken stopping)
+    private async Task<TimeSpan> TryCheckAsync(IRaftGroup placement, CancellationToken stopping)
     {
         try
         {
@@ -80,12 +87,12 @@ internal sealed class RegionAgent
         catch (RaftException)
         {
             // The placement group has no leader, for example. The next check tries again.
-            return false;
+            return _idleInterval;
         }
     }
 
-    // Returns whether any region has a goal.
-    private async Task<bool> CheckAsync(IRaftGroup placement, CancellationToken stopping)
+    // Returns the time until the next check, if no goal changes before.
+    private async Task<TimeSpan> CheckAsync(IRaftGroup placement, CancellationToken stopping)
     {
         var state = await _reader.ReadAsync(placement, stopping).ConfigureAwait(false);
         _replicas.State = state;
@@ -93,7 +100,7 @@ internal sealed class RegionAgent
         var isRegular = _reporter.MaybeMeasure();
         await ReportAsync(state, led, isRegular, stopping).ConfigureAwait(false);
         var generation = placement.Status.Configuration.RecoveryGeneration;
-        await CreateAndDeleteAsync(state, generation, stopping).ConfigureAwait(false);
+        var hasCreated = await CreateAndDeleteAsync(state, generation, stopping).ConfigureAwait(false);
 
         // After a recovery, the regions are at different points in time. No keys move until that is repaired.
         foreach (var region in generation == state.RecoveryGeneration ? led : [])
@@ -116,7 +123,9 @@ internal sealed class RegionAgent
             }
         }
 
-        return state.Rescue > 0 || state.Regions.Values.Any(region => region.Goal is not null || region.Creator != 0);
+        var hasGoals = state.Rescue > 0
+            || state.Regions.Values.Any(region => region.Goal is not null || region.Creator != 0);
+        return hasCreated ? _creationInterval : hasGoals ? _interval : _idleInterval;
     }
 
     private List<ulong> FindLed() =>
@@ -135,16 +144,18 @@ internal sealed class RegionAgent
         }
     }
 
-    // A new region begins with this store as its only voter.
-    private async Task CreateAndDeleteAsync(PlacementState state, ulong generation, CancellationToken stopping)
+    // A new region begins with this store as its only voter, which leads after one sync. Returns whether one began.
+    private async Task<bool> CreateAndDeleteAsync(PlacementState state, ulong generation, CancellationToken stopping)
     {
         if (_host is not { Store.Identity: { } self, Groups: { } groups })
         {
-            return;
+            return false;
         }
 
+        var hasCreated = false;
         foreach (var region in state.FindRegionsToCreate(self.Store.Value, self.Incarnation.ToString()))
         {
+            hasCreated |= !groups.TryGet(RegionNumber.ToGroup(region), out _);
             var alone = StoreHost.VotersOn([self.Store.Value]);
             var first = new Configuration(
                 [.. alone.Voters], [], [], [], autoLeave: false, [.. alone.Members], generation);
@@ -155,13 +166,16 @@ internal sealed class RegionAgent
         {
             await groups.AbandonAsync(lost, stopping).ConfigureAwait(false);
         }
+
+        return hasCreated;
     }
 
     private async Task WorkAsync(ulong region, PlacementState state, CancellationToken stopping)
     {
         try
         {
-            while (await StepAsync(region, state, stopping).ConfigureAwait(false))
+            var series = new MoveSeries(_host.Time);
+            while (await StepAsync(region, state, series, stopping).ConfigureAwait(false))
             {
                 // Each step finds what remains.
             }
@@ -191,8 +205,8 @@ internal sealed class RegionAgent
         }
     }
 
-    // Returns whether the next step can follow at once.
-    private async Task<bool> StepAsync(ulong region, PlacementState state, CancellationToken stopping)
+    /// <summary>Does what a region needs next. Returns whether the next step can follow at once.</summary>
+    public async Task<bool> StepAsync(ulong region, PlacementState state, MoveSeries series, CancellationToken stopping)
     {
         var group = RegionNumber.ToGroup(region);
         if (_host.Groups is not { } groups || !groups.TryGet(group, out var found) || !found.Status.IsLeader
@@ -221,7 +235,7 @@ internal sealed class RegionAgent
                 await _mover.EndAsync(group, stopping).ConfigureAwait(false);
                 return true;
             case StepKind.MoveChunk:
-                if (!await MoveAsync(group, step, stopping).ConfigureAwait(false))
+                if (!await MoveAsync(group, step, series, stopping).ConfigureAwait(false))
                 {
                     await EndAsync(region, state, "all of its keys stay together", stopping).ConfigureAwait(false);
                     return false;
@@ -229,6 +243,12 @@ internal sealed class RegionAgent
 
                 return true;
             case StepKind.Reached:
+                if (goal?.Kind == GoalKind.Leader)
+                {
+                    // This waits until the log is applied. An earlier report can have an old version, and be ignored.
+                    await _mover.EndAsync(group, stopping).ConfigureAwait(false);
+                }
+
                 await EndAsync(region, state, failure: null, stopping).ConfigureAwait(false);
                 return false;
             case StepKind.Impossible:
@@ -239,16 +259,18 @@ internal sealed class RegionAgent
         }
     }
 
-    private Task<bool> MoveAsync(GroupId source, RegionStep step, CancellationToken stopping) => _mover.MoveNextAsync(
-        source,
-        RegionNumber.ToGroup(step.Target),
-        new ChunkSearch
+    private Task<bool> MoveAsync(GroupId source, RegionStep step, MoveSeries series, CancellationToken stopping)
+    {
+        // Keys that stay together are divided while they move, if a chunk cannot hold them.
+        var bytes = step.KeepTogether > 0 ? ChunkSearch.ChunkBytes : series.PlanBytes();
+        var search = new ChunkSearch
         {
             IsAtEnd = step.IsAtEnd,
             FirstKey = step.FirstKey,
             MayEmptyRegion = step.MayEmptyRegion,
             KeepTogether = step.KeepTogether,
-            BytesMax = _host.CommandBytesMax / 3 * 2, // The chunk can grow until its move begins.
-        },
-        stopping);
+            BytesMax = Math.Min(bytes, _host.CommandBytesMax / 3 * 2), // The chunk can grow until its move begins.
+        };
+        return _mover.MoveNextAsync(source, RegionNumber.ToGroup(step.Target), search, stopping, series);
+    }
 }

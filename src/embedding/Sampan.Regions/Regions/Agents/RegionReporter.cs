@@ -11,15 +11,15 @@ using Sampan.Regions.Storage;
 
 namespace Sampan.Regions.Agents;
 
-/// <summary>Describes this store and its regions to the placement group. One caller at a time.</summary>
+/// <summary>Describes this store and its regions to the placement group. One caller at a time measures.</summary>
 internal sealed class RegionReporter
 {
     private readonly StoreHost _host;
     private readonly RegionStore _regions;
     private readonly KeyValueOptions _options;
 
-    // The latest measurements of the regions of this store.
-    private readonly Dictionary<ulong, (RegionLoad.Measured Load, long PerSecond)> _measured = [];
+    // The latest measurements of the regions of this store. The next ones replace the table, which others may read.
+    private Dictionary<ulong, (RegionLoad.Measured Load, long PerSecond)> _measured = [];
     private long _measuredAt;
     private long _measuredBytes;
 
@@ -33,8 +33,7 @@ internal sealed class RegionReporter
     }
 
     /// <summary>
-    /// Measures the load of all regions of this store, so that a new leader knows it, every 10 s. After many writes it
-    /// does so earlier, or regions would be far too large when they split.
+    /// Measures every 10 s. After many writes it does so earlier, or regions would be far too large when they split.
     /// </summary>
     public bool MaybeMeasure()
     {
@@ -45,17 +44,24 @@ internal sealed class RegionReporter
         }
 
         (_measuredAt, _measuredBytes) = (_host.Time.GetTimestamp(), written);
-        _measured.Clear();
+        Measure(seconds);
+        return true;
+    }
+
+    /// <summary>Measures the load of all regions of this store, so that a new leader knows it.</summary>
+    public void Measure(double seconds)
+    {
+        var measured = new Dictionary<ulong, (RegionLoad.Measured, long)>();
         foreach (var group in _host.Groups?.List() ?? [])
         {
             if (_regions.Machines.Find(group.Id) is { } machine)
             {
                 var load = machine.TakeLoad();
-                _measured[RegionNumber.Of(group.Id)] = (load, (long)(load.Requests / seconds));
+                measured[RegionNumber.Of(group.Id)] = (load, (long)(load.Requests / seconds));
             }
         }
 
-        return true;
+        _measured = measured;
     }
 
     /// <summary>Returns a region as this store sees it now; null if it has no replica.</summary>

@@ -24,12 +24,20 @@ internal sealed class RegionMover
     /// <param name="target">The region that gets them: an empty one, or a neighbor.</param>
     /// <param name="search">Says which keys.</param>
     /// <param name="cancellation">Ends the wait. The next call continues the move.</param>
+    /// <param name="series">Lets a move find the chunk of the next call, whose search may differ in size only.</param>
     public async Task<bool> MoveNextAsync(
-        GroupId source, GroupId target, ChunkSearch search, CancellationToken cancellation)
+        GroupId source, GroupId target, ChunkSearch search, CancellationToken cancellation, MoveSeries? series = null)
     {
+        var from = _open(source);
+        if (series?.Next is { } next)
+        {
+            // The target region has just answered.
+            series.Next = await MoveAsync(from, _open(target), next, search, cancellation).ConfigureAwait(false);
+            return true;
+        }
+
         // Both reads of the source region are local, because they would wait behind the writes of clients. An old state
         // only leads to entries that are late.
-        var from = _open(source);
         var found = await from.ReadAsync(RegionFormat.FindChunk(search), ReadConsistency.Local, cancellation)
             .ConfigureAwait(false);
         if (found.Region?.Move is { } open)
@@ -46,22 +54,10 @@ internal sealed class RegionMover
         // The keys are unavailable from the next entry on, so the target region must answer.
         var into = _open(target);
         await into.ReadAsync(RegionFormat.Describe(), ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
-        var prepared = await from.MoveAsync(
-            RegionFormat.PrepareMove(new OpenMove(target, report.Version, chunk)), cancellation).ConfigureAwait(false);
-        if (prepared.Status != RegionStatus.Done)
-        {
-            // The range has changed meanwhile.
-            return true;
-        }
-
-        var ingest = await from.ReadBytesAsync(RegionFormat.ReadChunk(), ReadConsistency.Local, cancellation)
+        var move = new OpenMove(target, report.Version, chunk);
+        var following = await MoveAsync(from, into, move, series is null ? null : search, cancellation)
             .ConfigureAwait(false);
-        if (!ingest.IsEmpty)
-        {
-            var decided = await into.MoveAsync(ingest, cancellation).ConfigureAwait(false);
-            await FinishAsync(from, decided, cancellation).ConfigureAwait(false);
-        }
-
+        series?.Next = following;
         return true;
     }
 
@@ -77,6 +73,36 @@ internal sealed class RegionMover
         }
     }
 
+    // Returns the following move, which a search finds while the target region adds the chunk; null if there is none.
+    private static async Task<OpenMove?> MoveAsync(
+        RegionClient from, RegionClient into, OpenMove move, ChunkSearch? search, CancellationToken cancellation)
+    {
+        var prepared = await from.MoveAsync(RegionFormat.PrepareMove(move), cancellation).ConfigureAwait(false);
+        if (prepared.Status != RegionStatus.Done)
+        {
+            // The range has changed meanwhile.
+            return null;
+        }
+
+        var ingest = await from.ReadBytesAsync(RegionFormat.ReadChunk(), ReadConsistency.Local, cancellation)
+            .ConfigureAwait(false);
+        if (ingest.IsEmpty)
+        {
+            return null;
+        }
+
+        var deciding = into.MoveAsync(ingest, cancellation).AsTask();
+        var searching = search is { } some
+            ? from.ReadAsync(RegionFormat.FindChunk(some), ReadConsistency.Local, cancellation).AsTask()
+            : deciding;
+        var results = await Task.WhenAll(deciding, searching).ConfigureAwait(false);
+        var finished = await FinishAsync(from, results[0], cancellation).ConfigureAwait(false);
+        return results is [{ Outcome.IsMoved: true }, { Chunk: { } chunk }]
+            && finished is { Status: RegionStatus.Done, Region: { } report }
+            ? new OpenMove(move.Target, report.Version, chunk)
+            : null;
+    }
+
     // The target region says whether it has the chunk. Otherwise it never accepts it, and the source region serves it
     // again.
     private async Task EndAsync(RegionClient from, GroupId source, OpenMove move, CancellationToken cancellation)
@@ -86,11 +112,8 @@ internal sealed class RegionMover
         await FinishAsync(from, decided, cancellation).ConfigureAwait(false);
     }
 
-    private static async Task FinishAsync(RegionClient source, RegionResult decided, CancellationToken cancellation)
-    {
-        if (decided.Outcome is { } outcome)
-        {
-            await source.MoveAsync(RegionFormat.FinishMove(outcome), cancellation).ConfigureAwait(false);
-        }
-    }
+    private static async Task<RegionResult?> FinishAsync(
+        RegionClient source, RegionResult decided, CancellationToken cancellation) => decided.Outcome is { } outcome
+            ? await source.MoveAsync(RegionFormat.FinishMove(outcome), cancellation).ConfigureAwait(false)
+            : null;
 }

@@ -1,0 +1,42 @@
+using Sampan.Placement;
+
+namespace Sampan.Regions.Agents;
+
+/// <summary>
+/// Tells the jobs of a store when a goal was set or has ended, so that they need not wait for their next check. Reports
+/// do not count: each move of keys causes one, and each check copies the whole state. Any thread.
+/// </summary>
+internal sealed class GoalSignal
+{
+    // Guards the fields below.
+    private readonly Lock _gate = new();
+    private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private (ulong LastDecision, int Goals) _seen;
+
+    /// <summary>Completes with the next change. The caller takes it before it reads the state.</summary>
+    public Task Next
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _next.Task;
+            }
+        }
+    }
+
+    /// <summary>Compares the state with the previous one, on the thread that applies commands.</summary>
+    public void Notice(PlacementState state)
+    {
+        var present = (state.LastDecision, state.Regions.Values.Count(region => region.Goal is not null));
+        lock (_gate)
+        {
+            if (present != _seen)
+            {
+                _seen = present;
+                _next.SetResult();
+                _next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            }
+        }
+    }
+}
