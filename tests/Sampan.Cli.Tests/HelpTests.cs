@@ -165,6 +165,7 @@ public sealed class HelpTests
     [InlineData("Required argument 'DIR' missing", "inspect", "log")]
     [InlineData("sampan: there is no directory /nowhere.", "recover", "/nowhere", "--give-up-others")]
     [InlineData("sampan: DIR is empty", "recover", "")]
+    [InlineData("sampan: KEY is empty", "kv", "put", "", "value")]
     [InlineData("sampan: --group is 'x'; it must be the ID of a group.", "recover", "/nowhere", "--group", "x")]
     [InlineData("Required argument 'DIR' missing", "recover")]
     [InlineData("sampan: there is no file /nowhere.", "snapshot", "status", "/nowhere")]
@@ -186,7 +187,7 @@ public sealed class HelpTests
     [InlineData("sampan: --listen-consul-address is '1'; it must be", "discovery", "--listen-consul-address", "1")]
     [InlineData("sampan: Required argument 'GROUP' missing for command: 'group'.", "group")]
     [InlineData("sampan: the group is missing, as in `sampan group 1 status`.", "group", "status")]
-    [InlineData("sampan: GROUP is 'x'; it must be a number above 0.", "group", "x", "status")]
+    [InlineData("sampan: GROUP is 'x'; it must be a number above 0, or placement.", "group", "x", "status")]
     [InlineData(
         "sampan: STORE is '0'; it must be a number above 0.", "group", "1", "add", "0", "--endpoint", "http://a:1")]
     [InlineData("sampan: --endpoint is missing; name a store, such as", "group", "1", "status")]

@@ -243,8 +243,8 @@ internal static class GroupCommand
             async group =>
             {
                 var result = await run(group).ConfigureAwait(false);
-                await Running.WriteLineAsync(
-                    parsed.InvocationConfiguration.Output, $"{result} of group {parsed.GetValue(connection.Group)}.")
+                var name = Ids.NameOfGroup(parsed.GetValue(connection.Group));
+                await Running.WriteLineAsync(parsed.InvocationConfiguration.Output, $"{result} of group {name}.")
                     .ConfigureAwait(false);
                 return 0;
             });
@@ -261,7 +261,7 @@ internal static class GroupCommand
         catch (RaftException exception)
         {
             var advice = exception.Outcome == RequestOutcome.Unknown
-                ? $"; `sampan group {number} status` shows whether the change took effect"
+                ? $"; `sampan group {Ids.NameOfGroup(number)} status` shows whether the change took effect"
                 : string.Empty;
             return await Running.FailAsync(
                 parsed.InvocationConfiguration, $"{exception.Message.TrimEnd('.')}{advice}.").ConfigureAwait(false);

@@ -8,7 +8,11 @@ namespace Sampan.Cli.Commands;
 internal sealed class GroupConnection
 {
     /// <summary>The group.</summary>
-    public Argument<ulong> Group { get; } = Ids.Argument("GROUP", "The number of the group.");
+    public Argument<ulong> Group { get; } = new("GROUP")
+    {
+        Description = "The number of the group, or `placement` for the members of the key-value store.",
+        CustomParser = ParseGroup,
+    };
 
     /// <summary>The addresses of the stores.</summary>
     public Option<string[]> Endpoints { get; } = new("--endpoint")
@@ -40,9 +44,9 @@ internal sealed class GroupConnection
         {
             command.AddError($"the group is missing, as in `sampan group 1 {command.Command.Name}`.");
         }
-        else if (!Ids.TryParse(group.Value, out _))
+        else if (!Ids.TryParseGroup(group.Value, out _))
         {
-            command.AddError($"GROUP is '{group.Value}'; it must be a number above 0.");
+            command.AddError(ComplaintOf(group));
         }
         else if (command.GetResult(Endpoints) is not { Tokens.Count: > 0 })
         {
@@ -63,6 +67,20 @@ internal sealed class GroupConnection
                 channel.DisposeHttpClient = true;
             },
         });
+    }
+
+    private static string ComplaintOf(Token group) =>
+        $"GROUP is '{group.Value}'; it must be a number above 0, or placement.";
+
+    private static ulong ParseGroup(ArgumentResult parsed)
+    {
+        var id = 0UL;
+        if (parsed.Tokens is [.., var group] && !Ids.TryParseGroup(group.Value, out id))
+        {
+            parsed.AddError(ComplaintOf(group));
+        }
+
+        return id;
     }
 
     private static string[] ParseEndpoints(ArgumentResult parsed)

@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
+using Sampan.Placement;
 
 namespace Sampan.Cli.Commands;
 
 /// <summary>Creates arguments for the numbers of groups and stores.</summary>
 internal static class Ids
 {
+    private const string Placement = "placement";
+
     /// <summary>Creates an argument. For a wrong value, the error says what is allowed.</summary>
     public static Argument<ulong> Argument(string name, string description) => new(name)
     {
@@ -30,4 +33,15 @@ internal static class Ids
     /// <summary>Parses an ID, which is above 0.</summary>
     public static bool TryParse(string text, out ulong id) =>
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out id) && id > 0;
+
+    /// <summary>Parses the ID of a group, or the name of the placement group.</summary>
+    public static bool TryParseGroup(string text, out ulong id)
+    {
+        id = RegionNumber.Placement.Value;
+        return text is Placement || TryParse(text, out id);
+    }
+
+    /// <summary>Returns a group as commands accept it.</summary>
+    public static string NameOfGroup(ulong id) =>
+        id == RegionNumber.Placement.Value ? Placement : id.ToString(CultureInfo.InvariantCulture);
 }

@@ -22,7 +22,7 @@ internal static class Numbers
     [
         .. parsed.Tokens.Select(token =>
         {
-            if (!ulong.TryParse(token.Value, CultureInfo.InvariantCulture, out var id))
+            if (!Ids.TryParseGroup(token.Value, out var id))
             {
                 parsed.AddError($"--group is '{token.Value}'; it must be the ID of a group.");
             }

@@ -44,7 +44,8 @@ internal static class RecoverCommand
               2. If several stores are left, run this command without the flag on each.
                  Find those whose last entry has the highest term. Of these, recover the
                  one with the highest index. It has every acknowledged write that the
-                 others have.
+                 others have in this group. In the key-value store, another store can
+                 be ahead in some regions, or have other ones: these writes are lost.
               3. Copy DIR to another place. Only that copy can undo the recovery.
             Run it as the user of the store. The exit code is 1 if the recovery was
             refused and nothing was changed, or if the disk failed. In the second case,

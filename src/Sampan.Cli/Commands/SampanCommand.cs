@@ -84,7 +84,7 @@ internal static class SampanCommand
 
     // An unset variable of a script must not name a file or select everything.
     private static string? EmptyValueOf(ParseResult parsed) => parsed.CommandResult.Children
-        .Where(given => given.Tokens is [.., { Value: "" }])
+        .Where(given => given.Tokens is [.., { Value: "" }] && given is not ArgumentResult { Argument: MayBeEmpty })
         .Select(given => given is OptionResult option ? option.Option.Name : (given as ArgumentResult)?.Argument.Name)
         .Select(name => $"{name} is empty; give it a value, or leave it out.").FirstOrDefault();
 

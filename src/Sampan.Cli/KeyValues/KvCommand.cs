@@ -43,7 +43,7 @@ internal static class KvCommand
     private static ExplainedCommand Put(KvConnection connection)
     {
         var key = KvConnection.Key();
-        var value = new Argument<string?>("VALUE")
+        var value = new MayBeEmpty("VALUE")
         {
             Description = "The value. Without it, the command reads it from a pipe.",
             Arity = ArgumentArity.ZeroOrOne,

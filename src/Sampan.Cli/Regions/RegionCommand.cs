@@ -230,7 +230,7 @@ internal static class RegionCommand
             "Gives the keys of regions that lost their majority to other regions.",
             """
             First remove the members that are lost for good, by `sampan member remove`;
-            embedded stores by `sampan group 4294967296 remove`. All others must run. The
+            embedded stores by `sampan group placement remove`. All others must run. The
             keys are copied from the newest replica that is left, so the last writes can
             be missing. Regions with a majority keep their keys.
             """);

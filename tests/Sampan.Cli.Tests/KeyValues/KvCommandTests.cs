@@ -33,6 +33,8 @@ public sealed class KvCommandTests : IDisposable
             (0, "stock/7\t-5\n", "More keys follow; continue with --from user/1.\n"),
             (part.Code, part.Output, part.Error));
 
+        await RunAsync("put", "stock/7", string.Empty);
+        Assert.Equal(string.Empty, await RunAsync("get", "stock/7"));
         Assert.Equal("1 key deleted", await RunAsync("delete", "stock/7"));
         Assert.Equal("2 keys deleted", await RunAsync("delete", "user/", "--prefix"));
         Assert.Equal(string.Empty, await RunAsync("scan"));

@@ -15,6 +15,8 @@ public sealed class RegionCommandTests : IDisposable
         Assert.Contains("no decisions", await RunAsync("region", "history"), StringComparison.Ordinal);
         await RunAsync("kv", "put", "a", "b");
         await UntilListedAsync("(first) .. (last)");
+        var status = await CommandRun.OfAsync("group", "placement", "status", "--endpoint", $"http://{store.Endpoint}");
+        Assert.Equal((0, string.Empty), (status.Code, status.Error));
 
         // The page of the cluster reads the same without gRPC.
         using var http = new HttpClient();
