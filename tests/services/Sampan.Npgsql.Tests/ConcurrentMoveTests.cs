@@ -1,8 +1,9 @@
+using Sampan.Cli.Shards;
 using Sampan.Npgsql.Tests.Fixture;
 
 namespace Sampan.Npgsql.Tests;
 
-/// <summary>Tests commands for different shards that run at the same time.</summary>
+/// <summary>Tests moves that meet other moves, transactions and locks.</summary>
 [Collection(Site.Name)]
 public sealed class ConcurrentMoveTests(Site site)
 {
@@ -27,6 +28,27 @@ public sealed class ConcurrentMoveTests(Site site)
         await running.SqlAsync("COMMIT");
         await moving;
         Assert.Equal("", transactions);
+    }
+
+    // Elsewhere, the subscription is so fast that it would have the last changes even if no command waited for it.
+    [PostgresFact]
+    public async Task A_copy_that_cannot_get_the_last_write_is_not_opened()
+    {
+        var map = await site.CreateMapAsync();
+        await Assert.ThrowsAsync<EndOfStreamException>(() => map.MoveAsync("b", isOnline: true, step => step switch
+        {
+            MoveStep.Paused => site.A.SqlAsync(map.Database, "INSERT INTO payment (amount) VALUES (1)"),
+            MoveStep.Closed => throw new EndOfStreamException(),
+            _ => Task.CompletedTask,
+        }));
+        var copy = await site.B.SqlAsync(
+            "postgres", $"SELECT datname FROM pg_database WHERE starts_with(datname, '{map.Database}_in_')");
+        await using var blocker = await site.B.OpenAsync($"{copy}");
+        await blocker.SqlAsync("BEGIN; LOCK TABLE payment IN SHARE MODE");
+        var failure = await Assert.ThrowsAsync<ShardsException>(
+            () => map.MoveAsync("b", isOnline: true, run: map.Run with { StallTimeout = TimeSpan.Zero }));
+        Assert.Contains("makes no progress", failure.Message);
+        Assert.Equal("1", await site.A.SqlAsync(map.Database, "SELECT count(*) FROM payment"));
     }
 
     [PostgresFact]

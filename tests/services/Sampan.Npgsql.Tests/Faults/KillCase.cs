@@ -1,0 +1,71 @@
+using Sampan.Base;
+using Sampan.Cli.Shards;
+
+namespace Sampan.Npgsql.Tests.Faults;
+
+/// <summary>One move with one kill.</summary>
+/// <param name="IsOnline">The mode of the move.</param>
+/// <param name="Interruption">If there is one, the move ends after this step, and the kill meets its abort.</param>
+/// <param name="Step">The step after which the kill happens.</param>
+/// <param name="Victim">What is killed.</param>
+/// <param name="IsAborted">Whether the next command is an abort, and not the same move.</param>
+internal sealed record KillCase(bool IsOnline, MoveStep? Interruption, MoveStep Step, Victim Victim, bool IsAborted)
+{
+    private static readonly MoveStep[] _abort =
+        [MoveStep.CopyAborted, MoveStep.Reopened, MoveStep.Finished, MoveStep.CopyDeleted];
+
+    private static readonly MoveStep[] _onlyOnline =
+    [
+        MoveStep.SchemaCopied, MoveStep.Published, MoveStep.Subscribed, MoveStep.CaughtUp, MoveStep.Paused,
+        MoveStep.Resumed,
+    ];
+
+    /// <summary>
+    /// Each step of each mode with each victim. The next command alternates, so that each step has both. With
+    /// <paramref name="hasBoth"/>, each victim of each step has both.
+    /// </summary>
+    public static List<KillCase> List(bool hasBoth)
+    {
+        var cases = new List<KillCase>();
+        foreach (var isOnline in new[] { true, false })
+        {
+            MoveStep? last = isOnline ? MoveStep.Resumed : MoveStep.Closed;
+            foreach (var (interruption, step) in StepsOf(isOnline).Select(step => ((MoveStep?)null, step))
+                .Concat(_abort.Select(step => (last, step))))
+            {
+                foreach (var victim in Enum.GetValues<Victim>())
+                {
+                    var one = new KillCase(isOnline, interruption, step, victim, ((int)step + (int)victim) % 2 == 0);
+                    cases.AddRange(hasBoth && victim != Victim.Writers
+                        ? [one, one with { IsAborted = !one.IsAborted }]
+                        : [one]);
+                }
+            }
+        }
+
+        return cases;
+    }
+
+    /// <summary>Draws a case. Its abort can follow any step before the opening.</summary>
+    public static KillCase Draw(Prng random, Victim victim)
+    {
+        var isOnline = random.Chance(1, 2);
+        var steps = StepsOf(isOnline);
+        var step = steps[random.NextBelow(steps.Length)];
+        var one = new KillCase(isOnline, Interruption: null, step, victim, IsAborted: random.Chance(1, 2));
+        if (step >= MoveStep.Opened || !random.Chance(1, 4))
+        {
+            return one;
+        }
+
+        MoveStep[] later = [.. _abort.Where(next => next != MoveStep.Reopened || step >= MoveStep.Closed)];
+        return one with { Interruption = step, Step = later[random.NextBelow(later.Length)] };
+    }
+
+    // A new step is in the list of both modes, and fails the test in a mode that does not reach it.
+    private static MoveStep[] StepsOf(bool isOnline) =>
+    [
+        .. Enum.GetValues<MoveStep>().Where(
+            step => (step == MoveStep.Finished || !_abort.Contains(step)) && (isOnline || !_onlyOnline.Contains(step))),
+    ];
+}
