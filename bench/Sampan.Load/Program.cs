@@ -5,6 +5,7 @@ using Sampan.Load.Kit;
 using Sampan.Load.Regions;
 using Sampan.Load.Replicas;
 using Sampan.Load.Scheduling;
+using Sampan.Load.Shards;
 
 if (args is ["node", var kind, var member, var ports, var path])
 {
@@ -118,6 +119,7 @@ root.Add(Jobs.Command(runs, seconds));
 root.Add(JobFaults.Command());
 root.Add(KitCommand.Command());
 root.Add(RegionsCommand.Command(runs, seconds));
+root.Add(ShardsCommand.Command());
 root.Add(LockFaults.Command());
 root.SetAction(async (parsed, cancellation) =>
 {

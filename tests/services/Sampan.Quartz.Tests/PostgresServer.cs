@@ -13,7 +13,8 @@ internal sealed class PostgresServer : IDisposable
     /// <summary>Starts the server, and returns when it accepts connections.</summary>
     /// <param name="port">A free port; null if clients use a socket in the server's folder.</param>
     /// <param name="isDurable">Whether it syncs its disk. Tests without power cuts do not need it.</param>
-    public PostgresServer(int? port, bool isDurable)
+    /// <param name="settings">Further settings, such as <c>wal_level=logical</c>.</param>
+    public PostgresServer(int? port, bool isDurable, params string[] settings)
     {
         ConnectionString = port is null
             ? $"Host={_folder};Username=postgres;Database=postgres"
@@ -34,7 +35,8 @@ internal sealed class PostgresServer : IDisposable
             "--silent",
             "--wait",
             $"--log={_folder}/log",
-            $"--options={address} -k {_folder} -c fsync={(isDurable ? "on" : "off")}");
+            $"--options={address} -k {_folder} -c fsync={(isDurable ? "on" : "off")}"
+            + string.Concat(settings.Select(setting => $" -c {setting}")));
         ProcessId = int.Parse(File.ReadLines($"{_folder}/data/postmaster.pid").First(), CultureInfo.InvariantCulture);
     }
 
@@ -50,13 +52,16 @@ internal sealed class PostgresServer : IDisposable
     // The server refuses to run as root.
     private static bool IsRoot => string.Equals(Environment.UserName, "root", StringComparison.Ordinal);
 
+    /// <summary>Ends all processes of the server at once, until <see cref="Restart"/>.</summary>
+    public void Kill() => RunProgram("pg_ctl", "stop", "--silent", "--wait", "--mode=immediate");
+
     /// <summary>Ends all processes of the server at once, and starts it again.</summary>
     public void Restart() => RunProgram("pg_ctl", "restart", "--silent", "--wait", "--mode=immediate");
 
     /// <summary>Ends the server.</summary>
     public void Dispose()
     {
-        RunProgram("pg_ctl", "stop", "--silent", "--wait", "--mode=immediate");
+        Kill();
         Directory.Delete(_folder, recursive: true);
     }
 
