@@ -172,7 +172,6 @@ public sealed class ShardedDataSource : IDisposable
         settings.Database = database;
         builder.UseLoggerFactory(_logs);
         _configure?.Invoke(builder);
-        settings.Pooling &= route.IsPooled;
         settings.Remove("Target Session Attributes");
         return builder.Build();
     }

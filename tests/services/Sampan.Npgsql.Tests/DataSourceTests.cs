@@ -86,14 +86,16 @@ public sealed class DataSourceTests(Site site)
         }
     }
 
-    [PostgresFact]
-    public async Task A_full_pool_does_not_count_as_a_failed_server()
+    [PostgresTheory]
+    [InlineData("a")]
+    [InlineData("a,b")]
+    public async Task The_pool_size_always_holds_and_a_full_pool_is_no_failed_server(string places)
     {
         var map = site.NewMap();
         var server = $"{site.A.ConnectionString};Maximum Pool Size=0;Timeout=1";
-        using var shop = Open(Settings(map, ("Servers:a", server)), map);
-        Assert.False(ShardPools.IsUnreachable(
-            await Assert.ThrowsAsync<NpgsqlException>(() => shop.SqlAsync("ann", Backend))));
+        using var shop = Open(Settings(map, ("Servers:a", server), ("Places:0", places)), map);
+        var failure = await Assert.ThrowsAsync<NpgsqlException>(() => shop.SqlAsync("ann", Backend));
+        Assert.False(ShardPools.IsUnreachable(failure));
     }
 
     [PostgresFact]

@@ -38,16 +38,21 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
     public async ValueTask<NpgsqlConnection> OpenAsync(
         Route route, bool isReadOnly, bool isAsync, CancellationToken cancellation)
     {
-        var source = Get(route, isReadOnly);
-        if (source is NpgsqlMultiHostDataSource hosts)
-        {
-            source = hosts.WithTargetSession(
-                isReadOnly ? TargetSessionAttributes.PreferStandby : TargetSessionAttributes.Primary);
-        }
-
+        var pool = Get(route, isReadOnly);
+        var source = (pool as NpgsqlMultiHostDataSource)?.WithTargetSession(
+            isReadOnly ? TargetSessionAttributes.PreferStandby : TargetSessionAttributes.Primary) ?? pool;
         try
         {
-            return isAsync ? await source.OpenConnectionAsync(cancellation).ConfigureAwait(false) : Open(source);
+            var connection = isAsync
+                ? await source.OpenConnectionAsync(cancellation).ConfigureAwait(false)
+                : Open(source);
+            if (!route.IsPooled)
+            {
+                // It is then closed after its use. Without a pool, nothing would limit the number of connections.
+                pool.Clear();
+            }
+
+            return connection;
         }
         catch (NpgsqlException exception) when (IsUnreachable(exception))
         {

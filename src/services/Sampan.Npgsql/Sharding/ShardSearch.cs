@@ -8,6 +8,8 @@ namespace Sampan.Sharding;
 /// </summary>
 internal sealed class ShardSearch(ShardPools pools, ShardMap map, string shard, TimeProvider time)
 {
+    private const int IntervalsPerWait = 20;
+
     private static readonly TimeSpan _placeInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan _otherInterval = TimeSpan.FromMilliseconds(100);
 
@@ -51,6 +53,7 @@ internal sealed class ShardSearch(ShardPools pools, ShardMap map, string shard, 
     private async Task AskAsync(string server, CancellationToken end)
     {
         var interval = map.Places.GetValueOrDefault(shard, []).Contains(server) ? _placeInterval : _otherInterval;
+        var begin = time.GetTimestamp();
         while (true)
         {
             try
@@ -71,7 +74,9 @@ internal sealed class ShardSearch(ShardPools pools, ShardMap map, string shard, 
                 }
             }
 
-            await Task.Delay(interval, time, end).ConfigureAwait(false);
+            // A long move needs the servers' CPU time more than a quick answer.
+            var share = time.GetElapsedTime(begin) / IntervalsPerWait;
+            await Task.Delay(share > interval ? share : interval, time, end).ConfigureAwait(false);
         }
     }
 }
