@@ -16,8 +16,7 @@ internal static class DatabaseProperties
         FROM pg_database d, to_jsonb(d) j WHERE datname = @source
         """;
 
-    // The items of search_path are quoted in the value. FROM CURRENT keeps them as they are.
-    private const string Statements =
+    private const string Privileges =
         """
         SELECT format('ALTER DATABASE %I OWNER TO %I; ALTER DATABASE %1$I CONNECTION LIMIT %3$s; '
                 'COMMENT ON DATABASE %1$I IS %4$L',
@@ -27,6 +26,12 @@ internal static class DatabaseProperties
             CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END,
             CASE WHEN is_grantable THEN 'WITH GRANT OPTION' END)
         FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba))) WHERE datname = @source;
+        """;
+
+    // The items of search_path are quoted in the value. FROM CURRENT keeps them as they are.
+    private const string Settings =
+        """
+        SELECT format('ALTER DATABASE %I RESET ALL', @copy);
         SELECT CASE WHEN name IN ('search_path', 'temp_tablespaces') OR name LIKE '%\_preload\_libraries'
             THEN format('SELECT pg_catalog.set_config(%L, %L, false); %s SET %1$I FROM CURRENT; '
                 'SET search_path = pg_catalog', name, value, target)
@@ -38,7 +43,14 @@ internal static class DatabaseProperties
         WHERE datname = @source
         """;
 
-    /// <summary>Creates an empty copy, to which only its owner can connect.</summary>
+    // These would disturb the copying.
+    private const string AreHarmless =
+        " AND name NOT IN ('role', 'default_transaction_read_only') AND name NOT LIKE '%timeout'";
+
+    /// <summary>
+    /// Creates an empty copy, to which only its owner can connect. It has the settings already, because views, indexes
+    /// and generated columns can depend on the time zone.
+    /// </summary>
     public static async Task CreateAsync(MapServers servers, ShardDatabase source, ShardDatabase copy)
     {
         var target = servers[copy.Server];
@@ -49,14 +61,27 @@ internal static class DatabaseProperties
             .ConfigureAwait(false);
         await target.Session.RunAsync($"REVOKE ALL ON DATABASE {Session.Name(copy.Name)} FROM PUBLIC")
             .ConfigureAwait(false);
+        await ApplyAsync(servers, Settings + AreHarmless, source, copy).ConfigureAwait(false);
     }
 
     /// <summary>Gives the copy the owner, privileges and settings that the source has now.</summary>
-    public static async Task CopyAsync(MapServers servers, ShardDatabase source, ShardDatabase copy)
+    public static Task CopyAsync(MapServers servers, ShardDatabase source, ShardDatabase copy) =>
+        ApplyAsync(servers, Privileges + Settings, source, copy);
+
+    private static async Task ApplyAsync(MapServers servers, string query, ShardDatabase source, ShardDatabase copy)
     {
-        var statements = await servers[source.Server].Session.ListAsync(Fill(Statements, source, copy))
+        var statements = await servers[source.Server].Session.ListAsync(Fill(query, source, copy))
             .ConfigureAwait(false);
-        await servers[copy.Server].Session.RunAsync(string.Join(";\n", statements)).ConfigureAwait(false);
+        try
+        {
+            await servers[copy.Server].Session.RunAsync(string.Join(";\n", statements)).ConfigureAwait(false);
+        }
+        catch (ShardsException exception)
+        {
+            throw new ShardsException(
+                $"The settings and privileges of {source.OpenName} cannot be copied. {exception.Message} If the role "
+                + "lacks a right, name another one by --connection.");
+        }
     }
 
     private static string Fill(string sql, ShardDatabase source, ShardDatabase copy) => sql

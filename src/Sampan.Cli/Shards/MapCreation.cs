@@ -53,6 +53,7 @@ internal sealed class MapCreation(ShardsRun run)
             if (states[shard].Current is null)
             {
                 await CreateAsync(servers[server], map.DatabaseOf(shard)).ConfigureAwait(false);
+                await run.SayAsync($"Created {map.DatabaseOf(shard)} on {server}.").ConfigureAwait(false);
                 loads[server]++;
             }
 

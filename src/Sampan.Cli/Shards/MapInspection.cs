@@ -107,7 +107,7 @@ internal sealed class MapInspection(ShardsRun run, MapServers servers)
             ? "open"
             : $"open; the map says {string.Join(',', Map.Places[shard])}",
         _ when state.Open is [_, _, ..] open => $"open on {string.Join(" and ", open.Select(one => one.Server))}",
-        _ => Map.Places[shard].Any(servers.Failures.ContainsKey) ? "server does not answer" : "missing",
+        _ => Map.Places[shard].Any(servers.Failures.ContainsKey) ? "unknown: no connection" : "missing",
     };
 
     private string? FindProblem(string shard, ShardState state, string[] places, HashSet<string> slots)

@@ -14,6 +14,12 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
     private const string Tables = $"SELECT c.oid::regclass::text FROM pg_class c WHERE c.relkind = 'r' AND {IsOwn}";
     private const string IsSuperuser = "current_setting('is_superuser') = 'on'";
 
+    private const string IsKey =
+        """
+        indrelid = c.oid AND indisvalid AND indimmediate
+        AND CASE c.relreplident WHEN 'n' THEN false WHEN 'i' THEN indisreplident ELSE indisprimary END
+        """;
+
     private const string Roles =
         """
         SELECT DISTINCT pg_get_userbyid(refobjid)::text FROM pg_shdepend, pg_database d
@@ -35,15 +41,29 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
         WHERE d.datname = current_database()
         """,
             "replication slots or subscriptions, which do not move; drop them, and create them again afterwards"),
+        ($"{Tables} AND (row_security_active(c.oid) OR NOT has_table_privilege(c.oid, 'SELECT'))",
+            "tables that this role cannot read completely; name one with SELECT and BYPASSRLS by --connection"),
+        ($"SELECT usename || ' at ' || srvname FROM pg_user_mappings WHERE umoptions IS NULL AND NOT {IsSuperuser}",
+            "user mappings whose options this role cannot read; name a superuser by --connection"),
+        ($"""
+        SELECT pid::text FROM pg_stat_activity JOIN pg_roles r ON r.oid = usesysid
+        WHERE datname = current_database() AND rolsuper AND NOT {IsSuperuser}
+        """,
+            "sessions of superusers, which this role cannot end; end these processes"),
     ];
 
     private static readonly (string Query, string Problem)[] _online =
     [
+        // With REPLICA IDENTITY FULL alone, the target can change another row that compares as equal.
+        ($"{Tables} AND NOT EXISTS (SELECT FROM pg_index WHERE {IsKey})",
+            "tables without a primary key, whose updates cannot be replicated; add one, or move it without --online"),
         ($"""
-        {Tables} AND c.relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisvalid
-          AND indimmediate AND CASE c.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END)
+        {Tables} AND EXISTS (SELECT FROM pg_index, pg_attribute WHERE {IsKey} AND attrelid = c.oid
+          AND attgenerated <> '' AND NOT attisdropped AND (c.relreplident = 'f' OR attnum = ANY (indkey)))
         """,
-            "tables without a primary key, whose updates would fail; add one, or set REPLICA IDENTITY FULL"),
+            "generated columns in a replica identity, with which updates would fail; move it without --online"),
+        ("SELECT evtname::text FROM pg_event_trigger WHERE evtenabled <> 'D'",
+            "event triggers, which would fire for the statements of the move; disable them until it has ended"),
         ($"{Tables} AND c.relpersistence = 'u'", "unlogged tables, which are not replicated; move it without --online"),
         ("SELECT oid::text FROM pg_largeobject_metadata LIMIT 6",
             "large objects, which are not replicated; move it without --online"),
@@ -167,6 +187,14 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
             $"{IsSuperuser} OR EXISTS (SELECT FROM pg_roles "
             + "WHERE rolname IN ('pg_create_subscription', 'rds_superuser') AND pg_has_role(oid, 'USAGE'))",
             "--online needs a superuser, or since PostgreSQL 16 the role pg_create_subscription").ConfigureAwait(false);
+        await RequireAsync(
+            source,
+            "current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots) >= 2",
+            "--online needs two free replication slots; raise max_replication_slots").ConfigureAwait(false);
+        await RequireAsync(
+            target,
+            "current_setting('max_logical_replication_workers')::int >= 2",
+            "--online needs max_logical_replication_workers = 2 or more").ConfigureAwait(false);
         await RequireAsync(
             target,
             target.Version > OnlineVersionMin

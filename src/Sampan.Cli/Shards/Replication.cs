@@ -86,6 +86,16 @@ internal sealed class Replication(MapServers servers, ShardDatabase copy, Shards
         await PostgresTools.CopyAsync(servers, source, copy, hasRows: false, run.Cancellation).ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.SchemaCopied).ConfigureAwait(false);
 
+        if (await session.ListAsync(
+            "SELECT pid::text FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND xact_start < now() - '5 "
+            + "s'::interval")
+            .ConfigureAwait(false) is [_, ..] old)
+        {
+            await run.SayAsync(
+                $"          waits for the transactions of processes {string.Join(", ", old)} on {source.Server}")
+                .ConfigureAwait(false);
+        }
+
         // FOR ALL TABLES needs a superuser, and would make updates of a new table without a primary key fail.
         var tables = await session.ListAsync(
             $"SELECT 'ONLY ' || c.oid::regclass FROM pg_class c WHERE c.relkind = 'r' AND {MoveChecks.IsOwn}")
@@ -99,9 +109,12 @@ internal sealed class Replication(MapServers servers, ShardDatabase copy, Shards
         await session.RunAsync($"SELECT pg_create_logical_replication_slot('{_name}', 'pgoutput')")
             .ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.Published).ConfigureAwait(false);
+
+        // Since PostgreSQL 16, workers otherwise act as the owner of each table, to which forced policies apply.
+        var owner = Target.Version >= 16 ? ", run_as_owner = true" : string.Empty;
         await RunAsync(
             $"CREATE SUBSCRIPTION {_name} CONNECTION {ConnectionOf(source)} PUBLICATION {_name} "
-            + "WITH (create_slot = false, disable_on_error = true)").ConfigureAwait(false);
+            + $"WITH (create_slot = false, disable_on_error = true{owner})").ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.Subscribed).ConfigureAwait(false);
     }
 
@@ -267,8 +280,9 @@ internal sealed class Replication(MapServers servers, ShardDatabase copy, Shards
         if (!await Target.Session.HoldsAsync($"EXISTS (SELECT {Subscription} AND subenabled)").ConfigureAwait(false))
         {
             throw new ShardsException(
-                $"The subscription of {copy} has failed; the log of server {copy.Server} has the reason. A change of "
-                + "the schema during the move is the usual one.");
+                $"The subscription of {copy} has failed; the log of server {copy.Server} has the reason. Usual ones "
+                + "are a change of the schema, rows that violate a NOT VALID constraint, and a constraint whose "
+                + "function depends on search_path.");
         }
 
         if (run.Time.GetElapsedTime(progressAt) >= run.StallTimeout)

@@ -17,7 +17,7 @@ internal sealed class ServerAddress
         Name = name;
         _settings = $"Timeout={ConnectSeconds};Database=postgres;"
             + $"{new NpgsqlConnectionStringBuilder(connectionString) { Database = null }.ConnectionString};"
-            + ShardMapReader.Parse("--connection", overrides).ConnectionString;
+            + ShardMapReader.ParseShared("--connection", overrides).ConnectionString;
     }
 
     /// <summary>The name in the map.</summary>

@@ -104,6 +104,13 @@ internal sealed class Session : IAsyncDisposable
         {
             await Connection.OpenAsync(_cancellation).ConfigureAwait(false);
         }
+        catch (NpgsqlException exception) when (exception.SqlState is ['2', '8', ..]
+            || exception.Message.StartsWith("No password", StringComparison.Ordinal))
+        {
+            throw new ShardsException(
+                $"{Failure(exception).Message} --connection Username=NAME names the role, and PGPASSWORD or ~/.pgpass "
+                + "has its password.");
+        }
         catch (NpgsqlException exception)
         {
             throw Failure(exception);
@@ -147,6 +154,7 @@ internal sealed class Session : IAsyncDisposable
     {
         var reason = exception is PostgresException refusal
             ? $"{refusal.MessageText}. {refusal.Hint}"
+            : exception.InnerException is null ? exception.Message
             : $"{exception.Message.TrimEnd('.')} ({exception.GetBaseException().Message.TrimEnd('.')})";
         return new ShardsException($"Server {_server}: {reason.ReplaceLineEndings(" ").TrimEnd('.', ' ')}.");
     }

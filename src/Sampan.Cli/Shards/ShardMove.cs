@@ -59,8 +59,8 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
         }
         catch (ShardsException exception)
         {
-            return $"Its abort has failed too: {exception.Message}\n  The shard can be closed. Run the move again, or "
-                + $"`sampan shards abort {map.Name} {shard}`.";
+            return $"Its abort has failed too: {exception.Message}\n  `sampan shards list {map.Name}` shows whether "
+                + $"the shard is open. Run the move again, or `sampan shards abort {map.Name} {shard}`.";
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
 
         if (source.IsOn(target))
         {
-            await run.SayAsync($"{Subject} is on {target}.").ConfigureAwait(false);
+            await run.SayAsync($"{Subject} is already on {target}.").ConfigureAwait(false);
             return;
         }
 

@@ -137,22 +137,23 @@ internal sealed class ShardsCommand
             var names = parsed.GetValue(map) is { } one
                 ? [one]
                 : await MapDocument.ListAsync(cluster.Connection, cancellation).ConfigureAwait(false);
-            var rows = new List<ShardRow>();
+            var (rows, failures) = (new List<ShardRow>(), new List<string>());
             foreach (var run in names.Select(name => RunOf(parsed, cluster, name, cancellation)))
             {
                 await InspectAsync(run, async (inspection, servers) =>
                 {
                     rows.AddRange(await inspection.ListAsync().ConfigureAwait(false));
-                    foreach (var failure in servers.Failures.Values)
-                    {
-                        await Commands.Running.FailAsync(parsed.InvocationConfiguration, failure).ConfigureAwait(false);
-                    }
+                    failures.AddRange(servers.Failures.Values);
                 }).ConfigureAwait(false);
             }
 
             Action<TextWriter, List<ShardRow>> write =
                 parsed.GetValue(format) is "json" ? ShardsTable.WriteJson : ShardsTable.Write;
             write(parsed.InvocationConfiguration.Output, rows);
+            if (failures.Count > 0)
+            {
+                throw new ShardsException(string.Join(' ', failures));
+            }
         }, cancellation));
         return command;
     }
@@ -308,7 +309,7 @@ internal sealed class ShardsCommand
     private ShardsRun RunOf(ParseResult parsed, ClusterAccess cluster, string name, CancellationToken cancellation)
     {
         ShardMapReader.CheckName(name);
-        ShardMapReader.Parse("--connection", parsed.GetValue(_connection));
+        ShardMapReader.ParseShared("--connection", parsed.GetValue(_connection));
         return new ShardsRun(
             new MapDocument(cluster, name), cluster.Time, parsed.InvocationConfiguration.Output, cancellation)
         {

@@ -130,7 +130,7 @@ public sealed class ShardedDataSource : IDisposable
 
     private Dictionary<string, string> ReadServers(ShardMap map)
     {
-        var shared = ShardMapReader.Parse($"ConnectionStrings:{Name}", _configuration.GetConnectionString(Name));
+        var shared = ShardMapReader.ParseShared($"ConnectionStrings:{Name}", _configuration.GetConnectionString(Name));
         return map.Servers.ToDictionary(
             server => server.Key,
             server => $"{new NpgsqlConnectionStringBuilder(server.Value).ConnectionString};{shared.ConnectionString}",

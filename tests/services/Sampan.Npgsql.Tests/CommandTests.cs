@@ -25,7 +25,7 @@ public sealed class CommandTests(Site site)
         Assert.Contains("its shards are 0 to 2", await map.FailAsync("move", "3", "--to=a"));
         Assert.Contains(
             $"--to is 'c'; the servers of {map.Name} are a, b.", await map.FailAsync("move", "0", "--to=c"));
-        Assert.Contains("is on b.", await map.SucceedAsync("move", $"{map.Name}_001", "--to=b"));
+        Assert.Contains("is already on b.", await map.SucceedAsync("move", $"{map.Name}_001", "--to=b"));
     }
 
     [PostgresFact]
@@ -62,6 +62,7 @@ public sealed class CommandTests(Site site)
     [InlineData("wrong name", "--names=a b")]
     [InlineData("1 to 45 bytes", "--names=a123456789b123456789c123456789d123456789e12345")]
     [InlineData("cannot be read", "--count=1", "--schema=absent.sql")]
+    [InlineData("--connection has a Host or a Port", "--count=1", "--connection=Server=h;Password=secret")]
     [InlineData("--on is 'c'", "--count=1", "--on=c")]
     public async Task Wrong_input_creates_nothing(string message, params string[] arguments)
     {

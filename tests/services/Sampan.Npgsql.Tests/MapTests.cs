@@ -56,6 +56,17 @@ public sealed class MapTests
         Assert.DoesNotContain("secret", failure.ToString());
     }
 
+    [Theory]
+    [InlineData("Host=old;Database=contoso")]
+    [InlineData("port=5432")]
+    public void A_connection_string_for_all_servers_has_no_address(string text)
+    {
+        var configuration = Read($$""" "Count": 1, {{Servers}}""");
+        configuration["ConnectionStrings:shop"] = text;
+        var failure = Assert.Throws<FormatException>(() => new ShardedDataSource("shop", configuration));
+        Assert.StartsWith("ConnectionStrings:shop has a Host or a Port", failure.Message);
+    }
+
     [Fact]
     public void A_wrong_change_leaves_the_previous_map_in_use()
     {

@@ -13,12 +13,16 @@ public sealed class MoveCheckTests(Site site)
         var map = await site.CreateMapAsync(
             """
             CREATE TABLE keyless (id int);
+            ALTER TABLE keyless REPLICA IDENTITY FULL;
+            CREATE TABLE derived (id int, twice int GENERATED ALWAYS AS (id * 2) STORED PRIMARY KEY);
             CREATE TABLE deferred (id int PRIMARY KEY DEFERRABLE);
             CREATE UNLOGGED TABLE cache (id int PRIMARY KEY);
             SELECT lo_create(4711);
             CREATE TRIGGER audit BEFORE UPDATE ON cache
                 FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
             ALTER TABLE cache ENABLE ALWAYS TRIGGER audit;
+            CREATE FUNCTION note() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END';
+            CREATE EVENT TRIGGER ddl ON ddl_command_end EXECUTE FUNCTION note();
             """);
         var output = await RefuseAsync(map, "--online");
         Assert.Contains($"{map.Database} on a has tables without a primary key", output);
@@ -26,6 +30,8 @@ public sealed class MoveCheckTests(Site site)
         Assert.Contains("unlogged tables, which are not replicated (public.cache)", output);
         Assert.Contains("large objects, which are not replicated (4711)", output);
         Assert.Contains("triggers that would fire again for replicated rows (audit)", output);
+        Assert.Contains("with which updates would fail (public.derived)", output);
+        Assert.Contains("for the statements of the move (ddl)", output);
 
         await map.SucceedAsync("move", "0", "--to", "b");
         Assert.Equal("4711", await site.B.SqlAsync(map.Database, "SELECT oid FROM pg_largeobject_metadata"));
@@ -78,15 +84,21 @@ public sealed class MoveCheckTests(Site site)
     [PostgresFact]
     public async Task The_settings_of_the_servers_are_checked()
     {
-        using var plain = Site.StartServer(primary: null, "wal_level = replica", "wal_retrieve_retry_interval = 5s");
+        using var plain = Site.StartServer(
+            primary: null,
+            "wal_level = replica",
+            "wal_retrieve_retry_interval = 5s",
+            "max_replication_slots = 1",
+            "max_logical_replication_workers = 1");
         var map = await site.CreateMapAsync(count: 2, b: plain.ConnectionString);
-        Assert.Contains(
-            "Server b: --online needs wal_level = logical", await map.FailAsync("move", "1", "--to=a", "--online"));
-        if (await plain.SqlAsync("postgres", "SELECT current_setting('server_version_num')::int < 160000") is "True")
-        {
-            Assert.Contains(
-                "wal_retrieve_retry_interval = 200ms", await map.FailAsync("move", "0", "--to=b", "--online"));
-        }
+        var asSource = await map.FailAsync("move", "1", "--to=a", "--online");
+        Assert.Contains("Server b: --online needs wal_level = logical", asSource);
+        Assert.Contains("Server b: --online needs two free replication slots", asSource);
+        var asTarget = await map.FailAsync("move", "0", "--to=b", "--online");
+        Assert.Contains("max_logical_replication_workers = 2", asTarget);
+        Assert.Equal(
+            await plain.SqlAsync("postgres", "SELECT current_setting('server_version_num')::int < 160000") is "True",
+            asTarget.Contains("wal_retrieve_retry_interval = 200ms", StringComparison.Ordinal));
 
         await plain.SqlAsync("postgres", "SELECT 1 FROM pg_create_physical_replication_slot('far', true)");
         var run = map.Run with { StandbyTimeout = TimeSpan.Zero };
@@ -121,7 +133,20 @@ public sealed class MoveCheckTests(Site site)
             $"--server=a={a.ConnectionString}",
             $"--server=b={b.ConnectionString}",
             login);
+        Assert.Contains("PGPASSWORD", await map.FailAsync("list", "--connection=Username=shop"));
+        await using var superuser = await a.OpenAsync(map.Database);
+        await superuser.SqlAsync(
+            """
+            CREATE TABLE hidden (id int PRIMARY KEY); CREATE EXTENSION postgres_fdw;
+            CREATE SERVER far FOREIGN DATA WRAPPER postgres_fdw;
+            CREATE USER MAPPING FOR postgres SERVER far OPTIONS (user 'ann')
+            """);
         var output = await map.FailAsync("move", "0", "--to=b", "--online", login);
+        Assert.Contains("cannot read completely (public.hidden)", output);
+        Assert.Contains("options this role cannot read (postgres at far)", output);
+        Assert.Contains($"which this role cannot end ({superuser.ProcessID})", output);
+        await superuser.SqlAsync("DROP TABLE hidden; DROP EXTENSION postgres_fdw CASCADE");
+        await a.SqlAsync("postgres", $"SELECT pg_terminate_backend({superuser.ProcessID}, 600000)");
         Assert.Contains("Server a: the role shop needs CREATEDB and pg_signal_backend", output);
         Assert.Contains("Server a: --online needs the attribute REPLICATION", output);
         Assert.Contains("Server b: --online needs a superuser", output);

@@ -21,12 +21,12 @@ public sealed class MoveTests(Site site)
             kind varchar(5) CHECK (kind IN ('x', 'y')), twice bigint GENERATED ALWAYS AS (id * 2) STORED);
         CREATE TABLE part (id int PRIMARY KEY) PARTITION BY RANGE (id);
         CREATE TABLE part_1 PARTITION OF part FOR VALUES FROM (0) TO (10);
-        CREATE TABLE keyless (text text);
-        ALTER TABLE keyless REPLICA IDENTITY FULL;
+        CREATE TABLE guarded (text text PRIMARY KEY);
+        ALTER TABLE guarded REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
         CREATE SEQUENCE unused START 7;
         INSERT INTO "Odd name"."It's" (name, mood, kind) VALUES ('Zoë', 'good', 'x');
         INSERT INTO part VALUES (1), (2);
-        INSERT INTO keyless VALUES ('a');
+        INSERT INTO guarded VALUES ('a');
         CREATE MATERIALIZED VIEW total AS SELECT sum(id) FROM part;
         CREATE PUBLICATION own FOR TABLE part;
         """;
@@ -69,12 +69,19 @@ public sealed class MoveTests(Site site)
             ALTER DATABASE {database} CONNECTION LIMIT 70;
             REVOKE TEMP ON DATABASE {database} FROM PUBLIC; COMMENT ON DATABASE {database} IS 'Ann''s';
             ALTER DATABASE {database} SET search_path = "Odd name", public;
-            ALTER ROLE {role} IN DATABASE {database} SET work_mem = '5MB'
+            ALTER ROLE {role} IN DATABASE {database} SET work_mem = '5MB';
+            ALTER DATABASE {database} SET timezone = 'Asia/Tokyo'
+            """);
+        await site.A.SqlAsync(
+            database,
+            $"""
+            ALTER TABLE guarded OWNER TO {role};
+            CREATE MATERIALIZED VIEW public.day AS SELECT '2020-01-01 20:00Z'::timestamptz::date
             """);
         const string Summary =
             """
             SELECT concat_ws('|', (SELECT string_agg(t::text, '') FROM "It's" t), (SELECT * FROM total),
-                (TABLE keyless), (SELECT last_value || ' ' || is_called FROM unused),
+                (TABLE guarded), (TABLE day), (SELECT last_value || ' ' || is_called FROM unused),
                 (SELECT string_agg(pubname, '') FROM pg_publication),
                 datdba::regrole, datconnlimit, shobj_description(oid, 'pg_database'), datcollate, encoding,
                 (SELECT string_agg(a::text, ' ' ORDER BY a::text) FROM unnest(datacl) a),

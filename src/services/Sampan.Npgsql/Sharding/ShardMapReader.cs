@@ -52,7 +52,8 @@ internal static class ShardMapReader
     }
 
     /// <summary>Parses a connection string. The error does not repeat it, because it can contain a password.</summary>
-    public static NpgsqlConnectionStringBuilder Parse(string setting, string? text)
+    public static NpgsqlConnectionStringBuilder Parse(
+        string setting, string? text, string example = "Host=10.0.0.1;Port=5432;Username=shop")
     {
         try
         {
@@ -64,10 +65,19 @@ internal static class ShardMapReader
                 ? "it is a URL"
                 : exception.Message.Split(" (Parameter '")[0].TrimEnd('.');
             throw new FormatException(
-                $"{setting} is wrong ({reason}); it must be a connection string of Npgsql, such as "
-                + "Host=10.0.0.1;Port=5432;Username=shop.",
+                $"{setting} is wrong ({reason}); it must be a connection string of Npgsql, such as {example}.",
                 exception);
         }
+    }
+
+    /// <summary>Parses settings for all servers. With an address, each of them would be the same one.</summary>
+    public static NpgsqlConnectionStringBuilder ParseShared(string setting, string? text)
+    {
+        var settings = Parse(setting, text, example: "Username=shop");
+        return settings.Keys.Any(key => key is "Host" or "Port")
+            ? throw new FormatException(
+                $"{setting} has a Host or a Port; remove them. It is for all servers, whose addresses are in the map.")
+            : settings;
     }
 
     private static ShardMap Read(string name, IConfiguration configuration, bool needsAllPlaces)

@@ -63,6 +63,10 @@ public sealed class Postgres : IDisposable
 
     public bool IsRunning { get; private set; }
 
+    // The programs of another version must also be first in the PATH.
+    private static string Folder => Environment.GetEnvironmentVariable("SAMPAN_POSTGRES")
+        ?? $"{Directory.GetDirectories(Programs).Max(StringComparer.Ordinal)}/bin";
+
     // The server refuses to run as root.
     private static bool IsRoot => Environment.UserName is "root";
 
@@ -109,7 +113,7 @@ public sealed class Postgres : IDisposable
     private void RunProgram(string program, params string[] arguments) => Run(
     [
         .. IsRoot ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"] : Array.Empty<string>(),
-        $"{Directory.GetDirectories(Programs).Max(StringComparer.Ordinal)}/bin/{program}", $"--pgdata={Data}",
+        $"{Folder}/{program}", $"--pgdata={Data}",
         .. arguments,
     ]);
 
