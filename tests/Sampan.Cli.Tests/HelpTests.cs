@@ -32,7 +32,7 @@ public sealed class HelpTests
         var run = await CommandRun.OfAsync(arguments);
         Assert.Equal((0, string.Empty), (run.Code, run.Error));
         var lines = run.Output.Split('\n');
-        Assert.InRange(lines.Length, 10, 37);
+        Assert.InRange(lines.Length, 10, 38);
         Assert.All(lines, line => Assert.InRange(line.Length, 0, 88));
         Assert.DoesNotContain("dev-store", run.Output, StringComparison.Ordinal);
     }

@@ -51,7 +51,7 @@ internal sealed class ShardsCommand
         var shards = new ShardsCommand();
         var command = new ExplainedCommand(
             "shards",
-            "Divides users among PostgreSQL servers, and moves them while programs write.",
+            "Divides users among PostgreSQL servers, and moves them.",
             """
             Each shard is a database. .NET programs open it by AddShardedNpgsql. The commands
             need psql, pg_dump and pg_restore; passwords come from PGPASSWORD or ~/.pgpass.

@@ -18,10 +18,12 @@ public sealed class ClientFailureTests : IDisposable
     public async Task A_port_for_HTTP_1_is_named(HttpProtocols protocols)
     {
         await using var host = await StoreHost.StartAsync(_folder, protocols: protocols);
-        Assert.Equal(
-            $"NoEndpoint NotApplied: {host.Address} serves HTTP/1.1, but gRPC needs HTTP/2: without TLS, the endpoint "
-            + "needs a port of its own with the protocol Http2",
-            await FailureAsync(host.Address));
+        var sentence = $"{host.Address} serves HTTP/1.1, but gRPC needs HTTP/2: without TLS, the endpoint needs a port "
+            + "of its own with the protocol Http2";
+
+        // The server closes the connection after its answer. An attempt that sees only that has an unknown outcome.
+        string[] possible = [$"NoEndpoint NotApplied: {sentence}", $"NoEndpoint Unknown: {sentence}"];
+        Assert.Contains(await FailureAsync(host.Address), possible);
     }
 
     [Fact]

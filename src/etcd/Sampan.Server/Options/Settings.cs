@@ -18,8 +18,8 @@ public sealed class Settings
     // Variables of Sampan's own tests (docs/testing.md). They can also be set in shells that start servers.
     private static readonly string[] _testVariables =
     [
-        "ACCEPT", "CONFORMANCE", "CRASHES", "CUTS", "FUZZ", "RANDOM_SEEDS", "ROT", "ROUNDS", "SEED", "SEEDED_BUG",
-        "SEEDS", "STRESS", "SYNCS",
+        "ACCEPT", "CONFORMANCE", "CRASHES", "CUTS", "FUZZ", "MOVES", "POSTGRES", "RANDOM_SEEDS", "ROT", "ROUNDS",
+        "SEED", "SEEDED_BUG", "SEEDS", "STRESS", "SYNCS",
     ];
 
     private readonly Dictionary<string, Given> _given;
