@@ -22,7 +22,8 @@ internal static class Numbers
     [
         .. parsed.Tokens.Select(token =>
         {
-            if (!Ids.TryParseGroup(token.Value, out var id))
+            if (!ulong.TryParse(token.Value, CultureInfo.InvariantCulture, out var id)
+                && !Ids.TryParseGroup(token.Value, out id))
             {
                 parsed.AddError($"--group is '{token.Value}'; it must be the ID of a group.");
             }

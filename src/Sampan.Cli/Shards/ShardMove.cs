@@ -14,7 +14,7 @@ namespace Sampan.Cli.Shards;
 /// </remarks>
 internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, string target, bool isOnline)
 {
-    // pg_dump and pg_restore need about the default timeout of requests for this size.
+    // pg_dump and pg_restore can need the default timeout of requests for this size, on a busy server.
     private const long LargeBytes = 200_000_000;
 
     private bool _hasBegun;

@@ -126,7 +126,8 @@ internal sealed class KillRounds : IDisposable
         _users.AddRange(round.Moves.Select(move => move.User));
         await round.ForEachAsync(ReachAsync);
 
-        // The commands continue after the kill, or before it if it has a delay.
+        // The commands continue after the kill, or before it if it has a delay. Only drawn cases have one: real time
+        // is the only way to kill another process inside of a step.
         var ending = round.Delay is null ? null : round.ForEachAsync(ContinueAsync, runningMax: Shards);
         await Task.Delay(round.Delay ?? TimeSpan.Zero);
         await KillAsync(round);

@@ -107,6 +107,8 @@ internal sealed class ListWriters(string map, string endpoint, string[] firstMap
 
     private static bool IsDone(string answer) => answer.StartsWith(WriterProgram.Done, StringComparison.Ordinal);
 
+    // Real time, because the programs and servers are processes with their own clocks. It spreads requests over a step,
+    // and spaces retries while a program refuses a failed server for a second. No assertion depends on its length.
     private Task PauseAsync(int millisecondsMax) => Task.Delay(Draw(millisecondsMax));
 
     private int Draw(int bound)
