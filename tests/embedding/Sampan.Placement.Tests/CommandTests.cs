@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
+using Sampan.Placement.Schedulers;
 using Sampan.Placement.State;
 using Sampan.Placement.Tests.Fixture;
 
@@ -117,6 +118,23 @@ public sealed class CommandTests
         var again = TestPlacement.Store(2) with { Incarnation = "new" };
         Assert.True(_placement.Apply(new Report { Store = again, Regions = [] }));
         Assert.False(_placement.State.Stores[2].IsRemoved);
+    }
+
+    [Fact]
+    public void Scheduler_replaces_no_goal_that_it_has_not_seen()
+    {
+        _placement.Region(TestPlacement.Region(1, "..", [1, 2]));
+        var overview = new ClusterOverview(
+            _placement.State,
+            _placement.State.Stores.Keys.ToDictionary(store => store, _ => TimeSpan.Zero),
+            _placement.Time,
+            new PlacementOptions());
+        var outdated = Assert.IsType<Decide>(PlacementScheduler.FindNext(overview));
+
+        var split = Decide(1, Goal.OfSplit(0, "m"u8.ToArray()));
+
+        Assert.Throws<CommandException>(() => _placement.Apply(outdated));
+        Assert.Equal(split, _placement.State.Regions[1].Goal?.Decision);
     }
 
     [Fact]

@@ -35,8 +35,16 @@ internal static partial class Etcdctl
 
         using var process = Process.Start(start)
             ?? throw new InvalidOperationException("etcdctl could not be started");
-        await process.StandardInput.WriteAsync(input);
-        process.StandardInput.Close();
+        try
+        {
+            await using var pipe = process.StandardInput;
+            await pipe.WriteAsync(input);
+        }
+        catch (IOException)
+        {
+            // etcdctl has ended without reading, as after a wrong argument. The result has its error.
+        }
+
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = await process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();

@@ -33,6 +33,12 @@ public sealed class Decide : ICommand<PlacementState, ulong>
     /// </summary>
     public ulong[] Silent { get; init; } = [];
 
+    /// <summary>
+    /// The last decision that the scheduler knew. A later goal, such as an administrator's, is not replaced. Null
+    /// replaces any goal.
+    /// </summary>
+    public ulong? LastKnown { get; set; }
+
     /// <summary>Prepares a decision for a region as it was reported.</summary>
     public static Decide For(ReportedRegion region, Goal goal, string reason, ulong[]? silent = null) => new()
     {
@@ -58,6 +64,11 @@ public sealed class Decide : ICommand<PlacementState, ulong>
             throw new CommandException(
                 $"region {Region} has changed: it has version {report.Version} and the members "
                 + $"{state.NamesOf(report.Voters.Concat(report.Learners))}");
+        }
+
+        if (region.Goal?.Decision > LastKnown)
+        {
+            throw new CommandException($"region {Region} has got another goal by decision {region.Goal?.Decision}");
         }
 
         if (new GoalCheck(state, report).FindProblem(Goal) is { } problem)

@@ -12,9 +12,11 @@ public static class PlacementScheduler
     public static Decide? FindNext(ClusterOverview overview)
     {
         var repair = SplitScheduler.FindAbandoned(overview) ?? MemberScheduler.FindNext(overview);
-        return repair is not null || overview.State.PausedUntil > overview.Time
+        var next = repair is not null || overview.State.PausedUntil > overview.Time
             ? repair
             : SplitScheduler.FindNext(overview) ?? MergeScheduler.FindNext(overview)
                 ?? BalanceScheduler.FindNext(overview);
+        next?.LastKnown = overview.State.LastDecision;
+        return next;
     }
 }
