@@ -52,6 +52,25 @@ internal sealed class RemovalQuery
     public bool IsConfirmedBy(Configuration configuration) =>
         JointQuorum.Result(configuration, new Confirmations(this, configuration)) == VoteResult.Won;
 
+    /// <summary>Whether a configuration has other voters than this replica, and all confirmed the removal.</summary>
+    public bool IsConfirmedByOthers(Configuration configuration, ReplicaId own)
+    {
+        var (confirmations, others) = (new Confirmations(this, configuration), 0);
+        foreach (var member in configuration.Members)
+        {
+            if (member.Replica != own && configuration.IsVoter(member.Replica))
+            {
+                others++;
+                if (!confirmations.TryGetVote(member.Replica, out _))
+                {
+                    return false;
+                }
+            }
+        }
+
+        return others > 0;
+    }
+
     private readonly struct Confirmations(RemovalQuery query, Configuration configuration) : IBallots
     {
         public bool TryGetVote(ReplicaId replica, out bool granted)

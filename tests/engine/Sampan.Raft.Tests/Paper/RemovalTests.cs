@@ -238,6 +238,21 @@ public sealed class RemovalTests
         Assert.True(lone.Core.IsRemoved);
     }
 
+    /// <summary>Stores that were added later may not process the messages of this replica.</summary>
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void Of_two_voters_the_other_one_confirms_a_removal_C14(int voters, bool isRemoved)
+    {
+        var lone = new Lone(voters: voters);
+        var own = Cluster.ConfigurationOf([.. Enumerable.Range(1, voters).Select(voter => (ulong)voter)]);
+        lone.Follow(2, 3, commit: 1, Mail.Change(3, 1, own));
+        lone.Deliver(Mail.Removed(6, 5, index: 7, Cluster.ConfigurationOf([2, 6, 7, 8])));
+        Assert.False(lone.Core.IsRemoved);
+        lone.Deliver(Mail.Removed(2, 5, index: 7, Cluster.ConfigurationOf([2, 6, 7, 8])));
+        Assert.Equal(isRemoved, lone.Core.IsRemoved);
+    }
+
     [Fact]
     public void For_a_member_that_was_replaced_on_its_store_the_successor_speaks_C14()
     {
