@@ -12,7 +12,8 @@ namespace Sampan.MultiRaft.Abstractions;
 /// <c>SnapshotEntries</c> and <c>SnapshotLogBytes</c> say so.
 /// </para>
 /// <para>
-/// It may wait for the disk in its methods: it has threads that only delay other state machines of this kind.
+/// It may wait for the disk in its methods: it has threads that only delay other state machines of this kind. On a
+/// busy store, commands for which no caller or read waits there are applied together, up to 20 ms later.
 /// </para>
 /// <para>
 /// If a replica starts with data that is older than its log, it gets a snapshot from its leader. A group whose only

@@ -13,6 +13,7 @@ internal sealed class Mailbox<T>
     private readonly Lock _gate = new();
     private readonly Queue<(T Item, long Cost)> _items = new();
     private long _cost;
+    private bool _isPolled;
     private IWorkerHandle? _handle;
 
     /// <summary>The total cost of the items.</summary>
@@ -42,8 +43,20 @@ internal sealed class Mailbox<T>
     /// <summary>Sets the worker that reads it, before the start.</summary>
     public void Bind(IWorkerHandle handle) => _handle = handle;
 
-    /// <summary>Adds an item and wakes the worker.</summary>
-    public void Post(T item, long cost = 0)
+    /// <summary>
+    /// The worker says whether it will run again soon without being woken. If not, it must check
+    /// <see cref="IsEmpty"/> afterwards.
+    /// </summary>
+    public void SetPolled(bool isPolled)
+    {
+        lock (_gate)
+        {
+            _isPolled = isPolled;
+        }
+    }
+
+    /// <summary>Adds an item and wakes the worker, unless the item may wait and the worker polls.</summary>
+    public void Post(T item, long cost = 0, bool mayWait = false)
     {
         // The cost counts from here on, before the item is delivered.
         lock (_gate)
@@ -53,21 +66,26 @@ internal sealed class Mailbox<T>
 
         if (_handle is { IsDeferred: true })
         {
-            Defer(_handle, item, cost);
+            Defer(_handle, item, cost, mayWait);
         }
         else
         {
-            Put(item, cost);
+            Put(item, cost, mayWait);
         }
     }
 
-    private void Defer(IWorkerHandle handle, T item, long cost) => handle.Deliver(() => Put(item, cost));
+    private void Defer(IWorkerHandle handle, T item, long cost, bool mayWait) =>
+        handle.Deliver(() => Put(item, cost, mayWait));
 
-    private void Put(T item, long cost)
+    private void Put(T item, long cost, bool mayWait)
     {
         lock (_gate)
         {
             _items.Enqueue((item, cost));
+            if (mayWait && _isPolled)
+            {
+                return;
+            }
         }
 
         _handle?.Wake();

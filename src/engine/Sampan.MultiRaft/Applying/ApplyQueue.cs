@@ -89,6 +89,9 @@ internal sealed class ApplyQueue
     /// <summary>Its work, in order. The first item may be partly done.</summary>
     public Queue<ApplyWork> Works { get; } = new();
 
+    /// <summary>While the worker takes its mail: the last item, if later entries can be added to it.</summary>
+    public ApplyWork? Joinable { get; set; }
+
     /// <summary>Number of applied entries of the first item.</summary>
     public int Done { get; set; }
 

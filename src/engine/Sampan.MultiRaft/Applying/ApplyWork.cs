@@ -20,10 +20,13 @@ internal sealed class ApplyWork
     public SnapshotMeta? Snapshot { get; init; }
 
     /// <summary>Committed entries, ascending.</summary>
-    public IReadOnlyList<Entry> Entries { get; init; } = [];
+    public IReadOnlyList<Entry> Entries { get; set; } = [];
 
     /// <summary>The requests that wait for the results of these entries; null for entries without one.</summary>
-    public IReadOnlyList<PendingRequest?> Waiters { get; init; } = [];
+    public IReadOnlyList<PendingRequest?> Waiters { get; set; } = [];
+
+    /// <summary>Whether it consists of a few commands for which no request waits, as on a follower.</summary>
+    public bool MayWait { get; init; }
 
     /// <summary>Reads with their read indexes.</summary>
     public IReadOnlyList<PendingRequest> Reads { get; init; } = [];

@@ -75,11 +75,17 @@ internal sealed class ApplyWorker : IWorker
     /// <inheritdoc/>
     public string Name { get; }
 
+    /// <summary>
+    /// How long work that <see cref="ApplyWork.MayWait"/> may wait for more, if the worker was busy just before. This
+    /// saves wake-ups of its thread and calls of state machines.
+    /// </summary>
+    public TimeSpan Delay { get; init; }
+
     /// <summary>Sets the worker handle, before the start.</summary>
     public void Bind(IWorkerHandle handle) => _mailbox.Bind(handle);
 
     /// <summary>Adds work for a state machine. Any worker may call it.</summary>
-    public void Enqueue(ApplyWork work) => _mailbox.Post(work);
+    public void Enqueue(ApplyWork work) => _mailbox.Post(work, mayWait: work.MayWait);
 
     /// <inheritdoc/>
     public Instant RunOnce()
@@ -87,18 +93,8 @@ internal sealed class ApplyWorker : IWorker
         var now = _clock.Now;
         var end = now.After(_slice);
         _readsEnd = now.After(_shortStep);
-        _mailbox.TakeAll(_mail);
-        foreach (var work in _mail)
-        {
-            work.Queue.Works.Enqueue(work);
-            if (!work.Queue.IsScheduled)
-            {
-                work.Queue.IsScheduled = true;
-                _scheduled.Enqueue(work.Queue);
-            }
-        }
-
-        _mail.Clear();
+        TakeMail();
+        var isBusy = _scheduled.Count > 0;
         while (_scheduled.TryDequeue(out var queue))
         {
             RunStep(queue);
@@ -114,7 +110,39 @@ internal sealed class ApplyWorker : IWorker
             }
         }
 
-        return _scheduled.Count > 0 ? Instant.Zero : Instant.Never;
+        if (_scheduled.Count > 0 || Delay == TimeSpan.Zero)
+        {
+            return _scheduled.Count > 0 ? Instant.Zero : Instant.Never;
+        }
+
+        _mailbox.SetPolled(isBusy);
+        return isBusy ? now.After(Delay) : _mailbox.IsEmpty ? Instant.Never : Instant.Zero;
+    }
+
+    private void TakeMail()
+    {
+        _mailbox.TakeAll(_mail);
+        foreach (var work in _mail)
+        {
+            var queue = work.Queue;
+            if (work.MayWait && queue.Joinable is { Entries.Count: < StepEntriesMax } last)
+            {
+                last.Entries = (Entry[])[.. last.Entries, .. work.Entries];
+                last.Waiters = (PendingRequest?[])[.. last.Waiters, .. work.Waiters];
+                continue;
+            }
+
+            queue.Joinable = work.MayWait ? work : null;
+            queue.Works.Enqueue(work);
+            if (!queue.IsScheduled)
+            {
+                queue.IsScheduled = true;
+                _scheduled.Enqueue(queue);
+            }
+        }
+
+        _mail.ForEach(static work => work.Queue.Joinable = null);
+        _mail.Clear();
     }
 
     private void RunStep(ApplyQueue queue)

@@ -14,6 +14,10 @@ namespace Sampan.MultiRaft.Groups;
 /// </summary>
 internal sealed class ApplyFeed
 {
+    // With less than this, the wake-up of a thread and the call cost more than the entries do.
+    private const int FewEntries = 16;
+    private const long FewBytes = 16 * 1024;
+
     private readonly StoreWorkers _store;
     private readonly ReplicaHost _host;
     private readonly RaftReplica _core;
@@ -225,7 +229,14 @@ internal sealed class ApplyFeed
         Next = entries[^1].Index + 1;
         _queued += entries.Length;
         Count(bytes);
-        _store.ApplyWorkers.Enqueue(new ApplyWork(_host.Queue) { Entries = entries, Waiters = waiters });
+
+        // While more entries are committed, a wait would slow the replica down, because they wait for the budget.
+        var mayWait = _host.Queue.Machine is IDurableStateMachine && Next > _core.CommitIndex
+            && entries.Length <= FewEntries && bytes <= FewBytes
+            && Array.TrueForAll(entries, static entry => entry.Kind == EntryKind.Command)
+            && Array.TrueForAll(waiters, static waiter => waiter is null);
+        _store.ApplyWorkers.Enqueue(
+            new ApplyWork(_host.Queue) { Entries = entries, Waiters = waiters, MayWait = mayWait });
     }
 
     private void HandReads(ApplyTask task)

@@ -14,6 +14,8 @@ namespace Sampan.MultiRaft.Groups;
 /// </summary>
 internal sealed class StoreWorkers
 {
+    private static readonly TimeSpan _diskApplyDelay = TimeSpan.FromMilliseconds(20);
+
     private readonly StoreDependencies _dependencies;
 
     /// <summary>Creates workers that do not run yet.</summary>
@@ -27,14 +29,20 @@ internal sealed class StoreWorkers
         LogReader = new LogReader(dependencies.Log);
         SnapshotWorker = new SnapshotWorker(
             options, dependencies.Snapshots, dependencies.Transport, dependencies.Completions, LogWriter, Clock);
-        ApplyWorker Make(string name) =>
-            new(name, options, dependencies, Clock, ProposalStages, SnapshotWorker, threads.ApplySlice);
+        ApplyWorker Make(string name, TimeSpan delay = default) =>
+            new(name, options, dependencies, Clock, ProposalStages, SnapshotWorker, threads.ApplySlice)
+            {
+                Delay = delay,
+            };
         ApplyWorkers = new ApplyWorkers(
             [
                 .. Enumerable.Range(0, threads.ApplyWorkers)
                     .Select(number => Make(number == 0 ? "apply-worker" : $"apply-worker-{number}")),
             ],
-            [.. Enumerable.Range(0, threads.DiskApplyWorkers).Select(number => Make($"apply-disk-{number}"))]);
+            [
+                .. Enumerable.Range(0, threads.DiskApplyWorkers)
+                    .Select(number => Make($"apply-disk-{number}", _diskApplyDelay)),
+            ]);
         Commands = new CommandCheck(dependencies.Machines);
         Identity = new IdentityWorker(options, dependencies, LogWriter, Clock);
     }

@@ -84,6 +84,8 @@ internal sealed class HostCluster : IMachineSource
     /// <summary>Runs everything that can run without advancing the time.</summary>
     public void Settle()
     {
+        // With the context of the test, continuations would run on the thread pool, and nothing would wait for them.
+        SynchronizationContext.SetSynchronizationContext(null);
         var any = true;
         while (any)
         {

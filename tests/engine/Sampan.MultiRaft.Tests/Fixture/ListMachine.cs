@@ -52,6 +52,9 @@ internal sealed class ListMachine : IStateMachine
     /// <summary>All applied commands, in order.</summary>
     public IReadOnlyList<string> Commands => _commands;
 
+    /// <summary>The number of calls of <see cref="Apply"/>.</summary>
+    public int Calls { get; private set; }
+
     /// <summary>The last applied index.</summary>
     public ulong LastIndex { get; private set; }
 
@@ -89,6 +92,7 @@ internal sealed class ListMachine : IStateMachine
 
         Assert.True(context.LastIndex > LastIndex);
         LastIndex = context.LastIndex;
+        Calls++;
 
         return commands.Length;
     }
