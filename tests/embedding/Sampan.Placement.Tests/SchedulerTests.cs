@@ -69,6 +69,11 @@ public sealed class SchedulerTests
             .Region(TestPlacement.Region(2, "m..t", [1, 2, 3], requests: 700))
             .Region(TestPlacement.Region(3, "t..", [2, 1]))
             .Apply(Decide.For(TestPlacement.Region(3, "t..", [2, 1]), Goal.OfMembers([1, 2, 3], []), "test")),
+        ["store without leaders gets a replica, and the others differ little"] = () => Of(3)
+            .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
+            .Region(TestPlacement.Region(2, "m..t", [1, 2, 3], requests: 300))
+            .Region(TestPlacement.Region(3, "t..", [2, 1], requests: 450))
+            .Apply(Decide.For(TestPlacement.Region(3, "t..", [2, 1]), Goal.OfMembers([1, 2, 3], []), "test")),
         ["rule after a split"] = () => Of(3)
             .Region(TestPlacement.Region(1, "..a/1/m", [1, 2, 3], mebibytes: 60))
             .Region(TestPlacement.Region(2, "a/1/m..", [2, 1, 3], mebibytes: 50))
@@ -129,6 +134,7 @@ public sealed class SchedulerTests
     [InlineData(
         "store without leaders gets a replica",
         "1: make b its leader: a leads 2 regions with 1200 requests/s, and b 1 with 0")]
+    [InlineData("store without leaders gets a replica, and the others differ little", null)]
     [InlineData("rule after a split", "2: merge it into region 1: the keys before and after a/1/m stay together")]
     [InlineData("few requests", null)]
     [InlineData("one store has no replicas", "2: change its members to b c d: a has 270 MiB and d 0 MiB")]

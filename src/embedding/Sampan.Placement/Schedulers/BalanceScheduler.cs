@@ -52,12 +52,15 @@ public static class BalanceScheduler
         var mean = stores.Sum(store => store.Requests) / stores.Length;
         var least = Math.Max(1, mean * overview.Options.ImbalancePercent / 100);
         var byLoad = stores.OrderByDescending(store => store.Requests).ThenBy(store => store.Id).ToArray();
+
+        // A store that gets replicas will take leaders afterwards. Until then, the load of the others varies much.
+        var allowed = byLoad[^1].Changes > 0 ? Math.Max(least, mean) : least;
         foreach (var busiest in byLoad.Where(store => store.Requests > mean))
         {
             var led = overview.FreeRegions.Select(region => region.Report)
                 .Where(region => region.Keys is not null && region.Leader == busiest.Id)
                 .ToArray();
-            foreach (var idlest in byLoad.Reverse().Where(store => busiest.Requests - store.Requests > least))
+            foreach (var idlest in byLoad.Reverse().Where(store => busiest.Requests - store.Requests > allowed))
             {
                 var gap = busiest.Requests - idlest.Requests;
                 if (FindBest(led.Where(region => MayLead(overview, region, idlest)), gap) is { } best)
