@@ -167,6 +167,21 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
+    public async Task Client_finds_the_regions_of_a_new_cluster_after_one_timeout()
+    {
+        SynchronizationContext.SetSynchronizationContext(null);
+        _regions.Move(0, 1, "m", end: null);
+        await _store.PutAsync("m", "1");
+        _regions.Clear();
+        var failing = Assert.ThrowsAsync<RaftException>(async () => await _store.AddAsync("m", 5));
+        await _time.AdvanceUntilAsync(failing, _timeout / 10);
+        Assert.Equal(RaftErrorCode.TimedOut, (await failing).Code);
+        var adding = _store.AddAsync("m", 5).AsTask();
+        await _time.AdvanceUntilAsync(adding, _timeout / 10);
+        Assert.Equal(5, await adding);
+    }
+
+    [Fact]
     public async Task More_callers_than_a_session_may_have_are_served()
     {
         var all = Enumerable.Range(0, 3000).Select(_ => _store.AddAsync("sum", 1).AsTask()).ToArray();

@@ -12,9 +12,9 @@ internal interface IRegionDirectory
     IGroupChannel Open(GroupId region);
 
     /// <summary>
-    /// Reads which regions have changed since the previous call. Throws a
-    /// <see cref="RaftException"/> if no store answers.
+    /// Reads all regions, or those that have changed since the previous call. Throws a <see cref="RaftException"/> if
+    /// no store answers.
     /// </summary>
     Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(
-        ReadConsistency consistency, CancellationToken cancellation);
+        bool wantsAll, ReadConsistency consistency, CancellationToken cancellation);
 }

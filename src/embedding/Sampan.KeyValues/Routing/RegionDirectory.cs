@@ -15,8 +15,7 @@ internal sealed class RegionDirectory : IRegionDirectory
     private readonly Func<GroupId, IGroupChannel> _open;
     private readonly CommandClient<PlacementState> _placement;
 
-    // Guards the version of the latest routes. If two callers read at the same time, a route can be read twice.
-    private readonly Lock _gate = new();
+    // The version of the latest routes. If two callers read at the same time, a route can be read twice.
     private ulong _since;
 
     /// <summary>A directory that opens channels to groups in this way.</summary>
@@ -27,42 +26,25 @@ internal sealed class RegionDirectory : IRegionDirectory
             _commands, open(RegionNumber.Placement), requestTimeout, time);
     }
 
-    private ulong Since
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _since;
-            }
-        }
-
-        set
-        {
-            lock (_gate)
-            {
-                _since = value;
-            }
-        }
-    }
-
     /// <inheritdoc/>
     public IGroupChannel Open(GroupId region) => _open(region);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(
-        ReadConsistency consistency, CancellationToken cancellation)
+        bool wantsAll, ReadConsistency consistency, CancellationToken cancellation)
     {
         var routes = new List<RegionRoute>();
+        var since = wantsAll ? 0 : Interlocked.Read(ref _since);
         while (true)
         {
-            var changed = await _placement.ReadAsync(new ReadRoutes(Since), consistency, cancellation)
+            var changed = await _placement.ReadAsync(new ReadRoutes(since), consistency, cancellation)
                 .ConfigureAwait(false);
             routes.AddRange(changed.Routes.Select(
                 route => new RegionRoute(RegionNumber.ToGroup(route.Region), route.Keys?.Range, route.Version)));
-            Since = changed.Version;
+            since = changed.Version;
             if (changed.IsComplete)
             {
+                Interlocked.Exchange(ref _since, since);
                 return routes;
             }
         }

@@ -24,8 +24,9 @@ internal sealed class RegionRouter
 
     // Guards the table, and the latest reads of routes.
     private readonly Lock _gate = new();
-    private readonly RegionTable _table = new();
     private readonly Dictionary<ReadConsistency, Task> _reads = [];
+    private RegionTable _table = new();
+    private Task _renewal = Task.CompletedTask;
 
     /// <summary>A router that knows no region yet.</summary>
     public RegionRouter(IRegionDirectory directory, TimeSpan requestTimeout, TimeProvider time)
@@ -79,6 +80,7 @@ internal sealed class RegionRouter
             catch (RaftException exception)
                 when (exception is { Code: RaftErrorCode.TimedOut, InnerException: not null })
             {
+                Renew();
                 throw new RaftException(
                     exception.Code,
                     exception.Outcome,
@@ -100,14 +102,48 @@ internal sealed class RegionRouter
     private static TimeSpan Next(TimeSpan delay) =>
         delay == TimeSpan.Zero ? _shortestDelay : delay * 2 < _longestDelay ? delay * 2 : _longestDelay;
 
-    private Task WaitAsync(ReadOnlyMemory<byte> key, long begin, TimeSpan delay, CancellationToken cancellation) =>
-        _time.GetElapsedTime(begin) <= _requestTimeout
-            ? Task.Delay(delay, _time, cancellation)
-            : throw new RaftException(
-                RaftErrorCode.TimedOut,
-                RequestOutcome.NotApplied,
-                $"no region served the key \"{KeyText.Of(key.Span)}\" within {_requestTimeout}: it is moving, "
-                + "or its region is unavailable");
+    private Task WaitAsync(ReadOnlyMemory<byte> key, long begin, TimeSpan delay, CancellationToken cancellation)
+    {
+        if (_time.GetElapsedTime(begin) <= _requestTimeout)
+        {
+            return Task.Delay(delay, _time, cancellation);
+        }
+
+        Renew();
+        throw new RaftException(
+            RaftErrorCode.TimedOut,
+            RequestOutcome.NotApplied,
+            $"no region served the key \"{KeyText.Of(key.Span)}\" within {_requestTimeout}: it is moving, "
+            + "or its region is unavailable");
+    }
+
+    // A new cluster at the same addresses has other regions, whose lower versions the table would never accept.
+    private void Renew()
+    {
+        lock (_gate)
+        {
+            _renewal = _renewal.IsCompleted ? RenewAsync() : _renewal;
+        }
+    }
+
+    private async Task RenewAsync()
+    {
+        var reading = _directory.ReadRoutesAsync(wantsAll: true, ReadConsistency.Linearizable, CancellationToken.None);
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (reading.IsCompletedSuccessfully)
+        {
+            var table = new RegionTable();
+            foreach (var known in await reading.ConfigureAwait(false))
+            {
+                table.Add(known);
+            }
+
+            lock (_gate)
+            {
+                _table = table;
+            }
+        }
+    }
 
     // The first requests of a client share one read.
     private async ValueTask<GroupId?> ReadOwnerAsync(
@@ -128,7 +164,8 @@ internal sealed class RegionRouter
 
     private async Task ReadRoutesAsync(ReadConsistency consistency, CancellationToken cancellation)
     {
-        foreach (var known in await _directory.ReadRoutesAsync(consistency, cancellation).ConfigureAwait(false))
+        var all = await _directory.ReadRoutesAsync(wantsAll: false, consistency, cancellation).ConfigureAwait(false);
+        foreach (var known in all)
         {
             Learn(known);
         }

@@ -16,7 +16,7 @@ internal sealed class RegionReports(SimulationWorld world, RegisterClients clien
 
     /// <inheritdoc/>
     public Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(
-        ReadConsistency consistency, CancellationToken cancellation)
+        bool wantsAll, ReadConsistency consistency, CancellationToken cancellation)
     {
         var routes = new List<RegionRoute>();
         foreach (var region in world.Groups.Keys.Select(RegionStores.RegionOf))

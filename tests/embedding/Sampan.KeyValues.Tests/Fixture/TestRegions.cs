@@ -44,11 +44,21 @@ internal sealed class TestRegions : IRegionDirectory
     }
 
     public Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(
-        ReadConsistency consistency, CancellationToken cancellation)
+        bool wantsAll, ReadConsistency consistency, CancellationToken cancellation)
     {
         Listings++;
         return Task.FromResult<IReadOnlyCollection<RegionRoute>>(
             [.. _regions.Select(one => new RegionRoute(one.Key, one.Value.Report.Range, one.Value.Report.Version))]);
+    }
+
+    /// <summary>Deletes all data, as if a new cluster had the same addresses.</summary>
+    public void Clear()
+    {
+        foreach (var (id, region) in _regions)
+        {
+            _machines.Delete(id);
+            region.Machine = _machines.Create(id);
+        }
     }
 
     public RegionReport ReportOf(int region) => ((Region)Open(Id(region))).Report;
@@ -91,7 +101,9 @@ internal sealed class TestRegions : IRegionDirectory
         private readonly Lock _gate = new();
         private ulong _index;
 
-        public RegionReport Report => ((RegionMachine)machine).Report;
+        public IStateMachine Machine { get; set; } = machine;
+
+        public RegionReport Report => ((RegionMachine)Machine).Report;
 
         public ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
             ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)
@@ -123,7 +135,7 @@ internal sealed class TestRegions : IRegionDirectory
                 var context = new ApplyContext();
                 context.Begin(++_index, timeTicks: 0);
                 context.Add(isResultWanted: true);
-                machine.Apply(context, [new Command(new LogId(1, _index), 0, command)]);
+                Machine.Apply(context, [new Command(new LogId(1, _index), 0, command)]);
                 return context.ResultOf(0);
             }
         }
@@ -133,7 +145,7 @@ internal sealed class TestRegions : IRegionDirectory
             lock (_gate)
             {
                 var context = new ReadContext();
-                machine.Read(context, query);
+                Machine.Read(context, query);
                 using var view = (RegionView)context.View!;
                 return view.Answer();
             }
