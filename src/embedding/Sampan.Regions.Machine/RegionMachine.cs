@@ -67,7 +67,7 @@ internal sealed class RegionMachine : IStateMachine
         {
             context.SetResult(i, Apply(commands[i]));
             _state.AppliedIndex = commands[i].Position.Index;
-            if (_pending.SizeBytes > PendingBytesMax || _pending.HasDeletedRange)
+            if (_pending.SizeBytes > PendingBytesMax || _pending.HasUnseen)
             {
                 Write();
             }
@@ -93,6 +93,7 @@ internal sealed class RegionMachine : IStateMachine
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
     {
+        _sessions.Replaced();
         _state = RegionInstallation.Run(snapshot, _keys, _storage);
         WrittenIndex = _state.AppliedIndex;
     }
@@ -123,10 +124,10 @@ internal sealed class RegionMachine : IStateMachine
         {
             RegionCommandKind.Write => ApplyWrite(position, command.TimeTicks, body),
             RegionCommandKind.PrepareMove => _moves.Prepare(_state, body).Encode(),
-            RegionCommandKind.Ingest => _moves.Ingest(_state, body).Encode(),
+            RegionCommandKind.Ingest => MovesAfterWrite().Ingest(_state, body).Encode(),
             RegionCommandKind.AbortMove => _moves.Abort(body).Encode(),
-            RegionCommandKind.FinishMove => ApplyFinish(body),
-            RegionCommandKind.Repair => ApplyRepair(body),
+            RegionCommandKind.FinishMove => MovesAfterWrite().Finish(_state, body).Encode(),
+            RegionCommandKind.Repair => MovesAfterWrite().Repair(_state, body).Encode(),
             _ => throw new InvalidDataException(
                 $"the entry at {command.Position} needs a later version of Sampan: update this store"),
         };
@@ -146,17 +147,11 @@ internal sealed class RegionMachine : IStateMachine
         return result;
     }
 
-    // A range is deleted by one change, and nothing may be pending before.
-    private byte[] ApplyFinish(ReadOnlyMemory<byte> body)
+    // Nothing may be pending before a whole chunk is added or deleted.
+    private RegionMoves MovesAfterWrite()
     {
         Write();
-        return _moves.Finish(_state, body).Encode();
-    }
-
-    private byte[] ApplyRepair(ReadOnlyMemory<byte> body)
-    {
-        Write();
-        return _moves.Repair(_state, body).Encode();
+        return _moves;
     }
 
     private void Write()

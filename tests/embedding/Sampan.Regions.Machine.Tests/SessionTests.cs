@@ -26,6 +26,17 @@ public sealed class SessionTests
     }
 
     [Fact]
+    public void Write_that_a_snapshot_contains_is_not_applied_again()
+    {
+        var lagging = new TestRegion(1, hasAllKeys: true);
+        var command = _region.At(1, 1, Append(Bytes("a"), Bytes("x")));
+        var first = _region.Apply(command);
+        lagging.Machine.Install(MemorySnapshot.Of(_region.Machine));
+        Assert.Equal(first, lagging.Apply(command));
+        Assert.Equal("x", lagging.Get("a"));
+    }
+
+    [Fact]
     public void Answered_write_is_forgotten_and_never_applied_again()
     {
         var command = _region.At(1, 1, Append(Bytes("a"), Bytes("x")));

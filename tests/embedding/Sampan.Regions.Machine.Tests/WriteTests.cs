@@ -142,7 +142,7 @@ public sealed class WriteTests
     public void Command_of_a_later_version_stops_the_region(byte version, byte kind)
     {
         var command = Sampan.Sessions.RequestFormat.EncodeCommand([version, kind], []);
-        Assert.False(RegionFormat.IsKnown(command.Span));
+        Assert.False(RegionFormat.IsKnown(command));
         Assert.Throws<InvalidDataException>(() => _region.Apply(command));
         Assert.True(RegionFormat.IsKnown(_region.Next(Delete(Bytes("a"))).Span));
     }

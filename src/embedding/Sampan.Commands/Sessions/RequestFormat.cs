@@ -42,7 +42,7 @@ internal static class RequestFormat
     public static Memory<byte> EncodeCommand(StoredType type, byte[] json) => EncodeCommand(type.Name, json);
 
     /// <summary>The same with any bytes instead of JSON.</summary>
-    public static Memory<byte> EncodeCommand(ReadOnlySpan<byte> name, ReadOnlySpan<byte> content)
+    public static byte[] EncodeCommand(ReadOnlySpan<byte> name, ReadOnlySpan<byte> content)
     {
         var bytes = new byte[CommandHeaderBytes + 1 + name.Length + content.Length];
         bytes[0] = Command;

@@ -36,9 +36,6 @@ internal sealed class ByteWriter
         _bytes.Write(value);
     }
 
-    /// <summary>Writes these bytes without a length.</summary>
-    public void Append(ReadOnlySpan<byte> value) => _bytes.Write(value);
-
     /// <summary>
     /// Writes a range: 0 for none; or 1, start and end; or 2 and the start of a range without an end.
     /// </summary>

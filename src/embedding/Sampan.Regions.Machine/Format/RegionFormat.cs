@@ -102,7 +102,7 @@ internal static class RegionFormat
     }
 
     /// <summary>Encodes a command.</summary>
-    public static Memory<byte> Command(RegionCommandKind kind, ByteWriter body) =>
+    public static byte[] Command(RegionCommandKind kind, ByteWriter body) =>
         RequestFormat.EncodeCommand([Version, (byte)kind], body.Written);
 
     /// <summary>Encodes the query for a key.</summary>

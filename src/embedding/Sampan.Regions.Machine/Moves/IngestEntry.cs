@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Model;
@@ -49,6 +50,7 @@ internal sealed class IngestEntry
         GroupId source, in OpenMove move, ulong revision, RegionKeys keys, IStorageView? view)
     {
         var content = new ByteWriter();
+        content.Int32(0); // The place of the CRC.
         content.UInt64(source.Value);
         content.UInt64(move.Target.Value);
         content.UInt64(move.Version);
@@ -61,10 +63,10 @@ internal sealed class IngestEntry
             content.Bytes(cursor.Value.Span);
         }
 
-        var body = new ByteWriter();
-        body.Int32((int)Crc32C.Of(content.Written));
-        body.Append(content.Written);
-        return RegionFormat.Command(RegionCommandKind.Ingest, body).ToArray();
+        var command = RegionFormat.Command(RegionCommandKind.Ingest, content);
+        BinaryPrimitives.WriteUInt32LittleEndian(
+            command.AsSpan(^content.Written.Length..), Crc32C.Of(content.Written[CrcBytes..]));
+        return command;
     }
 
     /// <summary>

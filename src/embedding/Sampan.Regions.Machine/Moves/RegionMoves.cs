@@ -80,7 +80,10 @@ internal sealed class RegionMoves
         return Present(state, RegionStatus.Done);
     }
 
-    /// <summary>Adds a chunk to this region, or records that it does not.</summary>
+    /// <summary>
+    /// Adds a chunk to this region, or records that it does not. Nothing may be pending, and the caller writes
+    /// afterwards.
+    /// </summary>
     public RegionResult Ingest(RegionState state, ReadOnlyMemory<byte> body)
     {
         // An agent that paused after its PrepareMove can read the chunk of a later move, to another region.
@@ -102,11 +105,7 @@ internal sealed class RegionMoves
             return Record(entry.Source, new MoveOutcome(entry.Version, IsMoved: false, Version: 0));
         }
 
-        foreach (var (key, value) in entry.Contents)
-        {
-            _pending.Put(_keys.Key(key.Span), value);
-        }
-
+        _pending.PutChunk(_keys, entry.Contents);
         state.Range = Extend(state.Range, chunk).Copy();
         state.Version = Math.Max(state.Version, entry.Version) + 1;
         state.Revision = Math.Max(state.Revision, entry.Revision);

@@ -28,8 +28,8 @@ internal sealed class PendingChanges
     /// <summary>The size of all changes since the last <see cref="Write"/>.</summary>
     public long SizeBytes { get; private set; }
 
-    /// <summary>Whether a range is deleted, which reads do not see before <see cref="Write"/>.</summary>
-    public bool HasDeletedRange => _batch.Count > 0;
+    /// <summary>Whether a chunk is added or deleted, which reads do not see before <see cref="Write"/>.</summary>
+    public bool HasUnseen => _batch.Count > 0;
 
     /// <summary>Begins a part that <see cref="Undo"/> can undo.</summary>
     public void Begin() => _replaced.Clear();
@@ -105,6 +105,17 @@ internal sealed class PendingChanges
     {
         Invariant.Holds(_changed.Count == 0);
         _batch.DeleteRange(range);
+    }
+
+    /// <summary>Adds the keys of a chunk, under the same conditions as <see cref="DeleteRange"/>.</summary>
+    public void PutChunk(RegionKeys keys, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)> chunk)
+    {
+        Invariant.Holds(_changed.Count == 0);
+        _batch.Reserve(chunk.Sum(one => RegionKeys.PrefixBytes + one.Key.Length + one.Value.Length) + KeptBytes);
+        foreach (var (key, value) in chunk)
+        {
+            _batch.Put(keys.Key(key.Span), value.Span);
+        }
     }
 
     /// <summary>Writes everything to the storage, as a whole.</summary>

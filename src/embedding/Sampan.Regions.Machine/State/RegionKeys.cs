@@ -28,8 +28,8 @@ internal sealed class RegionKeys
     /// <summary>The size of the region's number, with which all keys begin.</summary>
     public const int RegionBytes = 8;
 
-    // The region and the kind.
-    private const int PrefixBytes = RegionBytes + 1;
+    /// <summary>The size of the region's number and the kind.</summary>
+    public const int PrefixBytes = RegionBytes + 1;
 
     private readonly ulong _region;
 

@@ -23,6 +23,9 @@ internal sealed class RegionSessions
     private readonly RegionKeys _keys;
     private readonly PendingChanges _pending;
 
+    // The session that was stored last. The next command often belongs to it, and then needs no read.
+    private (ulong Session, StoredSession State)? _last;
+
     /// <summary>The sessions of one region.</summary>
     public RegionSessions(RegionKeys keys, PendingChanges pending) => (_keys, _pending) = (keys, pending);
 
@@ -80,6 +83,9 @@ internal sealed class RegionSessions
         }
     }
 
+    /// <summary>A snapshot has replaced the sessions in the storage.</summary>
+    public void Replaced() => _last = null;
+
     /// <summary>Whether a stored result belongs to a command, and not to an earlier one in the same slot.</summary>
     public static bool IsOf(ReadOnlyMemory<byte> stored, ulong sequence) =>
         BinaryPrimitives.ReadUInt64LittleEndian(stored.Span) == sequence;
@@ -88,9 +94,15 @@ internal sealed class RegionSessions
         timeTicks - session.UsedTicks > SessionTable.Lifetime.Ticks;
 
     private StoredSession? Find(ulong session) =>
-        _pending.TryRead(_keys.Session(session), out var stored) ? StoredSession.Decode(stored) : null;
+        _last is { } last && last.Session == session ? last.State
+        : _pending.TryRead(_keys.Session(session), out var stored) ? StoredSession.Decode(stored)
+        : null;
 
-    private void Store(ulong session, in StoredSession state) => _pending.Put(_keys.Session(session), state.Encode());
+    private void Store(ulong session, in StoredSession state)
+    {
+        _pending.Put(_keys.Session(session), state.Encode());
+        _last = (session, state);
+    }
 
     // The caller has the answers of all commands below a number. Later results replace small ones, but large ones would
     // need much space until then.
@@ -152,6 +164,7 @@ internal sealed class RegionSessions
     {
         _pending.Find(_keys.ResultsOf(RegionKeys.SessionOf(key)), RegionLimits.OpenMax).ForEach(_pending.Delete);
         _pending.Delete(key);
+        _last = null;
         state.Sessions--;
     }
 }
