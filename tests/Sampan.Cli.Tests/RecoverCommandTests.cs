@@ -85,6 +85,7 @@ public sealed class RecoverCommandTests : IDisposable
         var options = await ThreeThatStoppedAsync();
         var path = options[0].DataPath;
         await AssertRefusedAsync("sampan: group 7 never had a replica on store ", path, "--group", "7");
+        await AssertRefusedAsync("sampan: group 7 never had a replica on store ", path, "--group", "+7");
 
         // This store never connected to another member, so it has no data, and the operator must create the cluster
         // again.

@@ -19,8 +19,10 @@ internal static class StoreLoss
         var keys = KeySet.OfSize(cluster.Store, run.LostMebibytes);
         await LargeStore.FillAsync(run, cluster, keys).ConfigureAwait(false);
         var before = await cluster.ReadStoresAsync().ConfigureAwait(false);
-        await WriteAsync(run.WaitAsync(run.Duration)).ConfigureAwait(false);
-        run.Add("loss, before", await WriteAsync(run.WaitAsync(run.Duration * 3)).ConfigureAwait(false));
+
+        // RocksDB still compacts the loaded data, which would raise the latency before the loss.
+        await WriteAsync(run.WaitAsync(run.Duration * 7)).ConfigureAwait(false);
+        run.Add("loss, before", await WriteAsync(run.WaitAsync(run.Duration * 7)).ConfigureAwait(false));
         cluster.Kill(Lost);
         var begin = run.Time.GetTimestamp();
         run.Add("loss", await WriteAsync(RestoreAsync()).ConfigureAwait(false));

@@ -18,6 +18,7 @@ internal sealed class MoveAgent
 {
     private readonly GroupId[] _regions;
     private readonly RegionChecker _owners;
+    private readonly TimeProvider _time;
     private readonly Prng _prng;
     private readonly RegionMover _mover;
 
@@ -32,6 +33,7 @@ internal sealed class MoveAgent
     {
         _regions = regions;
         _owners = owners;
+        _time = time;
         _prng = prng;
         var clients = regions.ToDictionary(
             region => region,
@@ -39,7 +41,7 @@ internal sealed class MoveAgent
         _mover = new RegionMover(region => clients[region]);
     }
 
-    /// <summary>Moves a chunk, or ends a move that is open.</summary>
+    /// <summary>Moves some chunks, or ends a move that is open.</summary>
     public Task ActAsync()
     {
         var key = ClientKeys.All[_prng.NextBelow(ClientKeys.All.Count)];
@@ -57,7 +59,7 @@ internal sealed class MoveAgent
             FirstKey = _prng.Chance(1, 2) ? ((Bytes)key).ToArray() : default,
             MayEmptyRegion = _prng.Chance(1, 2),
         };
-        return TryAsync(_mover.MoveNextAsync(source, target, search, CancellationToken.None));
+        return TryAsync(MoveAsync(source, target, search));
     }
 
     /// <summary>Ends the open move of each region, as far as they answer.</summary>
@@ -67,6 +69,16 @@ internal sealed class MoveAgent
         {
             await TryAsync(_mover.EndAsync(region, CancellationToken.None)).ConfigureAwait(false);
         }
+    }
+
+    private async Task MoveAsync(GroupId source, GroupId target, ChunkSearch search)
+    {
+        var series = new MoveSeries(_time);
+        do
+        {
+            await _mover.MoveNextAsync(source, target, search, CancellationToken.None, series).ConfigureAwait(false);
+        }
+        while (series.Next is not null && _prng.Chance(3, 4));
     }
 
     // The owner of a key, and a region that probably accepts its chunk: the neighbor, or one without keys.
