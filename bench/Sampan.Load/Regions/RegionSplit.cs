@@ -21,7 +21,9 @@ internal static class RegionSplit
             var keys = KeySet.OfSize(cluster.Store, Mebibytes);
             await keys.FillAsync(run.Cancellation).ConfigureAwait(false);
             await WriteAsync(run.WaitAsync(run.Duration / 2)).ConfigureAwait(false);
-            run.Add("split, before", await WriteAsync(run.WaitAsync(run.Duration)).ConfigureAwait(false));
+
+            // After a shorter time, RocksDB would compact all loaded data for the first time during the split.
+            run.Add("split, before", await WriteAsync(run.WaitAsync(run.Duration * 7)).ConfigureAwait(false));
             var begin = run.Time.GetTimestamp();
             var split = cluster.ChangeAsync(keys.KeyOf(0), Goal.OfSplit(0));
             run.Add("split", await WriteAsync(split).ConfigureAwait(false));
