@@ -74,6 +74,14 @@ public sealed class SchedulerTests
             .Region(TestPlacement.Region(2, "m..t", [1, 2, 3], requests: 300))
             .Region(TestPlacement.Region(3, "t..", [2, 1], requests: 450))
             .Apply(Decide.For(TestPlacement.Region(3, "t..", [2, 1]), Goal.OfMembers([1, 2, 3], []), "test")),
+        ["one region has requests, the others none"] = () => Of(3)
+            .Region(TestPlacement.Region(1, "..g", [1, 2, 3], requests: 112))
+            .Region(TestPlacement.Region(2, "g..m", [1, 2, 3]))
+            .Region(TestPlacement.Region(3, "m..t", [2, 1, 3]))
+            .Region(TestPlacement.Region(4, "t..", [3, 1, 2])),
+        ["one store has all idle leaders"] = () => Of(3)
+            .Region(TestPlacement.Region(1, "..m", [1, 2, 3]))
+            .Region(TestPlacement.Region(2, "m..", [1, 2, 3])),
         ["rule after a split"] = () => Of(3)
             .Region(TestPlacement.Region(1, "..a/1/m", [1, 2, 3], mebibytes: 60))
             .Region(TestPlacement.Region(2, "a/1/m..", [2, 1, 3], mebibytes: 50))
@@ -135,6 +143,9 @@ public sealed class SchedulerTests
         "store without leaders gets a replica",
         "1: make b its leader: a leads 2 regions with 1200 requests/s, and b 1 with 0")]
     [InlineData("store without leaders gets a replica, and the others differ little", null)]
+    [InlineData("one region has requests, the others none", null)]
+    [InlineData(
+        "one store has all idle leaders", "1: make c its leader: a leads 2 regions with 0 requests/s, and c 0 with 0")]
     [InlineData("rule after a split", "2: merge it into region 1: the keys before and after a/1/m stay together")]
     [InlineData("few requests", null)]
     [InlineData("one store has no replicas", "2: change its members to b c d: a has 270 MiB and d 0 MiB")]

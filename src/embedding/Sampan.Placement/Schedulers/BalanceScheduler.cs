@@ -23,7 +23,8 @@ public static class BalanceScheduler
             .ToArray();
         return stores.Length < 2
             ? null
-            : FindSpace(overview, stores) ?? FindLeader(overview, stores) ?? FindReplica(overview, stores);
+            : FindSpace(overview, stores) ?? FindLeader(overview, stores) ?? FindIdleLeader(overview, stores)
+                ?? FindReplica(overview, stores);
     }
 
     // A disk that is almost full comes before the load.
@@ -65,12 +66,34 @@ public static class BalanceScheduler
                 var gap = busiest.Requests - idlest.Requests;
                 if (FindBest(led.Where(region => MayLead(overview, region, idlest)), gap) is { } best)
                 {
-                    return Decide.For(best, Goal.OfLeader(idlest.Id), ReasonOf(overview, busiest, idlest));
+                    return Decide.For(best, Goal.OfLeader(idlest.Id), ReasonOf(busiest, idlest));
                 }
             }
         }
 
         return FindLoadedReplica(overview, byLoad, least);
+    }
+
+    // Idle leaders follow the numbers of leaders, not the load: many would move whenever one region gets requests.
+    private static Decide? FindIdleLeader(ClusterOverview overview, StoreLoad[] stores)
+    {
+        var least = Math.Max(1, stores.Average(store => store.Led) * overview.Options.ImbalancePercent / 100);
+        var byLeaders = stores.OrderByDescending(store => store.Led).ThenBy(store => store.Id).ToArray();
+        foreach (var most in byLeaders)
+        {
+            foreach (var fewest in byLeaders.Reverse().Where(store => most.Led - store.Led > least))
+            {
+                var idle = overview.FreeRegions.Select(region => region.Report).FirstOrDefault(region =>
+                    region.Leader == most.Id && region.Keys is not null && ClusterOverview.LoadOf(region) == 0
+                    && MayLead(overview, region, fewest));
+                if (idle is not null)
+                {
+                    return Decide.For(idle, Goal.OfLeader(fewest.Id), ReasonOf(most, fewest));
+                }
+            }
+        }
+
+        return null;
     }
 
     // No voter of the busiest store's regions is on an idle one, so one gets a replica there. The leader follows.
@@ -85,7 +108,7 @@ public static class BalanceScheduler
             if (FindBest(movable, busiest.Requests - idlest.Requests) is { } best)
             {
                 var leaving = FindLeaving(overview, best, idlest);
-                return Replace(overview, best, leaving, idlest, ReasonOf(overview, busiest, idlest));
+                return Replace(overview, best, leaving, idlest, ReasonOf(busiest, idlest));
             }
 
             // Otherwise the next decision would move data away from the store again.
@@ -139,7 +162,7 @@ public static class BalanceScheduler
 
     // Returns the region that makes two stores most equal; null if each one would only exchange their roles.
     private static ReportedRegion? FindBest(IEnumerable<ReportedRegion> regions, long gap) => regions
-        .Where(region => ClusterOverview.LoadOf(region) < gap)
+        .Where(region => ClusterOverview.LoadOf(region) is > 0 and var load && load < gap)
         .MinBy(region => Math.Abs(gap - (2 * ClusterOverview.LoadOf(region))));
 
     // The voter that a store can replace: not the leader, and on the fullest disk. 0 means none.
@@ -174,7 +197,7 @@ public static class BalanceScheduler
             Goal.OfMembers(region.Voters.Where(voter => voter != leaving).Append(next.Id), region.Learners),
             reason);
 
-    private static string ReasonOf(ClusterOverview overview, StoreLoad busiest, StoreLoad idlest) =>
-        $"{busiest.Store.Name} leads {busiest.Led} regions with {busiest.Requests - busiest.Led} requests/s, "
-        + $"and {idlest.Store.Name} {idlest.Led} with {idlest.Requests - idlest.Led}";
+    private static string ReasonOf(StoreLoad busiest, StoreLoad idlest) =>
+        $"{busiest.Store.Name} leads {busiest.Led} regions with {busiest.Requests} requests/s, "
+        + $"and {idlest.Store.Name} {idlest.Led} with {idlest.Requests}";
 }

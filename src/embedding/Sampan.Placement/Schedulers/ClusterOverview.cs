@@ -117,9 +117,9 @@ public sealed class ClusterOverview
     internal static long WeightOf(ReportedRegion region) =>
         region.Keys is null ? 0 : Math.Max(region.Bytes, RegionBytes);
 
-    /// <summary>The load by which a leader counts. Idle leaders are distributed too.</summary>
+    /// <summary>The load by which a leader counts; 0 if it is idle.</summary>
     internal static long LoadOf(ReportedRegion region) =>
-        region.Keys is null ? 0 : 1 + (region.RequestsPerSecond < IdleRequests ? 0 : region.RequestsPerSecond);
+        region.Keys is null || region.RequestsPerSecond < IdleRequests ? 0 : region.RequestsPerSecond;
 
     /// <summary>Whether a store can get a replica of a region now.</summary>
     internal bool CanTake(StoreLoad store, ReportedRegion region) =>

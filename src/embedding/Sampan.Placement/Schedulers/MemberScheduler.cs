@@ -75,6 +75,7 @@ public static class MemberScheduler
             .Where(store => overview.IsAvailable(store) && store.Id != region.Leader)
             .OrderByDescending(store => rule.AllowsLeaderIn(store.Store.Report.Zone))
             .ThenBy(store => store.Requests)
+            .ThenBy(store => store.Led)
             .FirstOrDefault();
         if (next is null || !(isDraining || rule.AllowsLeaderIn(next.Store.Report.Zone)))
         {

@@ -26,7 +26,7 @@ internal sealed class StoreLoad(KnownStore store, int zone, TimeSpan silence)
     /// <summary>The size of the replicas that it will lose. They are not part of <see cref="Bytes"/>.</summary>
     public long LeavingBytes { get; set; }
 
-    /// <summary>The load of the regions that it leads. Each counts as one request more than it has.</summary>
+    /// <summary>The load of the regions that it leads. Idle ones count as none.</summary>
     public long Requests { get; set; }
 
     /// <summary>How many regions with keys it leads.</summary>
