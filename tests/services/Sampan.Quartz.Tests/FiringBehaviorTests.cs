@@ -251,13 +251,13 @@ public sealed class FiringBehaviorTests(SharedStores stores)
             }
             else
             {
-                Assert.False(interrupted.Task.IsCompleted);
                 await program.Probe.NextAsync("CancelPrevious");
                 await interrupted.Task;
                 ends["CancelPrevious"].SetResult();
             }
 
             await UntilAsync(program, $"{policy}", TriggerState.None);
+            Assert.Equal(policy == OverlapPolicy.CancelPrevious, interrupted.Task.IsCompleted);
         }
 
         Assert.Equal(0, program.Probe.Waiting);
