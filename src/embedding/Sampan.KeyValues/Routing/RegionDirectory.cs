@@ -15,7 +15,8 @@ internal sealed class RegionDirectory : IRegionDirectory
     private readonly Func<GroupId, IGroupChannel> _open;
     private readonly CommandClient<PlacementState> _placement;
 
-    // The version of the latest routes. If two callers read at the same time, a route can be read twice.
+    // Guards the version of the latest routes. If two callers read at the same time, a route can be read twice.
+    private readonly Lock _gate = new();
     private ulong _since;
 
     /// <summary>A directory that opens channels to groups in this way.</summary>
@@ -34,7 +35,12 @@ internal sealed class RegionDirectory : IRegionDirectory
         bool wantsAll, ReadConsistency consistency, CancellationToken cancellation)
     {
         var routes = new List<RegionRoute>();
-        var since = wantsAll ? 0 : Interlocked.Read(ref _since);
+        ulong since;
+        lock (_gate)
+        {
+            since = wantsAll ? 0 : _since;
+        }
+
         while (true)
         {
             var changed = await _placement.ReadAsync(new ReadRoutes(since), consistency, cancellation)
@@ -44,7 +50,11 @@ internal sealed class RegionDirectory : IRegionDirectory
             since = changed.Version;
             if (changed.IsComplete)
             {
-                Interlocked.Exchange(ref _since, since);
+                lock (_gate)
+                {
+                    _since = since;
+                }
+
                 return routes;
             }
         }
