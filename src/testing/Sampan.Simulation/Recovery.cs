@@ -216,7 +216,19 @@ internal sealed class Recovery
             }
         }
 
-        return leader.Configuration.Members.ToArray().All(member => HasItsReplica(group, member));
+        leader.Configuration.TryGetMember(leader.Leader, out var leading);
+        return leader.Configuration.Members.ToArray()
+            .All(member => HasItsReplica(group, member) || Refuses(_world.StoreOf(member.Store), leading));
+    }
+
+    // The faults can end when a store with a new disk is replaced in only some groups. A store that has none of these,
+    // but others that still name the former incarnation, refuses it.
+    private static bool Refuses(SimulatedStore store, Member other)
+    {
+        var named = (store.Groups?.List() ?? []).SelectMany(group => group.Status.Configuration.Members.ToArray())
+            .Where(member => member.Store == other.Store && member.Incarnation.IsBound).ToArray();
+        return named.Length > 0 && other.Incarnation.IsBound
+            && Array.TrueForAll(named, member => member.Incarnation != other.Incarnation);
     }
 
     // Every member gets its incarnation and its replica, unless its store has lost the disk with that incarnation.
