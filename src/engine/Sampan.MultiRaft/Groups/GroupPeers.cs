@@ -20,7 +20,7 @@ internal sealed class GroupPeers
     private readonly Dictionary<ReplicaId, StoreId> _stores = [];
 
     // Members that have sent messages other than a question about membership. Each has an active replica.
-    private readonly HashSet<ReplicaId> _active = [];
+    private readonly Dictionary<ReplicaId, Member> _active = [];
 
     // Replicas that no local configuration names; their store is known only from their own messages.
     private readonly HashSet<ReplicaId> _unknown = [];
@@ -73,7 +73,10 @@ internal sealed class GroupPeers
 
         if (_active.Count > ActiveMax)
         {
-            _active.RemoveWhere(replica => !TryGetMember(replica, out _));
+            foreach (var former in _active.Keys.Where(replica => !TryGetMember(replica, out _)).ToArray())
+            {
+                _active.Remove(former);
+            }
         }
     }
 
@@ -135,10 +138,11 @@ internal sealed class GroupPeers
             return true;
         }
 
-        var hasReplica = _active.Contains(message.To);
+        var hasReplica = _active.TryGetValue(message.To, out var last);
         if (!TryGetMember(message.To, out var member))
         {
-            return hasReplica;
+            // A removed member gets its last commit index. On a new disk, that would create its replica again.
+            return hasReplica && (!view.Accepts(last.Store, out _) || view.MayTalk(in last));
         }
 
         return (hasReplica || (member.Incarnation.IsBound && !IsUncommittedLearner(message.To)))
@@ -178,7 +182,7 @@ internal sealed class GroupPeers
         // A replica that only asks whether it is a member may still wait for its activation.
         if (message.Kind != MessageKind.MembershipQuery)
         {
-            _active.Add(message.From);
+            _active[message.From] = member;
         }
 
         return true;
