@@ -96,6 +96,44 @@ public sealed class IdentityTableTests
     }
 
     [Fact]
+    public void A_removed_member_gets_no_messages_in_a_new_directory()
+    {
+        var (here, former, present) = (new TestStore(1, 100, 2), new TestStore(2, 100, 1), new TestStore(2, 200));
+        var removal = new Message
+        {
+            Kind = MessageKind.Append,
+            Group = _group,
+            From = _other,
+            To = new ReplicaId(1),
+            Term = 1,
+            Commit = 1,
+            Entries = [new Entry(EntryKind.Configuration, 1, 1, timeTicks: 1, ConfigurationCodec.Encode(Bound(here)))],
+        };
+        here.Commit(_group, Bound(here, former));
+        Assert.True(here.Meet(former));
+        var core = Core(Bound(here, former));
+        var peers = new GroupPeers(core);
+        var input = new PeerInput(new StoreConnection(former.Id, former.Boot, 1), StoreMessage.Of(removal), Bytes: 0);
+        Assert.True(peers.IsAccepted(input, here.Table.View));
+        core.Step(removal, Instant.Zero);
+        Assert.False(core.ConfigurationAt(core.CommitIndex).Configuration.Contains(_other));
+
+        var heartbeat = new Message
+        {
+            Kind = MessageKind.Heartbeat,
+            Group = _group,
+            From = removal.To,
+            To = _other,
+            Term = 1,
+        };
+        Assert.True(peers.MayBeSent(heartbeat, here.Table.View));
+        here.Table.Removed(_group);
+        here.Commit(new GroupId(9), Bound(here, present));
+        Assert.True(here.Meet(present));
+        Assert.False(peers.MayBeSent(heartbeat, here.Table.View));
+    }
+
+    [Fact]
     public void A_new_directory_that_one_group_means_is_reached_while_others_mean_the_lost_one()
     {
         var (here, former, present) = (new TestStore(1, 100), new TestStore(2, 100), new TestStore(2, 200));
