@@ -38,6 +38,47 @@ public sealed class InboxTableTests(Databases databases)
         Assert.Equal("70", await bank.ReadBalanceAsync());
     }
 
+    // PostgreSQL looks for the table, then for its row type, and then inserts both into its catalogs. The error depends
+    // on the step before which the other process commits. A test cannot pause between them, so a trigger reports it.
+    [PostgresFact]
+    public async Task Another_process_can_create_the_table_between_the_checks_of_PostgreSQL()
+    {
+        foreach (var error in new[] { "duplicate_table", "duplicate_object", "unique_violation" })
+        {
+            var bank = await databases.CreateAsync(Access.PostgresContext);
+            await bank.ExecuteAsync(
+                $"""
+                create function lose() returns event_trigger language plpgsql as $$ begin
+                    if not pg_try_advisory_xact_lock(1) then
+                        perform pg_advisory_xact_lock(1);
+                        raise {error};
+                    end if;
+                end $$;
+                create event trigger lose on ddl_command_start execute function lose();
+                """);
+            await using var other = bank.Connect();
+            await other.OpenAsync();
+            await using var transaction = await other.BeginTransactionAsync();
+            await using var create = other.CreateCommand();
+            create.CommandText = SagaInbox.CreateTableSql;
+            await create.ExecuteNonQueryAsync();
+
+            var call = bank.CallAsync(Bank.NewCall());
+            await bank.UntilOneWaitsAsync();
+            await transaction.CommitAsync();
+            Assert.Same(SagaAnswer.Done, await call);
+        }
+    }
+
+    [PostgresFact]
+    public async Task A_type_with_the_name_of_the_table_is_reported()
+    {
+        var bank = await databases.CreateAsync(Access.PostgresConnection);
+        await bank.ExecuteAsync("create domain sampan_inbox as text");
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => bank.CallAsync(Bank.NewCall()));
+        Assert.Equal("42710", Assert.IsType<PostgresException>(error.InnerException).SqlState);
+    }
+
     [PostgresFact]
     public async Task Without_the_right_to_create_a_table_the_error_has_the_commands()
     {

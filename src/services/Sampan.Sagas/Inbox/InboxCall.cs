@@ -17,6 +17,7 @@ internal sealed class InboxCall(SagaCall call)
 
     private bool _isTableMissing;
     private bool _wasTableCreated;
+    private DbException? _nameInUse;
 
     /// <summary>Executes a call by the transactions of a connection.</summary>
     public static async Task<SagaAnswer> ExecuteAsync(
@@ -91,6 +92,10 @@ internal sealed class InboxCall(SagaCall call)
         {
             _isTableMissing = true;
             return _again;
+        }
+        catch (DbException failure) when (_nameInUse is not null && InboxTable.IsMissing(failure))
+        {
+            throw InboxTable.Unusable(_nameInUse);
         }
         catch (DbException failure) when (InboxTable.IsForbidden(failure))
         {
@@ -172,15 +177,16 @@ internal sealed class InboxCall(SagaCall call)
             SagaAnswer.Refused($"The step {call.Step} was {state} by an earlier call."), MustCommit: false),
     };
 
-    private static async Task<InboxOutcome> CreateTableAsync(DbTransaction transaction)
+    private async Task<InboxOutcome> CreateTableAsync(DbTransaction transaction)
     {
         try
         {
             await InboxTable.CreateAsync(transaction).ConfigureAwait(false);
             return new InboxOutcome(Answer: null, MustCommit: true);
         }
-        catch (DbException failure) when (InboxTable.HasAppeared(failure))
+        catch (DbException failure) when (InboxTable.IsNameInUse(failure))
         {
+            _nameInUse = failure;
             return _again;
         }
         catch (DbException failure) when (!failure.IsTransient)

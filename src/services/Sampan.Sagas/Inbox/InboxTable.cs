@@ -79,8 +79,11 @@ internal static class InboxTable
         + $"{CreateSql} grant select, insert, update, delete on sampan_inbox to USER;",
         failure);
 
-    /// <summary>Whether the table could not be created because another process has just done so.</summary>
-    public static bool HasAppeared(DbException failure) => failure.SqlState is "23505" or "42P07";
+    /// <summary>
+    /// Whether the table could not be created because its name is in use: another process may have just created it.
+    /// PostgreSQL then finds the table, its row type, or a duplicate key in a catalog.
+    /// </summary>
+    public static bool IsNameInUse(DbException failure) => failure.SqlState is "42P07" or "42710" or "23505";
 
     /// <summary>Reads the clock of the database, and returns since when all rows exist.</summary>
     public static async Task<DateTime> ReadOldestAsync(DbTransaction transaction)
