@@ -45,39 +45,22 @@ internal sealed class RemovalQuery
         }
     }
 
-    /// <summary>
-    /// Whether a quorum of a configuration confirmed the removal. If a member was replaced on its store, the answer of
-    /// its successor counts: its committed log is at least as long.
-    /// </summary>
+    /// <summary>Whether a quorum of a configuration confirmed the removal.</summary>
     public bool IsConfirmedBy(Configuration configuration) =>
-        JointQuorum.Result(configuration, new Confirmations(this, configuration)) == VoteResult.Won;
+        JointQuorum.Result(configuration, new Confirmations(this, configuration, countAs: true)) == VoteResult.Won;
 
-    /// <summary>Whether a configuration has other voters than this replica, and all confirmed the removal.</summary>
-    public bool IsConfirmedByOthers(Configuration configuration, ReplicaId own)
-    {
-        var (confirmations, others) = (new Confirmations(this, configuration), 0);
-        foreach (var member in configuration.Members)
-        {
-            if (member.Replica != own && configuration.IsVoter(member.Replica))
-            {
-                others++;
-                if (!confirmations.TryGetVote(member.Replica, out _))
-                {
-                    return false;
-                }
-            }
-        }
+    /// <summary>Whether so many voters of a configuration confirmed it that the others are no quorum.</summary>
+    public bool IsConfirmedByHalfOf(Configuration configuration) =>
+        JointQuorum.Result(configuration, new Confirmations(this, configuration, countAs: false)) == VoteResult.Lost;
 
-        return others > 0;
-    }
-
-    private readonly struct Confirmations(RemovalQuery query, Configuration configuration) : IBallots
+    // If a member was replaced on its store, the answer of its successor counts: its committed log is at least as long.
+    private readonly struct Confirmations(RemovalQuery query, Configuration configuration, bool countAs) : IBallots
     {
         public bool TryGetVote(ReplicaId replica, out bool granted)
         {
-            granted = query._confirmed.Contains(replica)
+            granted = countAs;
+            return query._confirmed.Contains(replica)
                 || (configuration.TryGetMember(replica, out var member) && query._stores.Contains(member.Store));
-            return granted;
         }
     }
 }

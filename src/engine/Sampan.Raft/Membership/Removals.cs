@@ -237,17 +237,16 @@ internal sealed class Removals
     }
 
     /// <summary>
-    /// Whether a quorum confirmed the removal: of the configuration that lacks this replica, or of the committed
-    /// configuration that contains it. The second is needed because members added after the removal may not process its
-    /// messages (I-37). Each member reports what it has committed, so both quorums prove the same. If this
-    /// replica was one of two voters, the other one is enough: that quorum would need its own answer.
+    /// Whether the removal is confirmed: by a quorum of the configuration that lacks this replica, or by half of the
+    /// voters of the committed configuration that contains it. The second is needed because members added after the
+    /// removal may not process its messages (I-37). Each member reports what it has committed, so both prove the same.
+    /// Half is enough because this replica is one of those voters, and does not answer itself.
     /// </summary>
     private bool IsConfirmed(RemovalQuery query)
     {
         var known = _history.At(_log.Commit).Configuration;
         return query.IsConfirmedBy(query.Configuration)
-            || (known.Contains(_options.Replica)
-                && (query.IsConfirmedBy(known) || query.IsConfirmedByOthers(known, _options.Replica)));
+            || (known.Contains(_options.Replica) && query.IsConfirmedByHalfOf(known));
     }
 
     private void Ask()

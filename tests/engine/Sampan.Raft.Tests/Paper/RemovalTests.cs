@@ -240,17 +240,25 @@ public sealed class RemovalTests
 
     /// <summary>Stores that were added later may not process the messages of this replica.</summary>
     [Theory]
-    [InlineData(2, true)]
-    [InlineData(3, false)]
-    public void Of_two_voters_the_other_one_confirms_a_removal_C14(int voters, bool isRemoved)
+    [InlineData(2, 1)]
+    [InlineData(3, 2)]
+    [InlineData(4, 2)]
+    [InlineData(5, 3)]
+    [InlineData(6, 3)]
+    public void Half_of_its_own_voters_confirm_a_removal_C14(int voters, int needed)
     {
         var lone = new Lone(voters: voters);
         var own = Cluster.ConfigurationOf([.. Enumerable.Range(1, voters).Select(voter => (ulong)voter)]);
+        var later = Cluster.ConfigurationOf([2, 3, 4, 11, 12, 13, 14, 15, 16]);
         lone.Follow(2, 3, commit: 1, Mail.Change(3, 1, own));
-        lone.Deliver(Mail.Removed(6, 5, index: 7, Cluster.ConfigurationOf([2, 6, 7, 8])));
-        Assert.False(lone.Core.IsRemoved);
-        lone.Deliver(Mail.Removed(2, 5, index: 7, Cluster.ConfigurationOf([2, 6, 7, 8])));
-        Assert.Equal(isRemoved, lone.Core.IsRemoved);
+        lone.Deliver(Mail.Removed(11, 5, index: 7, later));
+        for (var voter = 2; voter < 2 + needed; voter++)
+        {
+            Assert.False(lone.Core.IsRemoved);
+            lone.Deliver(Mail.Removed((ulong)voter, 5, index: 7, later));
+        }
+
+        Assert.True(lone.Core.IsRemoved);
     }
 
     [Fact]
