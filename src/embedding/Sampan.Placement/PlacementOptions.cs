@@ -3,7 +3,7 @@ namespace Sampan.Placement;
 /// <summary>The thresholds of the schedulers.</summary>
 public sealed record PlacementOptions
 {
-    /// <summary>A larger region is split.</summary>
+    /// <summary>A larger region is split; while lost copies are replaced, one of twice the size.</summary>
     public long SplitBytes { get; init; } = 128L << 20;
 
     /// <summary>Two neighbors that are smaller together are merged.</summary>
@@ -31,7 +31,8 @@ public sealed record PlacementOptions
     public int FreePercent { get; init; } = 10;
 
     /// <summary>
-    /// How many regions at a time get new members on a store, and how many that it leads move keys.
+    /// How many regions at a time get new members on a store, and how many that it leads move keys. Twice as many
+    /// replace a lost copy.
     /// </summary>
     public int ChangesPerStoreMax { get; init; } = 2;
 

@@ -173,7 +173,7 @@ public sealed class SchedulerTests
             placement.Region(TestPlacement.Region(i, $"{i}..{i + 1}", [1, 2, 3]));
         }
 
-        placement.Apply(new RemoveStore(3));
+        placement.Apply(new DrainStore(3, IsDraining: true));
 
         Assert.NotNull(placement.Next());
         Assert.NotNull(placement.Next());
@@ -188,6 +188,40 @@ public sealed class SchedulerTests
         Assert.Null(placement.Next(MemberScheduler.FindNext));
         placement.Region(TestPlacement.Region(1, "1..2", [1, 2, 4])).Apply(new EndGoal(1, 1));
         Assert.StartsWith("3:", placement.Next(MemberScheduler.FindNext), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(3UL, 1UL, 2UL)]
+    [InlineData(1UL, 2UL)]
+    public void Four_regions_at_a_time_replace_a_lost_copy_on_a_store(params ulong[] voters)
+    {
+        var placement = Of(4);
+        for (var i = 1UL; i <= 5; i++)
+        {
+            placement.Region(TestPlacement.Region(i, $"{i}..{i + 1}", [.. voters.Order()]));
+        }
+
+        placement.Apply(new RemoveStore(3));
+
+        Assert.All(Enumerable.Range(0, 4), _ => Assert.NotNull(placement.Next(MemberScheduler.FindNext)));
+        Assert.Null(placement.Next(MemberScheduler.FindNext));
+    }
+
+    [Theory]
+    [InlineData(256, null)]
+    [InlineData(257, "2: move half of its bytes to region 3: it has 257 MiB, more than 256 MiB")]
+    public void Splits_by_size_wait_while_a_lost_copy_is_replaced(long mebibytes, string? decision)
+    {
+        var placement = Of(4);
+        placement.Region(TestPlacement.Region(1, "..m", [1, 2, 3]));
+        placement.Region(TestPlacement.Region(2, "m..", [1, 2, 4], mebibytes));
+        placement.Apply(new RemoveStore(3));
+        Assert.NotNull(placement.Next(MemberScheduler.FindNext));
+
+        Assert.Equal(decision, placement.Next(SplitScheduler.FindNext));
+
+        placement.Region(TestPlacement.Region(1, "..m", [1, 2, 4])).Apply(new EndGoal(1, 1));
+        Assert.Equal(decision is null, placement.Next(SplitScheduler.FindNext) is not null);
     }
 
     [Fact]

@@ -79,6 +79,9 @@ public sealed class ClusterOverview
     /// <summary>Whether at most a third of the stores are silent.</summary>
     internal bool MayReplaceSilent { get; }
 
+    /// <summary>Whether a region that has lost a copy is getting a new one.</summary>
+    internal bool IsRepairing { get; private set; }
+
     /// <summary>Regions that can get a goal now, by number, and their reports.</summary>
     internal IReadOnlyList<(KnownRegion Region, ReportedRegion Report)> FreeRegions => _free;
 
@@ -124,7 +127,7 @@ public sealed class ClusterOverview
     /// <summary>Whether a store can get a replica of a region now.</summary>
     internal bool CanTake(StoreLoad store, ReportedRegion region) =>
         IsAvailable(store)
-        && (region.Keys is null || store.Changes < Options.ChangesPerStoreMax)
+        && (region.Keys is null || store.Changes < Options.ChangesPerStoreMax * (LacksCopy(region) ? 2 : 1))
         && store.HasSpaceFor(region.Bytes, Options.FreePercent);
 
     /// <summary>
@@ -176,6 +179,9 @@ public sealed class ClusterOverview
         return coming.Any(id => Find(id) is not { } store || IsSilent(store));
     }
 
+    private bool LacksCopy(ReportedRegion region) =>
+        region.Voters.Count(voter => Find(voter) is { } store && !IsSilent(store)) < Rules.Find(region).Voters;
+
     private TimeSpan DelayAfter(int failures) => Options.RetryDelay * (1 << Math.Clamp(failures - 1, 0, 6));
 
     private void Add(KnownRegion region)
@@ -190,8 +196,10 @@ public sealed class ClusterOverview
             return;
         }
 
-        // A region that is merged moves to the stores of its target first.
         var goal = region.Goal;
+        IsRepairing |= goal?.Kind == GoalKind.Members && report.Keys is not null && LacksCopy(report);
+
+        // A region that is merged moves to the stores of its target first.
         var merged = goal?.Kind == GoalKind.Merge ? State.Regions.GetValueOrDefault(goal.Target)?.Report : null;
         var voters = goal?.Voters ?? merged?.Voters ?? report.Voters;
         var learners = goal?.Learners ?? merged?.Learners ?? report.Learners;

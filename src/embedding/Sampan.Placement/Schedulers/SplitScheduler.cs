@@ -94,6 +94,9 @@ public static class SplitScheduler
 
         // It keeps what it has, so it is split a bit earlier, and is not too large afterwards.
         var limit = region.GrowsAtEnd ? options.SplitBytes / 4 * 3 : options.SplitBytes;
+
+        // A split writes more than the repair of a region, and is less urgent.
+        limit *= overview.IsRepairing ? 2 : 1;
         return region.Bytes <= limit ? null : (
             region.GrowsAtEnd ? Goal.OfSplitAtEnd(0) : Goal.OfSplit(0),
             $"it has {(region.Bytes + (1 << 20) - 1) >> 20} MiB, more than {limit >> 20} MiB",
