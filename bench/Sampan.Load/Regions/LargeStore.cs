@@ -57,7 +57,7 @@ internal static class LargeStore
         await cluster.ShowDecisionsAsync().ConfigureAwait(false);
         var moved = (await ReadSentBytesAsync(run).ConfigureAwait(false) / 2 / keys.SizeBytes) - 1;
         var regions = (await cluster.ReadRegionsAsync().ConfigureAwait(false)).Count;
-        var (size, disk) = (keys.SizeBytes >> 20, cluster.DiskBytes >> 20);
+        var (size, disk) = (keys.SizeBytes >> 20, cluster.MeasureFiles(member: 0) >> 20);
         run.Note($"{size} MiB loaded at {rate:F0} MiB/s: {regions} regions, moves {moved:F2}x, {disk} MiB of files");
         return moved;
     }
@@ -77,24 +77,13 @@ internal static class LargeStore
         return bytes;
     }
 
-    // A member answers a linearizable read of a region when it has applied all of its entries.
     private static async Task<double> RestartAsync(RegionRun run, RegionCluster cluster, int member)
     {
         var regions = await cluster.ReadRegionsAsync().ConfigureAwait(false);
         cluster.Kill(member);
         var begin = run.Time.GetTimestamp();
         cluster.Start(member, isJoining: true);
-        using var client = new SampanClient(RegionCluster.AddressOf(member));
-        await cluster.WaitAsync(async () =>
-        {
-            foreach (var region in regions)
-            {
-                byte[] key = [.. region.Keys?.Start ?? [], 0];
-                await client.KeyValues().GetAsync(key, cancellation: run.Cancellation).ConfigureAwait(false);
-            }
-
-            return true;
-        }).ConfigureAwait(false);
+        await cluster.CatchUpAsync(member, regions).ConfigureAwait(false);
         return run.Time.GetElapsedTime(begin).TotalSeconds;
     }
 }

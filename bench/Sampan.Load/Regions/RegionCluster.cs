@@ -40,9 +40,10 @@ internal sealed class RegionCluster : IDisposable
     /// <summary>The most memory that one of the running members has had.</summary>
     public long PeakBytes => Running().Max(process => process.PeakWorkingSet64);
 
-    /// <summary>The size of the first member's files.</summary>
-    public long DiskBytes => new DirectoryInfo(Path.Combine(_path, "m0"))
-        .EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
+    /// <summary>Returns the size of a member's files, or of those in one of its folders.</summary>
+    public long MeasureFiles(int member, string folder = "") =>
+        new DirectoryInfo(Path.Combine(_path, $"m{member}", folder))
+            .EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
 
     /// <summary>Returns the address of a member for clients.</summary>
     public static string AddressOf(int member) =>
@@ -155,6 +156,21 @@ internal sealed class RegionCluster : IDisposable
             changed = regions.Any(region => region.Goal?.Kind == GoalKind.Split) ? _run.Time.GetTimestamp() : changed;
             return _run.Time.GetElapsedTime(changed) > TimeSpan.FromSeconds(12);
         });
+    }
+
+    /// <summary>Waits until a member answers a linearizable read of each region: it has applied all entries.</summary>
+    public async Task CatchUpAsync(int member, IReadOnlyList<ReportedRegion> regions)
+    {
+        using var client = new SampanClient(AddressOf(member));
+        foreach (var region in regions)
+        {
+            byte[] key = [.. region.Keys?.Start ?? [], 0];
+            await WaitAsync(async () =>
+            {
+                await client.KeyValues().GetAsync(key, cancellation: _run.Cancellation).ConfigureAwait(false);
+                return true;
+            }).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Shows the latest decisions as progress.</summary>

@@ -12,7 +12,7 @@ internal static class StoreLoss
     private const int Callers = 64;
     private const int Lost = 2;
 
-    /// <summary>Returns the rate from the kill until all regions have three voters again, and the latency.</summary>
+    /// <summary>Returns the rate from the kill until the new member has all regions, and the latency.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
         using var cluster = await RegionCluster.StartAsync(run, isPaused: false).ConfigureAwait(false);
@@ -33,6 +33,8 @@ internal static class StoreLoss
         // The new member answers from its own copies.
         using var client = new SampanClient(RegionCluster.AddressOf(Lost));
         var wrong = await keys.CountWrongAsync(client.KeyValues(), run.Cancellation).ConfigureAwait(false);
+        var (files, snapshots) = (cluster.MeasureFiles(Lost) >> 20, cluster.MeasureFiles(Lost, "snapshots") >> 20);
+        run.Note($"loss: after the scan, the new member has {files} MiB of files, {snapshots} of them in snapshots");
         return
         [
             new($"loss of a store with {run.LostMebibytes} MiB: copies", run.LostMebibytes / seconds, 30, "MiB/s")
@@ -58,6 +60,10 @@ internal static class StoreLoss
                 return stores.Except(before).Any()
                     && regions.All(region => region.Voters.Intersect(stores).Count() == RegionCluster.Members);
             }).ConfigureAwait(false);
+
+            // A member becomes a voter when it has the snapshot on its disk, and installs it afterwards.
+            await cluster.CatchUpAsync(Lost, await cluster.ReadRegionsAsync().ConfigureAwait(false))
+                .ConfigureAwait(false);
         }
     }
 }
