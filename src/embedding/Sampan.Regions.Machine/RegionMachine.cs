@@ -74,9 +74,10 @@ internal sealed class RegionMachine : IStateMachine
         }
 
         _state.AppliedIndex = context.LastIndex;
-        if (commands.Length > 0)
+        if (commands.Length > 0 || WrittenIndex > 0)
         {
-            // Without this condition, a store without keys would need a database.
+            // Without this condition, a store without keys would need a database. The index of other entries is stored
+            // too, because a snapshot stays on disk until its index is durable.
             Write();
         }
 

@@ -3,7 +3,8 @@ namespace Sampan.MultiRaft.Abstractions;
 /// <summary>
 /// A state machine that keeps its state on disk and reports how much of it is durable. The log is compacted up to that
 /// index without a snapshot. The whole state is written only if a follower needs it, or for
-/// <see cref="IRaftGroup.TakeSnapshotAsync"/>.
+/// <see cref="IRaftGroup.TakeSnapshotAsync"/>. A follower's copy is deleted soon after <see cref="DurableIndex"/> has
+/// reached it, there and on the leader.
 /// </summary>
 /// <remarks>
 /// <para>

@@ -26,6 +26,9 @@ internal sealed class ApplyQueue
     /// <summary>The index of the newest recorded snapshot, with or without the state; 0 if there is none.</summary>
     public ulong RecordedSnapshotIndex { get; set; }
 
+    /// <summary>The index of the last snapshot that a caller has requested. It keeps its state.</summary>
+    public ulong RequestedSnapshotIndex { get; set; }
+
     /// <summary>Only for an <see cref="IDurableStateMachine"/>: where its log can be compacted.</summary>
     public DurablePositions Positions { get; } = new();
 

@@ -255,7 +255,7 @@ internal sealed class ApplyWorker : IWorker
         queue.CompleteSnapshotIndex = snapshot.Last.Index;
         queue.RecordedSnapshotIndex = snapshot.Last.Index;
         queue.Positions.RemoveTo(snapshot.Last.Index);
-        _snapshotWorker.Installed(queue.Host.Group, snapshot.Last);
+        _snapshotWorker.Installed(queue, snapshot);
         Report(queue, entries: 0, bytes: 0);
     }
 

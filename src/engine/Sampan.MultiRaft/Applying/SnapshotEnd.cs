@@ -19,4 +19,7 @@ internal enum SnapshotEnd : byte
 
     /// <summary>A complete snapshot became unreadable and must be replaced.</summary>
     Unreadable = 4,
+
+    /// <summary>A snapshot with the state of a durable state machine is not being sent or installed.</summary>
+    Unused = 5,
 }

@@ -57,6 +57,18 @@ internal sealed class SnapshotTaker
                 queue.CompleteSnapshotIndex = 0;
                 queue.WantedSnapshotIndex = queue.Applied.Index;
                 break;
+            case SnapshotEnd.Unused when queue.IsFailed || work.SnapshotIndex == queue.RequestedSnapshotIndex:
+                _snapshotWorker.KeepState(queue, work.SnapshotIndex);
+                break;
+            case SnapshotEnd.Unused when !queue.IsSnapshotUnderWay && IsDurable(queue, work.SnapshotIndex):
+                // A member that needs the state later gets a new snapshot.
+                if (queue.CompleteSnapshotIndex == work.SnapshotIndex)
+                {
+                    queue.CompleteSnapshotIndex = 0;
+                }
+
+                _snapshotWorker.DropState(queue, work.SnapshotIndex);
+                break;
             default:
                 break;
         }
@@ -95,6 +107,15 @@ internal sealed class SnapshotTaker
         }
 
         return failure;
+    }
+
+    // If the call fails, the copy stays. The next compaction reports the failure.
+    private static bool IsDurable(ApplyQueue queue, ulong index)
+    {
+        var durableIndex = 0UL;
+        return queue.Machine is IDurableStateMachine machine
+            && MachineCall.Try(machine, durable => durableIndex = durable.DurableIndex) is null
+            && durableIndex >= index;
     }
 
     private static void Record(ApplyQueue queue, ApplyWork work)
@@ -207,6 +228,11 @@ internal sealed class SnapshotTaker
         queue.BytesSinceSnapshot = 0;
         queue.Positions.RemoveTo(queue.Applied.Index);
         queue.IsSnapshotUnderWay = true;
+        if (queue.SnapshotRequests.Count > 0)
+        {
+            queue.RequestedSnapshotIndex = queue.Applied.Index;
+        }
+
         _snapshotWorker.Take(new SnapshotJob(queue, writer, meta, queue.SnapshotRequests.ToArray()));
         queue.SnapshotRequests.Clear();
         return null;
@@ -216,6 +242,7 @@ internal sealed class SnapshotTaker
     {
         foreach (var request in queue.SnapshotRequests)
         {
+            queue.RequestedSnapshotIndex = queue.CompleteSnapshotIndex;
             request.Settle(_completions);
         }
 

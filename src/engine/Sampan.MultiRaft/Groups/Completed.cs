@@ -30,6 +30,9 @@ internal readonly record struct Completed
     /// <summary>A local snapshot that is durable and recorded in the log.</summary>
     public required TakenSnapshot? SnapshotTaken { get; init; }
 
+    /// <summary>The snapshots up to this index no longer contain the state; 0 if unchanged.</summary>
+    public required ulong DroppedStateIndex { get; init; }
+
     /// <summary>The new first index of the log; 0 if unchanged.</summary>
     public required ulong CompactedFirstIndex { get; init; }
 

@@ -19,6 +19,7 @@ internal sealed class CompletionSlot
     private long _appliedBytesReturned;
     private SnapshotMeta? _snapshotWritten;
     private TakenSnapshot? _snapshotTaken;
+    private ulong _droppedStateIndex;
     private ulong _compactedFirstIndex;
     private bool _hasSnapshotProgressed;
     private string? _failure;
@@ -48,7 +49,16 @@ internal sealed class CompletionSlot
     public void SnapshotWritten(SnapshotMeta meta) => _snapshotWritten = meta;
 
     /// <summary>A local snapshot is durable and recorded in the log.</summary>
-    public void SnapshotTaken(TakenSnapshot taken) => _snapshotTaken = taken;
+    public void SnapshotTaken(TakenSnapshot taken)
+    {
+        _snapshotTaken = taken;
+
+        // It can have the index of one whose state was dropped before.
+        _droppedStateIndex = taken.HasState ? 0 : _droppedStateIndex;
+    }
+
+    /// <summary>A snapshot without state has replaced the one at this index.</summary>
+    public void StateDropped(ulong index) => _droppedStateIndex = Math.Max(_droppedStateIndex, index);
 
     /// <summary>The compaction marker is durable.</summary>
     public void Compacted(ulong firstIndex) => _compactedFirstIndex = Math.Max(_compactedFirstIndex, firstIndex);
@@ -83,6 +93,7 @@ internal sealed class CompletionSlot
             Reads = _reads.Count == 0 ? [] : _reads.ToArray(),
             SnapshotWritten = _snapshotWritten,
             SnapshotTaken = _snapshotTaken,
+            DroppedStateIndex = _droppedStateIndex,
             CompactedFirstIndex = _compactedFirstIndex,
             SnapshotResults = _snapshotResults.Count == 0 ? [] : _snapshotResults.ToArray(),
             ReceivedSnapshots = _receivedSnapshots.Count == 0 ? [] : _receivedSnapshots.ToArray(),
@@ -99,6 +110,7 @@ internal sealed class CompletionSlot
         _appliedBytesReturned = 0;
         _snapshotWritten = null;
         _snapshotTaken = null;
+        _droppedStateIndex = 0;
         _compactedFirstIndex = 0;
         _hasSnapshotProgressed = false;
         _failure = null;

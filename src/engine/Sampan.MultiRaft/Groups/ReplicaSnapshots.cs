@@ -65,6 +65,11 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
             Record(taken);
         }
 
+        if (completed.DroppedStateIndex > 0)
+        {
+            _core.StateDurable(completed.DroppedStateIndex, completed.DroppedStateIndex + 1);
+        }
+
         foreach (var result in completed.SnapshotResults)
         {
             TakeResult(result);

@@ -17,6 +17,10 @@ internal sealed class SnapshotRegister
     /// <summary>Whether a snapshot is complete here and in use.</summary>
     public bool IsHere(GroupId group, LogId last) => _groups.TryGetValue(group, out var there) && there.Needs(last);
 
+    /// <summary>Whether a snapshot is one of the last two recorded ones, and has no other use.</summary>
+    public bool IsOnlyKept(GroupId group, LogId last) =>
+        _groups.TryGetValue(group, out var there) && there.Kept.Contains(last) && !there.IsInProgress(last);
+
     /// <summary>Number of accepted snapshots that are not installed yet.</summary>
     public int CountAccepted(GroupId group) => _groups.TryGetValue(group, out var there) ? there.Accepted.Count : 0;
 
@@ -115,7 +119,9 @@ internal sealed class SnapshotRegister
 
         public List<LogId> Accepted { get; } = [];
 
-        public bool Needs(LogId last) =>
-            Kept.Contains(last) || Written.Contains(last) || Received.Contains(last) || Accepted.Contains(last);
+        public bool Needs(LogId last) => Kept.Contains(last) || IsInProgress(last);
+
+        public bool IsInProgress(LogId last) =>
+            Written.Contains(last) || Received.Contains(last) || Accepted.Contains(last);
     }
 }

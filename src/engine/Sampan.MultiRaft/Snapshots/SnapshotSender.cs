@@ -63,6 +63,10 @@ internal sealed class SnapshotSender
     public void Cancel(ReplicaHost host, Message message) =>
         GiveUp(transfer => transfer.Host == host && ReferenceEquals(transfer.Message, message));
 
+    /// <summary>Whether a transfer of a group runs or waits.</summary>
+    public bool IsSending(GroupId group) =>
+        _running.Values.Concat(_waiting).Any(transfer => transfer.Host.Group == group);
+
     /// <summary>Ends the transfers of a deleted group.</summary>
     public void EndGroup(GroupId group) => GiveUp(transfer => transfer.Host.Group == group);
 

@@ -24,6 +24,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
     private readonly FullDisk _disk;
     private readonly SnapshotSender _sender;
     private readonly SnapshotReceiver _receiver;
+    private readonly StateCopies _copies;
 
     // Limited: one job per group, one transfer per replica and direction, and frames within the window.
     private readonly Mailbox<Mail> _mailbox = new();
@@ -55,6 +56,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         var frames = new TransferFrames(transport);
         _sender = new SnapshotSender(options, storage, frames, clock);
         _receiver = new SnapshotReceiver(options, storage, frames, clock, _register);
+        _copies = new StateCopies(storage, _register, _sender, options.ElectionTimeout);
     }
 
     /// <inheritdoc/>
@@ -87,7 +89,17 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
     public void NeedsNone(ApplyQueue queue) => Post(() => _disk.Forget(queue));
 
     /// <summary>Called by the apply worker: a received snapshot is installed.</summary>
-    public void Installed(GroupId group, LogId last) => Post(() => Delete(group, _register.Installed(group, last)));
+    public void Installed(ApplyQueue queue, SnapshotMeta snapshot) => Post(() =>
+    {
+        Delete(queue.Host.Group, _register.Installed(queue.Host.Group, snapshot.Last));
+        _copies.Add(queue, snapshot, _clock.Now);
+    });
+
+    /// <summary>Called by the apply worker: the state machine has made the state in a snapshot durable.</summary>
+    public void DropState(ApplyQueue queue, ulong index) => Post(() => _copies.Drop(queue, index));
+
+    /// <summary>Called by the apply worker: the state in a snapshot is needed until newer ones replace it.</summary>
+    public void KeepState(ApplyQueue queue, ulong index) => Post(() => _copies.Forget(queue, index));
 
     /// <summary>Called by the group worker: sends a snapshot.</summary>
     public void Send(ReplicaHost host, StoreId to, Message message) => Post(() => _sender.Begin(host, to, message));
@@ -179,11 +191,16 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
             _applyWorkers?.Enqueue(new ApplyWork(queue) { SnapshotEnd = SnapshotEnd.TryAgain });
         }
 
+        foreach (var work in _copies.TakeDue(_clock.Now))
+        {
+            _applyWorkers?.Enqueue(work);
+        }
+
         _receiver.Run();
         var sends = _sender.Run();
         return _jobs.Count > 0 || sends
             ? Instant.Zero
-            : Instant.Min(_disk.RetryAt, Instant.Min(_sender.NextDue, _receiver.NextDue));
+            : Instant.Min(Instant.Min(_disk.RetryAt, _copies.NextDue), Instant.Min(_sender.NextDue, _receiver.NextDue));
     }
 
     /// <summary>
@@ -306,6 +323,11 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
             job.Queue.Host.Slot,
             new TakenSnapshot(job.Meta, job.HasState),
             static (slot, taken) => slot.SnapshotTaken(taken));
+        if (job.HasState)
+        {
+            _copies.Add(job.Queue, job.Meta, _clock.Now);
+        }
+
         Succeeded(job);
     }
 
@@ -408,6 +430,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         }
 
         _disk.Forget(group);
+        _copies.Forget(group);
         _sender.EndGroup(group);
         _receiver.EndGroup(group, Removed);
     }

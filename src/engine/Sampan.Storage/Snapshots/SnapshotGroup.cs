@@ -203,12 +203,12 @@ internal sealed class SnapshotGroup
     }
 
     // Returns an unused name, so that a complete snapshot is never replaced, and two snapshots with the same index do
-    // not conflict.
+    // not conflict. It is higher than those of older copies, because the highest one counts after a crash.
     private SnapshotName NextName(ulong index)
     {
         EnsureDirectory();
         var taken = new HashSet<string>(_fileSystem.List(Path), StringComparer.Ordinal);
-        var name = SnapshotName.First(index);
+        var name = Array.FindLast(_published, stored => stored.Name.Index == index)?.Name ?? SnapshotName.First(index);
         while (taken.Contains(name.ToString()) || taken.Contains(name + SnapshotName.TemporarySuffix))
         {
             name = name.Next();

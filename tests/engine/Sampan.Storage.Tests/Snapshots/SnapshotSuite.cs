@@ -179,6 +179,19 @@ public abstract class SnapshotSuite
         Snapshot.AssertWhole(storage, Snapshot.Meta(10));
     }
 
+    /// <summary>If a crash leaves two, the higher one counts.</summary>
+    [Fact]
+    public void Each_replacement_of_a_snapshot_has_a_higher_number()
+    {
+        var storage = Snapshot.Storage(_files);
+        for (var i = 0; i < 3; i++)
+        {
+            Snapshot.Take(storage, Snapshot.Meta(10));
+        }
+
+        Assert.Equal(["10.3"], _files.List(Snapshot.Folder));
+    }
+
     [Fact]
     public void Snapshots_of_one_index_and_two_terms_live_side_by_side()
     {
