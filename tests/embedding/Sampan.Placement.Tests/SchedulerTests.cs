@@ -224,6 +224,50 @@ public sealed class SchedulerTests
         Assert.Equal(decision is null, placement.Next(SplitScheduler.FindNext) is not null);
     }
 
+    [Theory]
+    [InlineData(true, "1: change its members to a b d: c was removed")]
+    [InlineData(false, "1: move half of its bytes to region 3: it has 129 MiB, more than 128 MiB")]
+    public void Split_that_waits_for_a_lost_store_is_replaced(bool isRemoved, string decision)
+    {
+        var placement = Three(mebibytes: 129);
+        Assert.NotNull(placement.Next());
+        placement.Region(TestPlacement.Region(2, keys: null, [1, 2]));
+        Assert.Null(placement.Next());
+
+        _ = isRemoved ? placement.Apply(new RemoveStore(3)) : placement.Silent(3, minutes: 1);
+
+        Assert.Equal(decision, placement.Next());
+        Assert.Null(placement.Placement.State.Regions[2].Goal);
+        Assert.Null(placement.Next(SplitScheduler.FindNext));
+    }
+
+    [Fact]
+    public void Merge_that_waits_for_a_removed_store_does_not_delay_the_repair()
+    {
+        var placement = Of(4)
+            .Region(TestPlacement.Region(1, "..m", [1, 2, 4], mebibytes: 10))
+            .Region(TestPlacement.Region(2, "m..", [1, 2, 3], mebibytes: 20));
+        Assert.StartsWith("1: merge", placement.Next(MergeScheduler.FindNext), StringComparison.Ordinal);
+
+        placement.Apply(new RemoveStore(3));
+
+        Assert.Equal("2: change its members to a b d: c was removed", placement.Next());
+    }
+
+    [Theory]
+    [InlineData("..", 0)]
+    [InlineData("..m", 1)]
+    [InlineData("m..", 1)]
+    public void Empty_region_without_a_majority_matters_only_if_keys_are_missing(string others, int warnings)
+    {
+        var placement = Of(4)
+            .Region(TestPlacement.Region(1, others, [1, 2, 3]))
+            .Region(TestPlacement.Region(2, keys: null, [4]))
+            .Apply(new RemoveStore(4));
+
+        Assert.Equal(warnings, PlacementWarnings.Find(placement.Overview).Count);
+    }
+
     [Fact]
     public void Another_number_is_taken_if_a_new_region_is_not_created()
     {

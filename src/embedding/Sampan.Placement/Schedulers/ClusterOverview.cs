@@ -170,13 +170,21 @@ public sealed class ClusterOverview
     }
 
     // A store that shall get a member or the leader does not answer anymore, so another decision may replace this one.
+    // In a split, the target region gets the members.
     private bool IsStuck(Goal goal, ReportedRegion region)
     {
-        var coming = goal.Kind == GoalKind.Leader ? [goal.Leader]
-            : goal.Kind == GoalKind.Members
-                ? (goal.Voters ?? []).Concat(goal.Learners ?? []).Except(region.Voters).Except(region.Learners)
-            : [];
+        var target = State.Regions.GetValueOrDefault(goal.Target);
+        var coming = goal.Kind switch
+        {
+            GoalKind.Leader => [goal.Leader],
+            GoalKind.Members => Others(goal.Voters, goal.Learners),
+            GoalKind.Merge => Others(target?.Report?.Voters, target?.Report?.Learners),
+            _ => (target?.Goal?.Voters ?? []).Concat(target?.Goal?.Learners ?? []),
+        };
         return coming.Any(id => Find(id) is not { } store || IsSilent(store));
+
+        IEnumerable<ulong> Others(ulong[]? voters, ulong[]? learners) =>
+            (voters ?? []).Concat(learners ?? []).Except(region.Voters).Except(region.Learners);
     }
 
     private bool LacksCopy(ReportedRegion region) =>
@@ -186,7 +194,9 @@ public sealed class ClusterOverview
 
     private void Add(KnownRegion region)
     {
-        if (region.Goal is { Target: > 0 } move)
+        // The target region of a merge has keys, and may need the repair that the merge waits for.
+        if (region.Goal is { Target: > 0 } move
+            && !(move.Kind == GoalKind.Merge && region.Report is { } source && IsStuck(move, source)))
         {
             _targets.Add(move.Target);
         }

@@ -19,7 +19,7 @@ public static class PlacementWarnings
             return null;
         }
 
-        if (FindMissing(overview, region) is { } missing)
+        if (FindMissing(overview, region) is { } missing && MayHaveKeys(overview.State, region))
         {
             var isLost = region.Voters.Count(voter => overview.Find(voter) is not null) <= region.Voters.Length / 2;
             return $"region {region.Region} has no majority without {overview.State.NamesOf(missing)}; "
@@ -41,6 +41,21 @@ public static class PlacementWarnings
         return $"region {region.Region} has more than {overview.Options.SplitRequests} requests/s and cannot be split: "
             + (region.IsMedianKeyHot ? "half of them are for the key" : "keys stay together with")
             + $" {KeyText.Of(median)}";
+    }
+
+    // A region can get keys after its last report. Then another one moves them to it, or no longer reports them.
+    private static bool MayHaveKeys(PlacementState state, ReportedRegion region)
+    {
+        if (region.Keys is not null)
+        {
+            return true;
+        }
+
+        var reports = state.Regions.Values.Select(other => other.Report).OfType<ReportedRegion>().ToArray();
+        var ranges = reports.Select(other => other.Keys).OfType<KeyBounds>().ToArray();
+        var starts = ranges.Select(range => Convert.ToHexString(range.Start)).ToHashSet(StringComparer.Ordinal);
+        return reports.Any(other => other.MoveTarget == region.Region) || !starts.Contains(string.Empty)
+            || ranges.Any(range => range.End is { } end && !starts.Contains(Convert.ToHexString(end)));
     }
 
     // Returns the voters that do not answer; null if the others are a majority.
