@@ -100,6 +100,51 @@ public sealed class AgentTests
         Assert.InRange(Assert.Single(report?.Regions ?? []).RequestsPerSecond, 10, long.MaxValue);
     }
 
+    /// <summary>Otherwise the region would be split at its end again and again, each time by one chunk.</summary>
+    [Fact]
+    public async Task Region_grows_at_its_end_only_while_writes_ascend_there()
+    {
+        await using var cluster = await StartAsync(1);
+        var (store, second) = (cluster.Store(1), RegionNumber.ToGroup(2));
+        var options = new KeyValueOptions { Placement = new PlacementOptions { SplitBytes = 1 << 20 } };
+        var (keys, reporter) = (store.KeyValues(), new RegionReporter(store.Host, RegionsOf(store), options));
+        await keys.PutAsync("m", "value");
+
+        await AscendAsync("m", key => keys.GetAsync(key).AsTask());
+        Assert.False(GrowsAtEnd());
+
+        await AscendAsync("m", PutAsync);
+        Assert.True(GrowsAtEnd());
+
+        await store.Raft.CreateAsync(second, StoreHost.VotersOn([1]), CancellationToken.None);
+        var mover = new RegionMover(group => new RegionClient(new LocalChannel(group, store.Host), _late, store.Time));
+        var search = new ChunkSearch { IsAtEnd = true, BytesMax = 1 };
+        await mover.MoveNextAsync(_first, second, search, CancellationToken.None);
+        Assert.False(GrowsAtEnd());
+
+        await AscendAsync("a", PutAsync);
+        Assert.False(GrowsAtEnd());
+
+        Task PutAsync(string key) => keys.PutAsync(key, new byte[300]).AsTask();
+
+        bool GrowsAtEnd()
+        {
+            // RocksDB estimates the size of keys in memory by chance.
+            RegionsOf(store).Database.Flush();
+            var report = reporter.Next(new PlacementState(), led: [1], isRegular: true);
+            return Assert.Single(report?.Regions ?? []).GrowsAtEnd;
+        }
+
+        // Each 16th request is sampled, so the order within a smaller batch does not matter.
+        static async Task AscendAsync(string prefix, Func<string, Task> send)
+        {
+            foreach (var batch in Enumerable.Range(0, 1100).Chunk(8))
+            {
+                await Task.WhenAll(batch.Select(number => send($"{prefix}{number:0000}")));
+            }
+        }
+    }
+
     [Fact]
     public void Chunks_grow_until_slow_moves_have_caught_up()
     {

@@ -136,10 +136,16 @@ internal sealed class RegionReporter
             RequestsPerSecond = measured.PerSecond,
             MedianKey = measured.Load.MedianKey,
             IsMedianKeyHot = measured.Load.IsMedianKeyHot,
-            GrowsAtEnd = measured.Load.GrowsAtEnd,
+            GrowsAtEnd = isMeasured && IsNearEnd(group, report.Range, machine.AscendingKey),
             MoveTarget = report.Move is { } move ? RegionNumber.Of(move.Target) : 0,
         };
     }
+
+    // An import also writes ascending keys, but may do so before the end. A split there would not relieve the region.
+    private bool IsNearEnd(GroupId group, KeyRange? range, byte[]? key) =>
+        key is not null && range is { } keys && keys.Contains(key)
+        && SizeOf(group, keys.IsUnbounded ? KeyRange.From(key) : KeyRange.Between(key, keys.End))
+            <= _options.Placement.SplitBytes / 16;
 
     // Keys that have left the range count until a compaction, so they are excluded.
     private long SizeOf(GroupId group, KeyRange? range) =>

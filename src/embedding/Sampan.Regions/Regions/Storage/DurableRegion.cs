@@ -64,6 +64,18 @@ internal sealed class DurableRegion : IDurableStateMachine
         }
     }
 
+    /// <summary>The key of a recent write, if the keys of writes ascend; otherwise null. Any thread.</summary>
+    public byte[]? AscendingKey
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _load.AscendingKey;
+            }
+        }
+    }
+
     /// <summary>Returns the requests since the previous call. Any thread.</summary>
     public RegionLoad.Measured TakeLoad()
     {
@@ -89,6 +101,11 @@ internal sealed class DurableRegion : IDurableStateMachine
         lock (_gate)
         {
             _load.AddWrites(commands);
+            if (_machine.Report.Version != _report.Version)
+            {
+                _load.RangeChanged();
+            }
+
             _written = _machine.WrittenIndex;
             _report = _machine.Report;
         }

@@ -15,8 +15,15 @@ internal sealed class RegionLoad
     private long _requests;
     private int _next;
 
-    // How many samples in a row had a higher key than the one before.
+    // How many sampled writes in a row had a higher key than the one before, and the key of the last.
     private int _ascending;
+    private byte[] _written = [];
+
+    /// <summary>The key of a recent write, if the keys of writes ascend; otherwise null.</summary>
+    public byte[]? AscendingKey => _ascending >= SamplesMax ? _written : null;
+
+    /// <summary>The range has changed, so earlier writes do not show where the next ones will be.</summary>
+    public void RangeChanged() => _ascending = 0;
 
     /// <summary>Counts applied commands.</summary>
     public void AddWrites(ReadOnlySpan<Command> commands)
@@ -25,7 +32,9 @@ internal sealed class RegionLoad
         {
             if (_requests++ % SampleEvery == 0 && RegionFormat.FirstKeyOf(command.Payload) is { Length: > 0 } key)
             {
-                Add(key);
+                _ascending = key.Span.SequenceCompareTo(_written) > 0 ? Math.Min(_ascending + 1, SamplesMax) : 0;
+                _written = key.ToArray();
+                Add(_written);
             }
         }
     }
@@ -35,7 +44,7 @@ internal sealed class RegionLoad
     {
         if (_requests++ % SampleEvery == 0 && RegionFormat.KeyOfQuery(query) is { Length: > 0 } key)
         {
-            Add(key);
+            Add(key.ToArray());
         }
     }
 
@@ -48,23 +57,20 @@ internal sealed class RegionLoad
         var measured = new Measured(
             _requests,
             median,
-            median is not null && sorted.Count(key => key.AsSpan().SequenceEqual(median)) * 2 >= sorted.Length,
-            GrowsAtEnd: _ascending >= SamplesMax);
+            median is not null && sorted.Count(key => key.AsSpan().SequenceEqual(median)) * 2 >= sorted.Length);
         _requests = 0;
         return measured;
     }
 
-    private void Add(ReadOnlyMemory<byte> key)
+    private void Add(byte[] key)
     {
-        var last = _samples.Count == 0 ? [] : _samples[(_next + _samples.Count - 1) % _samples.Count];
-        _ascending = key.Span.SequenceCompareTo(last) > 0 ? _ascending + 1 : 0;
         if (_samples.Count < SamplesMax)
         {
-            _samples.Add(key.ToArray());
+            _samples.Add(key);
             return;
         }
 
-        _samples[_next] = key.ToArray();
+        _samples[_next] = key;
         _next = (_next + 1) % SamplesMax;
     }
 
@@ -72,6 +78,5 @@ internal sealed class RegionLoad
     /// <param name="Requests">The number of requests.</param>
     /// <param name="MedianKey">The median of the latest sampled keys; null if there are few.</param>
     /// <param name="IsMedianKeyHot">Whether at least half of the samples have this key.</param>
-    /// <param name="GrowsAtEnd">Whether each sampled key was higher than the one before.</param>
-    public readonly record struct Measured(long Requests, byte[]? MedianKey, bool IsMedianKeyHot, bool GrowsAtEnd);
+    public readonly record struct Measured(long Requests, byte[]? MedianKey, bool IsMedianKeyHot);
 }
