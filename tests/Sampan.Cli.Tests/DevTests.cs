@@ -83,6 +83,46 @@ public sealed class DevTests : IDisposable
         Assert.Equal((0, string.Empty), await again.EndAsync());
     }
 
+    /// <summary>The store runs again, but without its data it has no regions that it could hand over.</summary>
+    [Fact]
+    public async Task A_store_that_lost_its_data_is_removed_without_force()
+    {
+        using (var dev = Start(out _))
+        {
+            var first = (await StoresAsync(dev))[0].Endpoint;
+            await SucceedAsync(first, "kv", "put", "key", "value");
+            while (!(await SucceedAsync(first, "region", "list")).Contains("store1", StringComparison.Ordinal))
+            {
+                // The leader of the region reports it soon.
+            }
+
+            dev.Signal("-INT");
+            await dev.EndAsync();
+        }
+
+        Directory.Delete(Path.Combine(DataPath, "store1"), recursive: true);
+        using var again = Start(out _);
+        var endpoint = (await StoresAsync(again))[1].Endpoint;
+        await again.UntilAsync("^store1 lost its data, .*`sampan member remove store1` removes it");
+        await SucceedAsync(endpoint, "region", "list");
+        await SucceedAsync(endpoint, "member", "remove", "store1");
+        again.Signal("-INT");
+        await again.EndAsync();
+
+        // Groups may not have a leader yet. Each attempt waits for one.
+        static async Task<string> SucceedAsync(string endpoint, params string[] command)
+        {
+            var run = await CommandRun.OfAsync([.. command, "--endpoints", endpoint]);
+            for (var left = 20; run.Code != 0 && left > 0; left--)
+            {
+                run = await CommandRun.OfAsync([.. command, "--endpoints", endpoint]);
+            }
+
+            Assert.True(run.Code == 0, run.Error);
+            return run.Output;
+        }
+    }
+
     private static async Task<TResponse> CallAsync<TRequest, TResponse>(string endpoint, TRequest request)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()

@@ -81,7 +81,9 @@ internal sealed class MemberConnection
     public Task<int> RunClientAsync(ParseResult parsed, Func<SampanClient, Task<int>> run) =>
         KvConnection.RunAsync(parsed, Endpoints.Of(parsed, _endpoints), _user.Find(parsed), _tls, run);
 
-    /// <summary>Whether a member answers at one of its client URLs.</summary>
+    /// <summary>
+    /// Whether a member answers at one of its client URLs, and has a leader. One that lost its data has none.
+    /// </summary>
     public async Task<bool> IsRunningAsync(ParseResult parsed, Member member, CancellationToken cancellation)
     {
         foreach (var url in member.ClientURLs)
@@ -89,11 +91,11 @@ internal sealed class MemberConnection
             using var channel = GrpcClient.Connect(new Uri(url), ReceiveBytesMax, _tls.Open(parsed));
             try
             {
-                await channel.CallAsync<StatusRequest, StatusResponse>(
+                var status = await channel.CallAsync<StatusRequest, StatusResponse>(
                     new StatusRequest(),
                     new CallOptions([], (_time.GetUtcNow() + _probeTimeout).UtcDateTime, cancellation))
                     .ConfigureAwait(false);
-                return true;
+                return status.Leader != 0;
             }
             catch (RpcException exception) when (exception.StatusCode
                 is StatusCode.Unavailable or StatusCode.DeadlineExceeded)

@@ -122,9 +122,8 @@ internal sealed class DevText
         store.Process?.Id.ToString(CultureInfo.InvariantCulture) ?? string.Empty;
 
     private string ComplaintOf(DevStore store) => store.IsWiped
-        ? $"{store.Options.Name} lost its data, and the others refuse it. To start again without data, stop all "
-            + "stores and delete "
-            + _dataPath
+        ? $"{store.Options.Name} lost its data, and the others refuse it. `sampan member remove "
+            + $"{store.Options.Name}` removes it. To start again without data, stop all stores and delete {_dataPath}"
         : $"{store.Options.Name} is not active yet"
             + (store.StatusUpdate.Reason.Length > 0 ? $": {store.StatusUpdate.Reason}" : ".");
 
