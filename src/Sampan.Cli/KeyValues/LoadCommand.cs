@@ -43,12 +43,13 @@ internal static class LoadCommand
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async store =>
         {
             var (count, beginning) = (parsed.GetValue(keys), parsed.GetValue(prefix));
-            var value = new byte[parsed.GetValue(size)];
-            new Prng(1).Fill(value);
+            var (valueBytes, random) = (parsed.GetValue(size), new Prng(1));
             var progress = new KeyProgress(parsed.InvocationConfiguration.Error, count, new BootTimeProvider());
             var all = Enumerable.Range(0, count).Select(i =>
             {
                 var number = (i * Step % count).ToString("D10", CultureInfo.InvariantCulture);
+                var value = new byte[valueBytes];
+                random.Fill(value);
                 return ((Bytes)$"{beginning}{number}", (Bytes)value);
             });
             await progress.ShowAsync(KeyWriter.RunAsync(

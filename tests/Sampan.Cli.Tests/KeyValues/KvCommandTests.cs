@@ -59,6 +59,7 @@ public sealed class KvCommandTests : IDisposable
         Assert.StartsWith($"Saved {file}: 301 keys, ", await RunAsync("export", file));
         var lines = await File.ReadAllLinesAsync(file);
         Assert.Equal(("key\tvalue", "# 301 keys"), (lines[0], lines[^1]));
+        Assert.Equal(301, lines[..^1].Select(line => line.Split('\t')[1]).Distinct().Count());
         var saved = await CommandRun.OfAsync("snapshot", "save", $"{file}.db", "--endpoints", store.Endpoint);
         Assert.Contains("`sampan kv export` saves them", saved.Error, StringComparison.Ordinal);
 
