@@ -67,8 +67,10 @@ internal sealed class RegionChannel(SimulationWorld world, RegisterClients clien
                 RaftErrorCode.UnknownGroup, RequestOutcome.NotApplied, "no store accepts the request"));
         }
 
+        // Impatient callers are a fault too: in a slow cluster, their repetitions keep each answer from being in time.
+        var limit = world.Options.ElectionTimeout;
         world.PlanAfter(
-            world.Options.ElectionTimeout / (1 + prng.NextBelow(20)),
+            world.HaveFaultsStopped ? limit * 10 : limit / (1 + prng.NextBelow(20)),
             () => _ = !answer.Task.IsCompleted && answer.TrySetException(
                 new RaftException(RaftErrorCode.ConnectionLost, RequestOutcome.Unknown, "the store did not answer")));
         return new ValueTask<TAnswer>(answer.Task);
