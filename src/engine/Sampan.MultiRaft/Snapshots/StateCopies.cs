@@ -40,7 +40,7 @@ internal sealed class StateCopies(
     /// <summary>A group was deleted.</summary>
     public void Forget(GroupId group) => _copies.RemoveAll(copy => copy.Queue.Host.Group == group);
 
-    /// <summary>Returns the work that asks state machines whether they still need a copy. It is asked again.</summary>
+    /// <summary>Returns the work that checks the due copies. Those that stay are due again later.</summary>
     public IReadOnlyList<ApplyWork> TakeDue(Instant now)
     {
         if (now < NextDue)
