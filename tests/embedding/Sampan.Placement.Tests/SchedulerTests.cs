@@ -241,6 +241,18 @@ public sealed class SchedulerTests
         Assert.Null(placement.Next(SplitScheduler.FindNext));
     }
 
+    /// <summary>Each target region begins on the leader, so another one would wait too.</summary>
+    [Fact]
+    public void Split_whose_leader_is_silent_is_not_replaced()
+    {
+        var placement = Three(mebibytes: 129);
+        Assert.NotNull(placement.Next());
+
+        placement.Silent(1, minutes: 1);
+
+        Assert.Null(placement.Next());
+    }
+
     [Fact]
     public void Merge_that_waits_for_a_removed_store_does_not_delay_the_repair()
     {

@@ -170,7 +170,7 @@ public sealed class ClusterOverview
     }
 
     // A store that shall get a member or the leader does not answer anymore, so another decision may replace this one.
-    // In a split, the target region gets the members.
+    // In a split, the target region gets the members. Any other target region would need the leader too.
     private bool IsStuck(Goal goal, ReportedRegion region)
     {
         var target = State.Regions.GetValueOrDefault(goal.Target);
@@ -179,7 +179,7 @@ public sealed class ClusterOverview
             GoalKind.Leader => [goal.Leader],
             GoalKind.Members => Others(goal.Voters, goal.Learners),
             GoalKind.Merge => Others(target?.Report?.Voters, target?.Report?.Learners),
-            _ => (target?.Goal?.Voters ?? []).Concat(target?.Goal?.Learners ?? []),
+            _ => (target?.Goal?.Voters ?? []).Concat(target?.Goal?.Learners ?? []).Except([region.Leader]),
         };
         return coming.Any(id => Find(id) is not { } store || IsSilent(store));
 
