@@ -74,6 +74,11 @@ public sealed class SchedulerTests
             .Region(TestPlacement.Region(2, "m..t", [1, 2, 3], requests: 300))
             .Region(TestPlacement.Region(3, "t..", [2, 1], requests: 450))
             .Apply(Decide.For(TestPlacement.Region(3, "t..", [2, 1]), Goal.OfMembers([1, 2, 3], []), "test")),
+        ["equal regions that cannot be divided equally"] = () => Of(3)
+            .Region(TestPlacement.Region(1, "..g", [1, 2, 3], requests: 1020))
+            .Region(TestPlacement.Region(2, "g..m", [1, 2, 3], requests: 1030))
+            .Region(TestPlacement.Region(3, "m..t", [2, 1, 3], requests: 990))
+            .Region(TestPlacement.Region(4, "t..", [3, 1, 2], requests: 970)),
         ["one region has requests, the others none"] = () => Of(3)
             .Region(TestPlacement.Region(1, "..g", [1, 2, 3], requests: 112))
             .Region(TestPlacement.Region(2, "g..m", [1, 2, 3]))
@@ -143,6 +148,7 @@ public sealed class SchedulerTests
         "store without leaders gets a replica",
         "1: make b its leader: a leads 2 regions with 1200 requests/s, and b 1 with 0")]
     [InlineData("store without leaders gets a replica, and the others differ little", null)]
+    [InlineData("equal regions that cannot be divided equally", null)]
     [InlineData("one region has requests, the others none", null)]
     [InlineData(
         "one store has all idle leaders", "1: make c its leader: a leads 2 regions with 0 requests/s, and c 0 with 0")]

@@ -64,7 +64,7 @@ public static class BalanceScheduler
             foreach (var idlest in byLoad.Reverse().Where(store => busiest.Requests - store.Requests > allowed))
             {
                 var gap = busiest.Requests - idlest.Requests;
-                if (FindBest(led.Where(region => MayLead(overview, region, idlest)), gap) is { } best)
+                if (FindBest(led.Where(region => MayLead(overview, region, idlest)), gap, least) is { } best)
                 {
                     return Decide.For(best, Goal.OfLeader(idlest.Id), ReasonOf(busiest, idlest));
                 }
@@ -105,7 +105,7 @@ public static class BalanceScheduler
             var movable = overview.FreeRegions.Select(region => region.Report)
                 .Where(region => region.Keys is not null && region.Leader == busiest.Id)
                 .Where(region => IsAmongEmptiest(region) && FindLeaving(overview, region, idlest) != 0);
-            if (FindBest(movable, busiest.Requests - idlest.Requests) is { } best)
+            if (FindBest(movable, busiest.Requests - idlest.Requests, least) is { } best)
             {
                 var leaving = FindLeaving(overview, best, idlest);
                 return Replace(overview, best, leaving, idlest, ReasonOf(busiest, idlest));
@@ -160,9 +160,10 @@ public static class BalanceScheduler
         store.Changes == 0 && region.Voters.Contains(store.Id)
         && overview.Rules.Find(region).AllowsLeaderIn(store.Store.Report.Zone);
 
-    // Returns the region that makes two stores most equal; null if each one would only exchange their roles.
-    private static ReportedRegion? FindBest(IEnumerable<ReportedRegion> regions, long gap) => regions
-        .Where(region => ClusterOverview.LoadOf(region) is > 0 and var load && load < gap)
+    // Returns the region that makes two stores most equal; null if each one would only exchange their roles. Loads
+    // vary between measurements, so the other store must then have clearly less than the first one had.
+    private static ReportedRegion? FindBest(IEnumerable<ReportedRegion> regions, long gap, long least) => regions
+        .Where(region => ClusterOverview.LoadOf(region) is > 0 and var load && load + least <= gap)
         .MinBy(region => Math.Abs(gap - (2 * ClusterOverview.LoadOf(region))));
 
     // The voter that a store can replace: not the leader, and on the fullest disk. 0 means none.
