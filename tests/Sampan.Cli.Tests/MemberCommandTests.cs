@@ -31,6 +31,15 @@ public sealed class MemberCommandTests : IDisposable
         Assert.DoesNotContain("not started", await RunAsync(store, "list"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_member_that_has_not_started_is_named_by_its_ID_in_the_settings_of_the_next()
+    {
+        await using var store = await RunningStore.StartAsync(Path.Combine(_folder, "data"));
+        var id = IdIn(await RunAsync(store, "add", "d", "--learner", "--peer-urls", "http://127.0.0.1:1"));
+        var next = await RunAsync(store, "add", "e", "--peer-urls", "http://127.0.0.1:2");
+        Assert.Matches($"initial-cluster: (.*,)?{id}=http://127.0.0.1:1", next);
+    }
+
     [Theory]
     [InlineData("MEMBER is 'x'; it must be the name or the ID of one member: single (", "remove", "x")]
     [InlineData("The change was refused because too few voters would be left", "remove", "single")]

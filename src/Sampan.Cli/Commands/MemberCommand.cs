@@ -252,8 +252,7 @@ internal static class MemberCommand
     {
         var added = await calls.CallAsync<MemberAddRequest, MemberAddResponse>(
             new MemberAddRequest { PeerURLs = { urls }, IsLearner = isLearner }).ConfigureAwait(false);
-        var cluster = added.Members.SelectMany(member => member.PeerURLs.Select(url =>
-            $"{(member.ID == added.Member.ID ? name : member.Name)}={url}"));
+        var cluster = added.Members.SelectMany(member => member.PeerURLs.Select(url => $"{NameOf(member)}={url}"));
         return await SayAsync(
             console,
             $"""
@@ -263,6 +262,10 @@ internal static class MemberCommand
               initial-cluster: {string.Join(',', cluster)}
               initial-cluster-state: existing
             """).ConfigureAwait(false);
+
+        // A member has no name until it has started.
+        string NameOf(Member member) =>
+            member.ID == added.Member.ID ? name : member.Name.Length > 0 ? member.Name : Printing.Id(member.ID);
     }
 
     private static async Task<int> SayAsync(InvocationConfiguration console, string text)
