@@ -86,6 +86,19 @@ public sealed class StepTests
                 Region(2, 1, Three, moved, movedMebibytes)));
 
     [Theory]
+    [InlineData("n", "MoveChunk 2 at the end")]
+    [InlineData("m", "Reached")]
+    public void Split_ends_at_the_middle_although_the_old_region_seems_larger(string boundary, string step)
+    {
+        var region = new PresentRegion
+        {
+            Region = 1, Store = 1, Members = Three, Range = TestPlacement.Keys($"..{boundary}")?.Range,
+            Bytes = 120 << 20, MiddleKey = "m"u8.ToArray(),
+        };
+        Assert.Equal(step, Next(region, Goal.OfSplit(2), Region(2, 1, Three, $"{boundary}..", 64)));
+    }
+
+    [Theory]
     [InlineData("a/1/m", "MoveChunk 2 at the end")]
     [InlineData("a/1/", "Reached")]
     public void Split_does_not_end_within_keys_that_stay_together(string boundary, string step)

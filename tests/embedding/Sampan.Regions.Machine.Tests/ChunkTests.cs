@@ -1,3 +1,5 @@
+using System.Globalization;
+using Sampan.Base;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Tests.Fixture;
@@ -20,6 +22,27 @@ public sealed class ChunkTests
         Assert.Equal("d ..", Find(new ChunkSearch { IsAtEnd = true, FirstKey = Bytes("b") }));
         Assert.Equal("dd ..", Find(new ChunkSearch { IsAtEnd = true, FirstKey = Bytes("dd") }));
         Assert.Equal(".. c", Find(new ChunkSearch { MayEmptyRegion = true }));
+    }
+
+    [Theory]
+    [InlineData("", "k{0:D15}", "..")]
+    [InlineData("a", "tenant/with/a/long/name/{0:D4}/order", "..")]
+    [InlineData("k1", "k1{0:X3}", "k1..k2")]
+    public void Middle_of_a_range_has_half_of_its_size_before_it(string first, string format, string bounds)
+    {
+        var range = bounds.Split("..") is [{ Length: > 0 } start, var end] ? Range(start, end) : KeyRange.All;
+        var keys = Enumerable.Range(0, 1000).Select(key => string.Format(CultureInfo.InvariantCulture, format, key))
+            .Append(first).Select(Bytes).ToArray();
+        var middle = RangeMiddle.Find(range, part => keys.Count(key => part.Contains(key.Span)) * 100_000L);
+        Assert.NotNull(middle);
+        Assert.InRange(keys.Count(key => key.Span.SequenceCompareTo(middle) < 0), 484, 501);
+    }
+
+    [Fact]
+    public void Small_range_and_one_large_key_have_no_middle()
+    {
+        Assert.Null(RangeMiddle.Find(KeyRange.All, _ => 1 << 20));
+        Assert.Null(RangeMiddle.Find(KeyRange.All, part => part.Contains("m"u8) ? 100 << 20 : 0));
     }
 
     /// <summary>Otherwise a split would move a single key, or all of them.</summary>

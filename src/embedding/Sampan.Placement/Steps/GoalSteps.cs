@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
@@ -129,7 +130,7 @@ public static class GoalSteps
         var parts = new RuleTable(state.Rules).Find(keys.Start).KeepTogether;
         var isReached = goal.Key is { } key ? !keys.CanDivideAt(key)
             : target.Range is { } range && KeyGroups.MayBeginWith(range.Start.Span, parts)
-                && (goal.IsOneChunk || target.Bytes >= region.Bytes);
+                && (goal.IsOneChunk || target.Bytes >= region.Bytes || HasMiddle(range));
         return isReached ? new RegionStep { Kind = StepKind.Reached } : new RegionStep
         {
             Kind = StepKind.MoveChunk,
@@ -138,6 +139,9 @@ public static class GoalSteps
             FirstKey = goal.Key,
             KeepTogether = parts,
         };
+
+        // Only the size of the old region includes overwritten values, so by sizes alone too many keys would move.
+        bool HasMiddle(KeyRange range) => region.MiddleKey is { } middle && range.Contains(middle.Span);
     }
 
     private static RegionStep OfMerge(PlacementState state, PresentRegion region, Goal goal, PresentRegion? target)

@@ -23,6 +23,9 @@ public sealed class PresentRegion
     /// <summary>Its estimated size.</summary>
     public required long Bytes { get; init; }
 
+    /// <summary>The key that divided its size in halves when its split began; null if that is unknown.</summary>
+    public ReadOnlyMemory<byte>? MiddleKey { get; init; }
+
     /// <summary>Whether it has an open move.</summary>
     public bool HasOpenMove { get; init; }
 }

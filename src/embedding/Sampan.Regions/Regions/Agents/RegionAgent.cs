@@ -174,7 +174,9 @@ internal sealed class RegionAgent
     {
         try
         {
-            var series = new MoveSeries(_host.Time);
+            var isHalved = state.Regions.GetValueOrDefault(region)?.Goal is { Kind: GoalKind.Split, Key: null };
+            var middle = isHalved ? _reporter.FindMiddle(RegionNumber.ToGroup(region)) : null;
+            var series = new MoveSeries(_host.Time) { MiddleKey = middle };
             while (await StepAsync(region, state, series, stopping).ConfigureAwait(false))
             {
                 // Each step finds what remains.
@@ -210,7 +212,7 @@ internal sealed class RegionAgent
     {
         var group = RegionNumber.ToGroup(region);
         if (_host.Groups is not { } groups || !groups.TryGet(group, out var found) || !found.Status.IsLeader
-            || _reporter.Find(region) is not { } present)
+            || _reporter.Find(region, series.MiddleKey) is not { } present)
         {
             return false;
         }

@@ -6,6 +6,7 @@ using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.State;
 using Sampan.Placement.Steps;
+using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Storage;
 
@@ -65,7 +66,7 @@ internal sealed class RegionReporter
     }
 
     /// <summary>Returns a region as this store sees it now; null if it has no replica.</summary>
-    public PresentRegion? Find(ulong region)
+    public PresentRegion? Find(ulong region, byte[]? middleKey = null)
     {
         var group = RegionNumber.ToGroup(region);
         return _host.Groups?.TryGet(group, out var found) == true && _regions.Machines.Find(group) is { } machine
@@ -77,10 +78,16 @@ internal sealed class RegionReporter
                 Members = found.Status.Configuration,
                 Range = report.Range,
                 Bytes = SizeOf(group, report.Range),
+                MiddleKey = middleKey is null ? default(ReadOnlyMemory<byte>?) : middleKey,
                 HasOpenMove = report.Move is not null,
             }
             : null;
     }
+
+    /// <summary>Returns the key that divides a region in halves; null if it is unknown.</summary>
+    public byte[]? FindMiddle(GroupId group) => _regions.Machines.Find(group)?.Report.Range is { } range
+        ? RangeMiddle.Find(range, part => SizeOf(group, part))
+        : null;
 
     /// <summary>
     /// Returns the report that the placement group needs now; null if it knows everything.

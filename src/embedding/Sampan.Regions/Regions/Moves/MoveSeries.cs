@@ -18,6 +18,9 @@ internal sealed class MoveSeries(TimeProvider time)
     /// <summary>The move that the previous one has found; null if the next one must search.</summary>
     public OpenMove? Next { get; set; }
 
+    /// <summary>The key at which a split in halves ends; null if the sizes of both regions decide.</summary>
+    public byte[]? MiddleKey { get; init; }
+
     /// <summary>Returns the size of the next chunk: the smallest one by which the series keeps its speed.</summary>
     public int PlanBytes()
     {

@@ -1,0 +1,37 @@
+using Sampan.Base;
+
+namespace Sampan.Regions.Machine.Moves;
+
+/// <summary>Finds the key that divides a range in halves by estimates of sizes, without reading its keys.</summary>
+internal static class RangeMiddle
+{
+    private const int LengthMax = 256;
+
+    /// <summary>Returns the key; null if the range is too small for estimates, or no short key divides it.</summary>
+    public static byte[]? Find(KeyRange range, Func<KeyRange, long> sizeOf)
+    {
+        var total = sizeOf(range);
+        byte[] key = [];
+        while (total >= 8 * ChunkSearch.ChunkBytes && key.Length < LengthMax)
+        {
+            // Adds the highest byte before which at most half of the size is.
+            key = [.. key, 0];
+            for (var bit = 0x80; bit > 0; bit >>= 1)
+            {
+                key[^1] += (byte)bit;
+                key[^1] -= (byte)(SizeBefore(key) > total / 2 ? bit : 0);
+            }
+
+            if (SizeBefore(key) is var before && before >= (total / 2) - (total / 64))
+            {
+                return before <= total / 4 * 3 ? key : null;
+            }
+        }
+
+        return null;
+
+        long SizeBefore(byte[] end) => range.Contains(end) ? sizeOf(KeyRange.Between(range.Start, end))
+            : end.AsSpan().SequenceCompareTo(range.Start.Span) < 0 ? 0
+            : total;
+    }
+}
