@@ -65,7 +65,7 @@ internal sealed class RegionMachine : IStateMachine
     {
         for (var i = 0; i < commands.Length; i++)
         {
-            context.SetResult(i, Apply(commands[i]));
+            context.SetResult(i, Apply(commands[i], context.IsResultWanted(i)));
             _state.AppliedIndex = commands[i].Position.Index;
             if (_pending.SizeBytes > PendingBytesMax || _pending.HasUnseen)
             {
@@ -99,7 +99,7 @@ internal sealed class RegionMachine : IStateMachine
         WrittenIndex = _state.AppliedIndex;
     }
 
-    private byte[] Apply(in Command command)
+    private byte[] Apply(in Command command, bool isResultWanted)
     {
         var bytes = command.Payload;
         if (RequestFormat.IsOpen(bytes.Span))
@@ -123,7 +123,7 @@ internal sealed class RegionMachine : IStateMachine
         var body = RegionFormat.BodyOf(part);
         return (RegionCommandKind)kind switch
         {
-            RegionCommandKind.Write => ApplyWrite(position, command.TimeTicks, body),
+            RegionCommandKind.Write => ApplyWrite(position, command.TimeTicks, body, isResultWanted),
             RegionCommandKind.PrepareMove => _moves.Prepare(_state, body).Encode(),
             RegionCommandKind.Ingest => MovesAfterWrite().Ingest(_state, body).Encode(),
             RegionCommandKind.AbortMove => _moves.Abort(body).Encode(),
@@ -134,7 +134,7 @@ internal sealed class RegionMachine : IStateMachine
         };
     }
 
-    private byte[] ApplyWrite(in SessionPosition position, long timeTicks, ReadOnlyMemory<byte> body)
+    private byte[] ApplyWrite(in SessionPosition position, long timeTicks, ReadOnlyMemory<byte> body, bool isWanted)
     {
         if (_sessions.Begin(position, timeTicks) is { } known)
         {
@@ -143,9 +143,9 @@ internal sealed class RegionMachine : IStateMachine
 
         // NotHere is stored like any other result. Otherwise a late copy of the command could take effect here after
         // the keys have returned, and its caller has sent it to another region.
-        var result = _writer.Run(_state, body).Encode();
+        var result = _writer.Run(_state, body);
         _sessions.End(position, result);
-        return result;
+        return isWanted ? result.Encode() : [];
     }
 
     // Nothing may be pending before a whole chunk is added or deleted.
@@ -157,6 +157,7 @@ internal sealed class RegionMachine : IStateMachine
 
     private void Write()
     {
+        _sessions.Store();
         _pending.Put(_keys.State, _state.Encode());
         _pending.Write();
         WrittenIndex = _state.AppliedIndex;

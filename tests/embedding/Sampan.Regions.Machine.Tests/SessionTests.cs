@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Json;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
@@ -65,6 +66,90 @@ public sealed class SessionTests
     }
 
     [Fact]
+    public void Results_of_puts_need_no_records_unless_they_arrive_in_much_disorder()
+    {
+        _region.ApplyAll([.. Enumerable.Range(1, 500).Select(number => PutAt(number))]);
+        Assert.Equal(0, ResultBytes());
+        _region.ApplyAll([.. Enumerable.Range(501, 500).Reverse().Select(number => PutAt(number))]);
+        Assert.NotEqual(0, ResultBytes());
+        Assert.InRange(_region.Storage.EstimateBytes(new RegionKeys(_region.Id).AllSessions), 32, 1000);
+        Assert.All(Enumerable.Range(1, 1000), number => Assert.Equal(
+            (ulong)(number <= 500 ? number : 1501 - number), Decode(_region.Apply(PutAt(number))).Revision));
+
+        ReadOnlyMemory<byte> PutAt(int number) => _region.At((ulong)number, 1, Put(Bytes("a"), Bytes("x")));
+    }
+
+    /// <summary>
+    /// Commands of three sessions arrive in any order and several times. One replica applies them in batches, and
+    /// another one by one.
+    /// </summary>
+    [Theory]
+    [InlineData(1UL, 3)]
+    [InlineData(2UL, 20)]
+    [InlineData(3UL, 200)]
+    public void Each_command_has_one_result_in_any_order_and_any_batches(ulong seed, int open)
+    {
+        var (random, single) = (new Prng(seed), new TestRegion(1, hasAllKeys: true));
+        ulong[] sessions = [_region.Session, Open(), Open()];
+        var known = new Dictionary<(ulong Session, ulong Sequence), byte[]>();
+        for (var unanswered = 1UL; unanswered < 300; unanswered += random.NextBelow(4UL))
+        {
+            var positions = Enumerable.Range(0, random.NextBetween(1, 40)).Select(_ => new SessionPosition(
+                sessions[random.NextBelow(3)], unanswered + random.NextBelow((ulong)open), unanswered)).ToArray();
+            var commands = Array.ConvertAll(positions, CommandAt);
+            var results = _region.ApplyAll(commands);
+            Assert.Equal(results, Array.ConvertAll(commands, single.Apply));
+            foreach (var (position, result) in positions.Zip(results))
+            {
+                known.TryAdd((position.Session, position.Sequence), result);
+                Assert.Equal(known[(position.Session, position.Sequence)], result);
+                Assert.Equal(result, _region.Answer(RequestFormat.EncodeResultQuery(position)));
+            }
+        }
+
+        var done = known.Values.Count(result => Decode(result).Status == RegionStatus.Done);
+        Assert.InRange(done, known.Count / 2, known.Count - 1);
+        Assert.Equal((ulong)done, _region.Machine.Report.Revision);
+        Assert.Equal(MemorySnapshot.Of(single.Machine).Bytes, MemorySnapshot.Of(_region.Machine).Bytes);
+
+        ulong Open()
+        {
+            single.Apply(RequestFormat.EncodeOpen());
+            return RequestFormat.ReadOpened(_region.Apply(RequestFormat.EncodeOpen()));
+        }
+
+        static ReadOnlyMemory<byte> CommandAt(SessionPosition position)
+        {
+            var put = Put(Bytes($"{position.Sequence % 7}"), Bytes($"{position.Session}/{position.Sequence}"));
+            var command = (position.Sequence % 8) switch
+            {
+                0 => RegionFormat.Write(put.ReturnPrevious()),
+                1 => RegionFormat.Write(put, put.IfAbsent()),
+                _ => RegionFormat.Write(put),
+            };
+            RequestFormat.Place(command, position);
+            return command;
+        }
+    }
+
+    /// <summary>
+    /// Format 2 with a session, in which commands 1, 2 and 4 have put the key "a". Never change these bytes.
+    /// </summary>
+    [Fact]
+    public void Stored_session_of_format_2_has_its_results()
+    {
+        const string Snapshot =
+            "3300000002000000000000000001000000000000000000000002000000000100000000000000030000000000000000000000"
+            + "0000000000090000000100000000000000015000000000000000000000000100000000000000040000000000000000000000"
+            + "0000000001000000000000000100000000000000020000000000000004000000000000000300000000000000010000000000"
+            + "000002000000046109000000030000000000000078";
+        _region.Machine.Install(new MemorySnapshot(Convert.FromHexString(Snapshot), index: 1));
+        Assert.Equal([1UL, 2, 3], ((ulong[])[1, 2, 4]).Select(number => Decode(ResultOf(number)).Revision));
+        Assert.Equal([(byte)ResultKind.NotApplied], ResultOf(3));
+        Assert.Equal("x", _region.Get("a"));
+    }
+
+    [Fact]
     public void Large_result_is_deleted_when_it_is_answered()
     {
         var large = Put(Bytes("a"), new byte[100_000]).ReturnPrevious();
@@ -103,7 +188,7 @@ public sealed class SessionTests
         {
             _region.TimeTicks += SessionTable.Lifetime.Ticks / 10;
             var session = RequestFormat.ReadOpened(_region.Apply(RequestFormat.EncodeOpen()));
-            var command = RegionFormat.Write(Put(Bytes("a"), Bytes("x")));
+            var command = RegionFormat.Write(Put(Bytes("a"), Bytes("x")).ReturnPrevious());
             RequestFormat.Place(command, new SessionPosition(session, 1, 1));
             _region.Apply(command);
         }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using Sampan.Base;
 
@@ -7,33 +6,32 @@ namespace Sampan.Regions.Machine.Format;
 /// <summary>Writes fields one after the other, in the format that <see cref="ByteReader"/> reads.</summary>
 internal sealed class ByteWriter
 {
-    private readonly ArrayBufferWriter<byte> _bytes = new();
+    private byte[] _bytes = new byte[64];
+    private int _length;
 
     /// <summary>What was written.</summary>
-    public ReadOnlySpan<byte> Written => _bytes.WrittenSpan;
+    public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _length);
 
     /// <summary>Writes one byte.</summary>
-    public void Byte(byte value) => _bytes.Write([value]);
+    public void Byte(byte value) => Take(1)[0] = value;
 
     /// <summary>Writes 4 bytes.</summary>
-    public void Int32(int value)
-    {
-        BinaryPrimitives.WriteInt32LittleEndian(_bytes.GetSpan(4), value);
-        _bytes.Advance(4);
-    }
+    public void Int32(int value) => BinaryPrimitives.WriteInt32LittleEndian(Take(4), value);
 
-    /// <summary>Writes 8 bytes.</summary>
-    public void UInt64(ulong value)
+    /// <summary>Writes 8 bytes for each number.</summary>
+    public void UInt64(params ReadOnlySpan<ulong> values)
     {
-        BinaryPrimitives.WriteUInt64LittleEndian(_bytes.GetSpan(8), value);
-        _bytes.Advance(8);
+        foreach (var value in values)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
+        }
     }
 
     /// <summary>Writes a length (4) and these bytes.</summary>
     public void Bytes(ReadOnlySpan<byte> value)
     {
         Int32(value.Length);
-        _bytes.Write(value);
+        value.CopyTo(Take(value.Length));
     }
 
     /// <summary>
@@ -56,8 +54,20 @@ internal sealed class ByteWriter
     }
 
     /// <summary>Begins again, with the same memory.</summary>
-    public void Clear() => _bytes.ResetWrittenCount();
+    public void Clear() => _length = 0;
 
     /// <summary>Returns a copy of what was written.</summary>
-    public byte[] ToArray() => _bytes.WrittenSpan.ToArray();
+    public byte[] ToArray() => Written.ToArray();
+
+    private Span<byte> Take(int length)
+    {
+        _length += length;
+        if (_length > _bytes.Length)
+        {
+            // Short fields often follow a long one.
+            Array.Resize(ref _bytes, Math.Max(_length + 32, _bytes.Length * 2));
+        }
+
+        return _bytes.AsSpan(_length - length, length);
+    }
 }

@@ -66,8 +66,7 @@ internal static class RegionFormat
     public static Memory<byte> AbortMove(GroupId source, ulong version)
     {
         var body = new ByteWriter();
-        body.UInt64(source.Value);
-        body.UInt64(version);
+        body.UInt64(source.Value, version);
         return Command(RegionCommandKind.AbortMove, body);
     }
 

@@ -19,9 +19,7 @@ internal readonly record struct RegionReport(
     public void WriteTo(ByteWriter writer)
     {
         writer.Range(Range);
-        writer.UInt64(Version);
-        writer.UInt64(Revision);
-        writer.UInt64(LastTarget.Value);
+        writer.UInt64(Version, Revision, LastTarget.Value);
         writer.Byte(Move is null ? (byte)0 : (byte)1);
         Move?.WriteTo(writer);
     }

@@ -7,6 +7,8 @@ namespace Sampan.Regions.Machine.Format;
 /// <summary>The result of a command or query. Fields that do not belong to it are empty.</summary>
 internal sealed class RegionResult
 {
+    private static readonly FoundKey[] _nothingFound = [default];
+
     /// <summary>The outcome.</summary>
     public required RegionStatus Status { get; init; }
 
@@ -30,6 +32,13 @@ internal sealed class RegionResult
 
     /// <summary>What the target region recorded for the source region.</summary>
     public MoveOutcome? Outcome { get; init; }
+
+    /// <summary>Whether it comes from <see cref="OfRevision"/>.</summary>
+    public bool IsRevision => ReferenceEquals(Found, _nothingFound);
+
+    /// <summary>The result of a write with one operation that has found nothing.</summary>
+    public static RegionResult OfRevision(ulong revision) =>
+        new() { Status = RegionStatus.Done, Revision = revision, Found = _nothingFound };
 
     /// <summary>
     /// Encodes it: <see cref="ResultKind.Value"/> (1), version (1), status (1), revision (8), failed operation (4),

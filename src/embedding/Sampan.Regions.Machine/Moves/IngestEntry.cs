@@ -51,10 +51,7 @@ internal sealed class IngestEntry
     {
         var content = new ByteWriter();
         content.Int32(0); // The place of the CRC.
-        content.UInt64(source.Value);
-        content.UInt64(move.Target.Value);
-        content.UInt64(move.Version);
-        content.UInt64(revision);
+        content.UInt64(source.Value, move.Target.Value, move.Version, revision);
         content.Range(move.Chunk);
         using var cursor = view?.Scan(keys.Range(move.Chunk));
         while (cursor?.Next() == true)

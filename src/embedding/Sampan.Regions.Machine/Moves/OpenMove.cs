@@ -15,8 +15,7 @@ internal readonly record struct OpenMove(GroupId Target, ulong Version, KeyRange
     /// <summary>Writes target region (8), version (8), chunk.</summary>
     public void WriteTo(ByteWriter writer)
     {
-        writer.UInt64(Target.Value);
-        writer.UInt64(Version);
+        writer.UInt64(Target.Value, Version);
         writer.Range(Chunk);
     }
 

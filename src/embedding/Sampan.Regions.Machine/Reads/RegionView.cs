@@ -187,12 +187,14 @@ internal sealed class RegionView : IAnswer
 
     private byte[] ResultOf(in SessionPosition position)
     {
-        if (!_view.TryRead(_keys.Session(position.Session), out var session))
+        if (!_view.TryRead(_keys.Session(position.Session), out var bytes))
         {
             return [(byte)ResultKind.UnknownSession];
         }
 
-        return position.Sequence < StoredSession.Decode(session).Unanswered ? [(byte)ResultKind.Forgotten]
+        var session = StoredSession.Decode(bytes);
+        return position.Sequence < session.Unanswered ? [(byte)ResultKind.Forgotten]
+            : session.FindResult(position.Sequence) is { } result ? result
             : _view.TryRead(_keys.Result(position.Session, position.Sequence), out var stored)
                 && RegionSessions.IsOf(stored, position.Sequence) ? stored[8..].ToArray()
             : [(byte)ResultKind.NotApplied];

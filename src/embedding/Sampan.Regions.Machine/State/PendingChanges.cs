@@ -11,16 +11,18 @@ internal sealed class PendingChanges
 {
     // A store has many regions, so none keeps the memory of a large batch.
     private const int KeptBytes = 16 * 1024;
-    private const int KeptChanges = 256;
+    private const int KeptChanges = 512;
 
     private readonly IRegionStorage _storage;
     private StorageBatch _batch = new();
 
-    // The new value of each changed key; null if it is deleted.
-    private readonly SortedDictionary<byte[], ReadOnlyMemory<byte>?> _changed = new(new ByteOrder());
+    // All changes in their order. The value is null if the key is deleted.
+    private readonly List<(byte[] Key, ReadOnlyMemory<byte>? Value, int Position)> _changes = [];
 
-    // What the current command replaced in the table above.
-    private readonly List<(byte[] Key, bool IsChanged, ReadOnlyMemory<byte>? Value)> _replaced = [];
+    // The new value of each key, from the first changes. Only reads fill it, because most batches have none.
+    private readonly SortedDictionary<byte[], ReadOnlyMemory<byte>?> _index = new(new ByteOrder());
+    private int _indexed;
+    private int _begun;
 
     /// <summary>No changes of this storage.</summary>
     public PendingChanges(IRegionStorage storage) => _storage = storage;
@@ -32,31 +34,15 @@ internal sealed class PendingChanges
     public bool HasUnseen => _batch.Count > 0;
 
     /// <summary>Begins a part that <see cref="Undo"/> can undo.</summary>
-    public void Begin() => _replaced.Clear();
+    public void Begin() => _begun = _changes.Count;
 
     /// <summary>Undoes everything since <see cref="Begin"/>.</summary>
-    public void Undo()
-    {
-        for (var i = _replaced.Count - 1; i >= 0; i--)
-        {
-            var (key, isChanged, value) = _replaced[i];
-            if (isChanged)
-            {
-                _changed[key] = value;
-            }
-            else
-            {
-                _changed.Remove(key);
-            }
-        }
-
-        _replaced.Clear();
-    }
+    public void Undo() => Truncate(_begun);
 
     /// <summary>Finds the value of a key.</summary>
     public bool TryRead(byte[] key, out ReadOnlyMemory<byte> value)
     {
-        if (!_changed.TryGetValue(key, out var changed))
+        if (!Index().TryGetValue(key, out var changed))
         {
             return _storage.TryRead(key, out value);
         }
@@ -75,7 +61,7 @@ internal sealed class PendingChanges
     public List<byte[]> Find(in KeyRange range, int keysMax)
     {
         var found = new SortedSet<byte[]>(new ByteOrder());
-        foreach (var (key, value) in _changed)
+        foreach (var (key, value) in Index())
         {
             if (value is not null && range.Contains(key))
             {
@@ -88,7 +74,7 @@ internal sealed class PendingChanges
         for (var left = keysMax; left > 0 && cursor.Next();)
         {
             var key = cursor.Key.ToArray();
-            if (!_changed.ContainsKey(key))
+            if (!_index.ContainsKey(key))
             {
                 found.Add(key);
                 left--;
@@ -103,14 +89,14 @@ internal sealed class PendingChanges
     /// </summary>
     public void DeleteRange(in KeyRange range)
     {
-        Invariant.Holds(_changed.Count == 0);
+        Invariant.Holds(_changes.Count == 0);
         _batch.DeleteRange(range);
     }
 
     /// <summary>Adds the keys of a chunk, under the same conditions as <see cref="DeleteRange"/>.</summary>
     public void PutChunk(RegionKeys keys, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)> chunk)
     {
-        Invariant.Holds(_changed.Count == 0);
+        Invariant.Holds(_changes.Count == 0);
         _batch.Reserve(chunk.Sum(one => RegionKeys.PrefixBytes + one.Key.Length + one.Value.Length) + KeptBytes);
         foreach (var (key, value) in chunk)
         {
@@ -121,8 +107,12 @@ internal sealed class PendingChanges
     /// <summary>Writes everything to the storage, as a whole.</summary>
     public void Write()
     {
+        // The storage finds the place of a key faster if it is near the previous one.
+        _changes.Sort(static (one, other) =>
+            one.Key.AsSpan().SequenceCompareTo(other.Key) is var order and not 0 ? order
+            : one.Position - other.Position);
         _batch.Reserve((int)SizeBytes);
-        foreach (var (key, value) in _changed)
+        foreach (var (key, value, _) in _changes)
         {
             if (value is { } some)
             {
@@ -135,13 +125,12 @@ internal sealed class PendingChanges
         }
 
         _storage.Write(_batch);
-        _changed.Clear();
-        _replaced.Clear();
+        Truncate(0);
         SizeBytes = 0;
-        if (_batch.SizeBytes > KeptBytes || _replaced.Capacity > KeptChanges)
+        if (_batch.SizeBytes > KeptBytes || _changes.Capacity > KeptChanges)
         {
             _batch = new StorageBatch();
-            _replaced.Capacity = 0;
+            _changes.Capacity = 0;
         }
 
         _batch.Clear();
@@ -149,9 +138,27 @@ internal sealed class PendingChanges
 
     private void Change(byte[] key, ReadOnlyMemory<byte>? value)
     {
-        var isChanged = _changed.TryGetValue(key, out var before);
-        _replaced.Add((key, isChanged, before));
-        _changed[key] = value;
+        _changes.Add((key, value, _changes.Count));
         SizeBytes += key.Length + (value?.Length ?? 0);
+    }
+
+    private SortedDictionary<byte[], ReadOnlyMemory<byte>?> Index()
+    {
+        for (; _indexed < _changes.Count; _indexed++)
+        {
+            _index[_changes[_indexed].Key] = _changes[_indexed].Value;
+        }
+
+        return _index;
+    }
+
+    private void Truncate(int count)
+    {
+        _changes.RemoveRange(count, _changes.Count - count);
+        if (_indexed > count)
+        {
+            _index.Clear();
+            _indexed = 0;
+        }
     }
 }

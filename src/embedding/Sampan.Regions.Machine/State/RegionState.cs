@@ -10,7 +10,8 @@ namespace Sampan.Regions.Machine.State;
 /// </summary>
 internal sealed class RegionState
 {
-    private const byte Format = 1;
+    // In format 1, sessions included no results. Its records are valid in this one.
+    private const byte Format = 2;
 
     /// <summary>The state of a new region, which has all keys or none.</summary>
     public RegionState(bool hasAllKeys) => Range = hasAllKeys ? KeyRange.All : null;
@@ -43,7 +44,7 @@ internal sealed class RegionState
     public RegionReport Report => new(Range, Version, Revision, LastTarget, Move);
 
     /// <summary>
-    /// Encodes it: format (1) = 1, applied index (8), number of sessions (4), next checked session (8), and the
+    /// Encodes it: format (1) = 2, applied index (8), number of sessions (4), next checked session (8), and the
     /// <see cref="RegionReport"/>.
     /// </summary>
     public byte[] Encode() => EncodeAt(AppliedIndex);
@@ -65,7 +66,7 @@ internal sealed class RegionState
     {
         var reader = new ByteReader(bytes);
         var format = reader.Byte();
-        if (format != Format)
+        if (format is not (1 or Format))
         {
             throw new InvalidDataException(
                 $"the region has format {format}, and this version of Sampan reads format {Format}: update this store");

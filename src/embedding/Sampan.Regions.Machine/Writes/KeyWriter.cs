@@ -37,9 +37,12 @@ internal sealed class KeyWriter
 
         // Checked here and not on arrival, because entries before this one can change the range (O13).
         var report = state.Report;
-        if (!operations.TrueForAll(operation => report.Serves(operation.Keys)))
+        foreach (var operation in operations)
         {
-            return new RegionResult { Status = RegionStatus.NotHere, Region = report };
+            if (!operation.IsServedBy(report))
+            {
+                return new RegionResult { Status = RegionStatus.NotHere, Region = report };
+            }
         }
 
         return Run(state, operations);
@@ -71,7 +74,9 @@ internal sealed class KeyWriter
         }
 
         state.Revision = revision;
-        return new RegionResult { Status = RegionStatus.Done, Revision = revision, Found = found };
+        return found is [{ Revision: 0, Deleted: 0 }]
+            ? RegionResult.OfRevision(revision)
+            : new RegionResult { Status = RegionStatus.Done, Revision = revision, Found = found };
     }
 
     private RegionStatus Run(in WriteOperation operation, ulong revision, out FoundKey previous)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Sampan.Base;
 using Sampan.Json;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
@@ -23,8 +24,9 @@ internal sealed class RegionSessions
     private readonly RegionKeys _keys;
     private readonly PendingChanges _pending;
 
-    // The session that was stored last. The next command often belongs to it, and then needs no read.
-    private (ulong Session, StoredSession State)? _last;
+    // The session that was used last, and whether it must be stored. The next command often belongs to it.
+    private (ulong Id, StoredSession Session)? _last;
+    private bool _isChanged;
 
     /// <summary>The sessions of one region.</summary>
     public RegionSessions(RegionKeys keys, PendingChanges pending) => (_keys, _pending) = (keys, pending);
@@ -32,8 +34,9 @@ internal sealed class RegionSessions
     /// <summary>Opens a session by the entry at an index.</summary>
     public void Open(RegionState state, ulong index, long timeTicks)
     {
+        Store();
         RemoveEnded(state, timeTicks);
-        Store(index, new StoredSession(timeTicks, Unanswered: 1, Highest: 0, Large: 0));
+        _pending.Put(_keys.Session(index), new StoredSession { UsedTicks = timeTicks }.Encode());
         state.Sessions++;
     }
 
@@ -48,39 +51,56 @@ internal sealed class RegionSessions
             return [(byte)ResultKind.UnknownSession];
         }
 
-        session = Confirm(position, session) with { UsedTicks = timeTicks };
+        Confirm(position, session);
+        (session.UsedTicks, _isChanged) = (timeTicks, true);
         var sequence = position.Sequence;
-        var isOpen = sequence >= session.Unanswered;
-
-        // Otherwise the command would replace a result that the caller can still ask for.
-        var isNear = sequence - session.Unanswered < RegionLimits.OpenMax;
-        Store(
-            position.Session,
-            isOpen && isNear ? session with { Highest = Math.Max(session.Highest, sequence) } : session);
-        if (!isOpen || !isNear)
+        if (sequence < session.Unanswered)
         {
-            return isOpen
-                ? new RegionResult { Status = RegionStatus.TooManyOpen }.Encode()
-                : [(byte)ResultKind.Forgotten];
+            return [(byte)ResultKind.Forgotten];
+        }
+
+        // The command would replace a result that the caller can still ask for.
+        if (sequence - session.Unanswered >= RegionLimits.OpenMax)
+        {
+            return new RegionResult { Status = RegionStatus.TooManyOpen }.Encode();
         }
 
         // Most commands are higher than all before, so the storage need not search for their result.
-        return sequence <= session.Highest
-            && _pending.TryRead(_keys.Result(position.Session, sequence), out var stored)
-            && IsOf(stored, sequence) ? stored[8..].ToArray() : null;
+        if (sequence > session.Highest)
+        {
+            session.Highest = sequence;
+            return null;
+        }
+
+        return session.FindResult(sequence)
+            ?? (_pending.TryRead(_keys.Result(position.Session, sequence), out var stored) && IsOf(stored, sequence)
+                ? stored[8..].ToArray()
+                : null);
     }
 
-    /// <summary>Stores the result of a command.</summary>
-    public void End(in SessionPosition position, ReadOnlySpan<byte> result)
+    /// <summary>Stores the result of the command that has begun.</summary>
+    public void End(in SessionPosition position, RegionResult result)
     {
-        var stored = new byte[8 + result.Length];
-        BinaryPrimitives.WriteUInt64LittleEndian(stored, position.Sequence);
-        result.CopyTo(stored.AsSpan(8));
-        _pending.Put(_keys.Result(position.Session, position.Sequence), stored);
-        if (result.Length > LargeBytes && Find(position.Session) is { } session)
+        Invariant.Holds(_last is not null && _isChanged);
+        var session = _last.Value.Session;
+        if (!result.IsRevision || !session.TryAdd(position.Sequence, result.Revision))
         {
-            Store(position.Session, session with { Large = Math.Max(session.Large, position.Sequence) });
+            byte[] stored = [.. stackalloc byte[8], .. result.Encode()];
+            BinaryPrimitives.WriteUInt64LittleEndian(stored, position.Sequence);
+            _pending.Put(_keys.Result(position.Session, position.Sequence), stored);
+            session.Large = Math.Max(session.Large, stored.Length - 8 > LargeBytes ? position.Sequence : 0);
         }
+    }
+
+    /// <summary>Adds the last session to the pending changes. The caller does this before it writes them.</summary>
+    public void Store()
+    {
+        if (_isChanged && _last is { } last)
+        {
+            _pending.Put(_keys.Session(last.Id), last.Session.Encode());
+        }
+
+        _isChanged = false;
     }
 
     /// <summary>A snapshot has replaced the sessions in the storage.</summary>
@@ -90,32 +110,31 @@ internal sealed class RegionSessions
     public static bool IsOf(ReadOnlyMemory<byte> stored, ulong sequence) =>
         BinaryPrimitives.ReadUInt64LittleEndian(stored.Span) == sequence;
 
-    private static bool HasEnded(in StoredSession session, long timeTicks) =>
+    private static bool HasEnded(StoredSession session, long timeTicks) =>
         timeTicks - session.UsedTicks > SessionTable.Lifetime.Ticks;
 
-    private StoredSession? Find(ulong session) =>
-        _last is { } last && last.Session == session ? last.State
-        : _pending.TryRead(_keys.Session(session), out var stored) ? StoredSession.Decode(stored)
-        : null;
-
-    private void Store(ulong session, in StoredSession state)
+    private StoredSession? Find(ulong id)
     {
-        _pending.Put(_keys.Session(session), state.Encode());
-        _last = (session, state);
+        if (_last?.Id != id)
+        {
+            Store();
+            _last = _pending.TryRead(_keys.Session(id), out var stored) ? (id, StoredSession.Decode(stored)) : null;
+        }
+
+        return _last?.Session;
     }
 
     // The caller has the answers of all commands below a number. Later results replace small ones, but large ones would
     // need much space until then.
-    private StoredSession Confirm(in SessionPosition position, in StoredSession session)
+    private void Confirm(in SessionPosition position, StoredSession session)
     {
-        var unanswered = Math.Max(session.Unanswered, position.Unanswered);
-        var end = Math.Min(unanswered, session.Large + 1);
+        var end = Math.Min(position.Unanswered, session.Large + 1);
         for (var answered = session.Unanswered; answered < end; answered++)
         {
             _pending.Delete(_keys.Result(position.Session, answered));
         }
 
-        return session with { Unanswered = unanswered };
+        session.Confirm(position.Unanswered);
     }
 
     // If there are too many, the longest unused one of those that are checked ends early.
@@ -158,7 +177,7 @@ internal sealed class RegionSessions
     }
 
     private List<byte[]> FindFrom(ulong first) => _pending.Find(
-        Base.KeyRange.Between(_keys.Session(first), _keys.AllSessions.End), CheckedByOpening);
+        KeyRange.Between(_keys.Session(first), _keys.AllSessions.End), CheckedByOpening);
 
     private void Remove(RegionState state, byte[] key)
     {

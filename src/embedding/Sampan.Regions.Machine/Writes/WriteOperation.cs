@@ -80,6 +80,10 @@ internal readonly record struct WriteOperation
     /// <summary>The same, with the previous revision and value in the result.</summary>
     public WriteOperation ReturnPrevious() => this with { ReturnsPrevious = true };
 
+    /// <summary>Whether a region serves all of its <see cref="Keys"/>.</summary>
+    public bool IsServedBy(in RegionReport region) =>
+        Kind == OperationKind.DeleteRange ? region.Serves(Keys) : region.Serves(Key.Span);
+
     /// <summary>Encodes it.</summary>
     public void WriteTo(ByteWriter writer)
     {
@@ -96,7 +100,7 @@ internal readonly record struct WriteOperation
     public static List<WriteOperation>? TryReadAll(ByteReader reader)
     {
         var count = reader.Int32();
-        var all = new List<WriteOperation>();
+        var all = new List<WriteOperation>(capacity: 1);
         while (all.Count < count && !reader.IsDamaged)
         {
             var kind = (OperationKind)reader.Byte();
