@@ -77,7 +77,8 @@ internal static class LargeStore
         return bytes;
     }
 
-    private static async Task<double> RestartAsync(RegionRun run, RegionCluster cluster, int member)
+    /// <summary>Returns the seconds from a kill until a member answers a linearizable read of every region.</summary>
+    public static async Task<double> RestartAsync(RegionRun run, RegionCluster cluster, int member)
     {
         var regions = await cluster.ReadRegionsAsync().ConfigureAwait(false);
         cluster.Kill(member);

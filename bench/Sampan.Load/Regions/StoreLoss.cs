@@ -35,6 +35,9 @@ internal static class StoreLoss
         var wrong = await keys.CountWrongAsync(client.KeyValues(), run.Cancellation).ConfigureAwait(false);
         var (files, snapshots) = (cluster.MeasureFiles(Lost) >> 20, cluster.MeasureFiles(Lost, "snapshots") >> 20);
         run.Note($"loss: after the scan, the new member has {files} MiB of files, {snapshots} of them in snapshots");
+        var log = cluster.MeasureFiles(member: 0, "log") >> 20;
+        var restart = await LargeStore.RestartAsync(run, cluster, member: 0).ConfigureAwait(false);
+        run.Note($"loss: an old member has {log} MiB in its log, and restarts in {restart:F1} s");
         return
         [
             new($"loss of a store with {run.LostMebibytes} MiB: copies", run.LostMebibytes / seconds, 30, "MiB/s")

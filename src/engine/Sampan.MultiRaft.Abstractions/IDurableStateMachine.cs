@@ -10,7 +10,7 @@ namespace Sampan.MultiRaft.Abstractions;
 /// <para>
 /// The state machine makes its state durable regularly, by its own rules: the log of the group grows until
 /// <see cref="DurableIndex"/> rises. The log is compacted after 16 MiB of entries, or earlier if the options
-/// <c>SnapshotEntries</c> and <c>SnapshotLogBytes</c> say so.
+/// <c>SnapshotEntries</c> and <c>SnapshotLogBytes</c> say so. When such writes end, almost the whole log is deleted.
 /// </para>
 /// <para>
 /// It may wait for the disk in its methods: it has threads that only delay other state machines of this kind. On a

@@ -32,6 +32,9 @@ internal sealed class ApplyQueue
     /// <summary>Only for an <see cref="IDurableStateMachine"/>: where its log can be compacted.</summary>
     public DurablePositions Positions { get; } = new();
 
+    /// <summary>Only for an <see cref="IDurableStateMachine"/>: whether its log should be shortened.</summary>
+    public QuietLog Quiet { get; } = new();
+
     /// <summary>The replica.</summary>
     public ReplicaHost Host { get; }
 

@@ -323,6 +323,7 @@ internal sealed class ApplyWorker : IWorker
         queue.Done = end;
         queue.Applied = last.Id;
         queue.TimeTicks = last.TimeTicks;
+        queue.Quiet.Applied(queue, bytes);
         for (var i = 0; i < _commands.Count; i++)
         {
             if (_waiters[i] is { } proposal)

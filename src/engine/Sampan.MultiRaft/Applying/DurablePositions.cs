@@ -12,6 +12,7 @@ internal sealed class DurablePositions
 {
     private SnapshotMeta? _first;
     private SnapshotMeta? _last;
+    private bool _areFinal;
 
     /// <summary>Whether there are none.</summary>
     public bool IsEmpty => _first is null;
@@ -20,12 +21,22 @@ internal sealed class DurablePositions
     public void Add(SnapshotMeta position)
     {
         _first ??= position;
-        _last = position;
+        (_last, _areFinal) = (position, false);
     }
 
-    /// <summary>Returns the highest position at or below the durable index; null if there is none.</summary>
+    /// <summary>
+    /// Notes one or two positions at the end of a quiet log, if there are no others. Both become snapshots, because a
+    /// log is compacted only to the older one (I-30).
+    /// </summary>
+    public void AddFinal(SnapshotMeta[] positions) =>
+        (_first, _last, _areFinal) = (positions[0], positions[^1], true);
+
+    /// <summary>Whether a position is the last one of a quiet log.</summary>
+    public bool IsFinal(SnapshotMeta position) => _areFinal && ReferenceEquals(position, _last);
+
+    /// <summary>Returns the next snapshot at or below the durable index; null if there is none.</summary>
     public SnapshotMeta? Reached(ulong durableIndex) =>
-        _last?.Last.Index <= durableIndex ? _last
+        !_areFinal && _last?.Last.Index <= durableIndex ? _last
         : _first?.Last.Index <= durableIndex ? _first
         : null;
 

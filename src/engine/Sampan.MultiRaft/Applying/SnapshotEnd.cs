@@ -22,4 +22,7 @@ internal enum SnapshotEnd : byte
 
     /// <summary>A snapshot with the state of a durable state machine is not being sent or installed.</summary>
     Unused = 5,
+
+    /// <summary>It is time to check whether the group of a durable state machine still has writes.</summary>
+    CheckWrites = 6,
 }

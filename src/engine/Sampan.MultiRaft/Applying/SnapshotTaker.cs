@@ -11,6 +11,9 @@ internal sealed class SnapshotTaker
     // A store can have many such state machines, whose logs would fill the disk. Their compaction writes no state.
     private const long DurableLogBytesMax = 16 * 1024 * 1024;
 
+    // A group is quiet if less than this part of the above is written between two checks.
+    private const int QuietShare = 1024;
+
     private readonly StoreOptions _options;
     private readonly ICompletionQueue _completions;
     private readonly IStoreEvents _observer;
@@ -69,6 +72,9 @@ internal sealed class SnapshotTaker
 
                 _snapshotWorker.DropState(queue, work.SnapshotIndex);
                 break;
+            case SnapshotEnd.CheckWrites when !queue.IsFailed:
+                CheckWrites(queue);
+                break;
             default:
                 break;
         }
@@ -107,6 +113,40 @@ internal sealed class SnapshotTaker
         }
 
         return failure;
+    }
+
+    // A member that receives a snapshot needs the entries behind it. Earlier positions come first, or a state machine
+    // that always lags would reach none.
+    private void CheckWrites(ApplyQueue queue)
+    {
+        var quiet = queue.Quiet;
+        var mustWait = queue.IsSnapshotUnderWay || queue.CompleteSnapshotIndex > queue.RequestedSnapshotIndex
+            || !queue.Positions.IsEmpty;
+        if (quiet.IsLong && quiet.Bytes <= LogBytesOf(queue) / QuietShare && !mustWait)
+        {
+            quiet.IsLong = false;
+            if (quiet.PositionsAbove(queue.RecordedSnapshotIndex) is { Length: > 0 } positions)
+            {
+                queue.Positions.AddFinal(positions);
+                (queue.LastSnapshotIndex, queue.BytesSinceSnapshot) = (queue.Applied.Index, 0);
+            }
+        }
+
+        // No other work may come when the positions are durable.
+        quiet.IsCheckDue = false;
+        if (quiet.IsLong || !queue.Positions.IsEmpty)
+        {
+            CheckLater(queue);
+        }
+    }
+
+    private void CheckLater(ApplyQueue queue)
+    {
+        if (!queue.Quiet.IsCheckDue)
+        {
+            (queue.Quiet.IsCheckDue, queue.Quiet.Bytes) = (true, 0);
+            _snapshotWorker.CheckWritesLater(queue);
+        }
     }
 
     // If the call fails, the copy stays. The next compaction reports the failure.
@@ -182,6 +222,8 @@ internal sealed class SnapshotTaker
             queue.Positions.Add(new SnapshotMeta(queue.Applied, queue.Configuration, queue.TimeTicks));
             queue.LastSnapshotIndex = queue.Applied.Index;
             queue.BytesSinceSnapshot = 0;
+            queue.Quiet.IsLong = true;
+            CheckLater(queue);
         }
 
         if (queue.Positions.IsEmpty || queue.IsSnapshotHeldBack)
@@ -204,7 +246,8 @@ internal sealed class SnapshotTaker
         if (queue.Positions.Reached(durableIndex) is { } position)
         {
             queue.IsSnapshotUnderWay = true;
-            _snapshotWorker.Take(new SnapshotJob(queue, new DurableStateWriter(), position, []));
+            var isFinal = queue.Positions.IsFinal(position);
+            _snapshotWorker.Take(new SnapshotJob(queue, new DurableStateWriter(), position, []) { IsFinal = isFinal });
         }
 
         return null;

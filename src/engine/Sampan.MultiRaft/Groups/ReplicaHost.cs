@@ -333,6 +333,7 @@ internal sealed partial class ReplicaHost
         if (completed.CompactedFirstIndex > 0)
         {
             _core.Compacted(completed.CompactedFirstIndex);
+            _statusDirty = true;
         }
 
         _snapshots.Take(completed, now);

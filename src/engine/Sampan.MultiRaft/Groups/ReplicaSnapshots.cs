@@ -154,7 +154,7 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
             _core.SnapshotTaken(taken.Meta);
         }
 
-        CompactBehind(taken.Meta);
+        CompactBehind(taken.Meta, taken.IsFinal ? 0 : _store.Options.CompactionMarginEntries);
         if (!taken.HasState)
         {
             _core.StateDurable(taken.Meta.Last.Index, _older?.Last.Index ?? 0);
@@ -166,7 +166,7 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
     /// never below that snapshot's configuration, which is then in force at the new base (I-30). The margin ends at the
     /// snapshot before that, because the bytes between two snapshots are limited and entries may be large.
     /// </summary>
-    private void CompactBehind(SnapshotMeta taken)
+    private void CompactBehind(SnapshotMeta taken, ulong marginMax)
     {
         if (_newer is not null && taken.Last.Index <= _newer.Last.Index)
         {
@@ -177,7 +177,7 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
         var before = _older?.Last.Index ?? 0;
         _older = _newer;
         _newer = taken;
-        var margin = Math.Min(_store.Options.CompactionMarginEntries, (_older?.Last.Index ?? 0) - before);
+        var margin = Math.Min(marginMax, (_older?.Last.Index ?? 0) - before);
         if (_older is null || _older.Last.Index <= margin)
         {
             return;

@@ -33,6 +33,9 @@ internal sealed class SnapshotJob
     /// <summary>Whether it contains the state; otherwise the state machine keeps it.</summary>
     public bool HasState => Writer is not DurableStateWriter;
 
+    /// <inheritdoc cref="TakenSnapshot.IsFinal"/>
+    public bool IsFinal { get; init; }
+
     /// <summary>Its size after completion.</summary>
     public long LengthBytes { get; set; }
 

@@ -32,6 +32,9 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
 
     private readonly Queue<SnapshotJob> _jobs = new();
 
+    // By due time. Limited: one for each group.
+    private readonly Queue<(ApplyQueue Queue, Instant Due)> _writeChecks = new();
+
     // Written snapshots whose marker is not durable yet.
     private readonly Dictionary<(GroupId Group, LogId Last), SnapshotJob> _marking = [];
     private readonly TimeSpan _reportInterval;
@@ -100,6 +103,10 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
 
     /// <summary>Called by the apply worker: the state in a snapshot is needed until newer ones replace it.</summary>
     public void KeepState(ApplyQueue queue, ulong index) => Post(() => _copies.Forget(queue, index));
+
+    /// <summary>Called by the apply worker, which has no timers: it checks a group in ten election timeouts.</summary>
+    public void CheckWritesLater(ApplyQueue queue) =>
+        Post(() => _writeChecks.Enqueue((queue, _clock.Now.After(_reportInterval * 10))));
 
     /// <summary>Called by the group worker: sends a snapshot.</summary>
     public void Send(ReplicaHost host, StoreId to, Message message) => Post(() => _sender.Begin(host, to, message));
@@ -196,11 +203,18 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
             _applyWorkers?.Enqueue(work);
         }
 
+        while (_writeChecks.TryPeek(out var check) && check.Due <= _clock.Now)
+        {
+            _writeChecks.Dequeue();
+            _applyWorkers?.Enqueue(new ApplyWork(check.Queue) { SnapshotEnd = SnapshotEnd.CheckWrites });
+        }
+
         _receiver.Run();
         var sends = _sender.Run();
+        var checks = Instant.Min(_copies.NextDue, _writeChecks.TryPeek(out var next) ? next.Due : Instant.Never);
         return _jobs.Count > 0 || sends
             ? Instant.Zero
-            : Instant.Min(Instant.Min(_disk.RetryAt, _copies.NextDue), Instant.Min(_sender.NextDue, _receiver.NextDue));
+            : Instant.Min(Instant.Min(_disk.RetryAt, checks), Instant.Min(_sender.NextDue, _receiver.NextDue));
     }
 
     /// <summary>
@@ -321,7 +335,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         Delete(record.Group, _register.Marked(record.Group, record.Snapshot.Last));
         job.Queue.Host.Mailbox.Complete(
             job.Queue.Host.Slot,
-            new TakenSnapshot(job.Meta, job.HasState),
+            new TakenSnapshot(job.Meta, job.HasState) { IsFinal = job.IsFinal },
             static (slot, taken) => slot.SnapshotTaken(taken));
         if (job.HasState)
         {
