@@ -33,6 +33,10 @@ public sealed class SchedulerTests
             .Region(TestPlacement.Region(1, "..", [1, 2, 3])),
         ["one voter is enough"] = () =>
             Three().Apply(new SetRule(TestPlacement.Rule(string.Empty, voters: 1))),
+        ["one voter is enough for the first keys"] = () => Of(3)
+            .Region(TestPlacement.Region(1, "..c", [1, 2, 3]))
+            .Region(TestPlacement.Region(2, "c..", [2, 1, 3]))
+            .Apply(new SetRule(TestPlacement.Rule("c", voters: 1))),
         ["leader in another zone"] = () => new SchedulerCase().Stores("x", "y", "z")
             .Region(TestPlacement.Region(1, "..", [1, 2, 3]))
             .Apply(new SetRule(TestPlacement.Rule(string.Empty, leaderZone: "z"))),
@@ -117,6 +121,7 @@ public sealed class SchedulerTests
     [InlineData("two voters in one zone", "1: change its members to a c d: b is in one zone with another voter")]
     [InlineData("all stores in two zones", null)]
     [InlineData("one voter is enough", "1: change its members to a: it has 3 voters, and its rule wants 1")]
+    [InlineData("one voter is enough for the first keys", "2: split it at d into region 3: another rule begins at d")]
     [InlineData("leader in another zone", "1: make c its leader: its leader shall be in the zone z")]
     [InlineData(
         "no voter in the zone of the leader", "1: change its members to a c d: its leader shall be in the zone w")]

@@ -41,6 +41,16 @@ public sealed class StepTests
     public void Only_an_empty_region_gets_fewer_voters_than_its_rule_wants(string? keys, string step) =>
         Assert.Equal(step, Next(Region(1, 1, Three, keys), Goal.OfMembers([1, 2], [])));
 
+    [Theory]
+    [InlineData("c..d", "ChangeMembers Remove 2, Remove 3")]
+    [InlineData("c..e", "Impossible: region 1 would have only 1 voters")]
+    [InlineData("b..d", "Impossible: region 1 would have only 1 voters")]
+    public void Region_keeps_the_voters_that_any_of_its_keys_need(string keys, string step)
+    {
+        _placement.Apply(new SetRule(TestPlacement.Rule("c", voters: 1)));
+        Assert.Equal(step, Next(Region(1, 1, Three, keys), Goal.OfMembers([1], [])));
+    }
+
     [Fact]
     public void Store_that_lost_its_data_gets_a_new_member()
     {
@@ -124,7 +134,7 @@ public sealed class StepTests
 
         _placement.Apply(new EndGoal(2, decision + 1, "c has no space"));
         Assert.Equal(
-            "Impossible: region 2 did not get the members of region 1",
+            "Impossible: region 2 did not get the members of region 1: c has no space",
             Next(region, Goal.OfSplit(2), Region(2, 1, alone, null)));
     }
 

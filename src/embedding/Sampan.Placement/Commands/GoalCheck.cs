@@ -36,9 +36,9 @@ internal sealed class GoalCheck(PlacementState state, ReportedRegion region)
         }
 
         // An empty region loses nothing, and gets the members of the region whose keys it will have.
-        var least = region.Keys is null
+        var least = region.Keys is not { } keys
             ? 1
-            : Math.Min(region.Voters.Length, new RuleTable(state.Rules).Find(region).Voters);
+            : Math.Min(region.Voters.Length, new RuleTable(state.Rules).MostVotersOf(keys));
         return voters.Length < least
             ? $"region {region.Region} would have {voters.Length} voters; it must have at least {least}"
             : null;

@@ -47,6 +47,11 @@ public sealed class RuleTable
         return next < _sections.Count && keys.CanDivideAt(_sections[next].Start) ? _sections[next].Start : null;
     }
 
+    /// <summary>The most voters that a rule wants for some keys of a range.</summary>
+    internal int MostVotersOf(KeyBounds keys) => _sections.Skip(IndexOf(keys.Start))
+        .TakeWhile((section, position) => position == 0 || keys.CanDivideAt(section.Start))
+        .Max(section => section.Rule.Voters);
+
     private static PlacementRule FindLongest(IReadOnlyCollection<PlacementRule> rules, ReadOnlySpan<byte> key)
     {
         var longest = PlacementRule.Default;

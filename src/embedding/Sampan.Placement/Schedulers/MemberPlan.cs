@@ -28,15 +28,19 @@ internal sealed class MemberPlan
     public (Goal Goal, string Reason)? Find()
     {
         // An empty region only leaves stores that end. It gets other members with its next keys.
-        var isEmpty = _region.Keys is null;
         ReplaceLost(_voters, isVoter: true);
         ReplaceLost(_learners, isVoter: false);
-        if (!isEmpty)
+        if (_region.Keys is { } keys)
         {
             Fill(_voters, _rule.Voters, isVoter: true);
             Fill(_learners, _rule.Learners, isVoter: false);
-            Shrink(_voters, _rule.Voters);
-            Shrink(_learners, _rule.Learners);
+            if (_overview.Rules.FindBoundary(keys) is null)
+            {
+                // Otherwise the split comes first, because the other keys may need these members.
+                Shrink(_voters, _rule.Voters);
+                Shrink(_learners, _rule.Learners);
+            }
+
             SpreadOverZones();
             AddLeaderZone();
         }

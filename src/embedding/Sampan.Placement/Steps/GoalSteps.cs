@@ -43,7 +43,7 @@ public static class GoalSteps
         }
 
         // The goal was set when the region was reported as empty, or it merges into a region that has lost a voter.
-        var wanted = region.Range is { } range ? new RuleTable(state.Rules).Find(range.Start.Span).Voters : 0;
+        var wanted = KeyBounds.Of(region.Range) is { } keys ? new RuleTable(state.Rules).MostVotersOf(keys) : 0;
         if (voters.Length < Math.Min(present.Voters.Length, wanted))
         {
             return Impossible($"region {region.Region} would have only {voters.Length} voters");
@@ -108,7 +108,9 @@ public static class GoalSteps
         // The target region has a goal of its own, to get the members of this one.
         if (state.Regions.GetValueOrDefault(goal.Target) is not { } known || known.FailureTime is not null)
         {
-            return Impossible($"region {goal.Target} did not get the members of region {region.Region}");
+            var cause = state.Decisions.FindLast(one => one.Region == goal.Target)?.Failure;
+            return Impossible($"region {goal.Target} did not get the members of region {region.Region}"
+                + (cause is null ? string.Empty : $": {cause}"));
         }
 
         if (known.Goal is not null)
