@@ -24,6 +24,17 @@ public sealed class DevClusterTests
         });
     }
 
+    [Fact]
+    public async Task A_removed_store_is_not_restarted()
+    {
+        await RunAsync(Script("echo 'sampan: It was removed.' >&2; exit 3"), async (output, stores) =>
+        {
+            stores[2].Process?.Kill();
+            await output.UntilAsync("store3 was killed. It is restarted.");
+            Assert.Equal("store3 was removed from the cluster and has stopped.", await output.UntilAsync("."));
+        });
+    }
+
     /// <summary>This happens if the program is rebuilt while the cluster runs.</summary>
     [Fact]
     public async Task A_program_that_is_gone_ends_no_other_store()

@@ -88,7 +88,8 @@ internal static class DevStoreCommand
         }
         catch (ServerFailedException exception)
         {
-            return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+            var code = await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+            return exception is ServerFailedException { IsRemoved: true } ? Running.Removed : code;
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
         {

@@ -23,7 +23,7 @@ internal sealed class DevCluster
     private readonly Channel<(DevStore Store, StatusUpdate News)> _updates =
         Channel.CreateBounded<(DevStore Store, StatusUpdate News)>(UpdatesMax);
 
-    private readonly IReadOnlyList<DevStore> _stores;
+    private readonly List<DevStore> _stores;
     private readonly Func<DevStore, IReadOnlyList<string>> _commandOf;
     private readonly DevText _text;
     private readonly TimeProvider _time;
@@ -38,7 +38,7 @@ internal sealed class DevCluster
         DevText text,
         TimeProvider time)
     {
-        _stores = stores;
+        _stores = [.. stores];
         _commandOf = commandOf;
         _text = text;
         _time = time;
@@ -58,7 +58,7 @@ internal sealed class DevCluster
             }
 
             await _text.ShowAsync(_stores).ConfigureAwait(false);
-            _stores.ToList().ForEach(store => store.IsShown = store.IsWell || store.IsWiped);
+            _stores.ForEach(store => store.IsShown = store.IsWell || store.IsWiped);
             while (_stores.Any(store => store.Failures < FailuresMax))
             {
                 var (store, update) = await _updates.Reader.ReadAsync(stop).ConfigureAwait(false);
@@ -96,6 +96,12 @@ internal sealed class DevCluster
                 var wasServing = store.StatusUpdate.State > StoreState.Listens;
                 store.StatusUpdate = update;
                 IsNewLeader(store);
+                if (update.IsRemoved)
+                {
+                    await RemoveAsync(store).ConfigureAwait(false);
+                    continue;
+                }
+
                 if (update.State >= StoreState.Listens && !wasServing)
                 {
                     await _text.ReportProgressAsync(store).ConfigureAwait(false);
@@ -109,7 +115,7 @@ internal sealed class DevCluster
 
                 if (update.State == StoreState.Listens && least == StoreState.Listens)
                 {
-                    _stores.ToList().ForEach(each => each.Process?.AllowOpen());
+                    _stores.ForEach(each => each.Process?.AllowOpen());
                 }
                 else if (least > StoreState.Listens)
                 {
@@ -136,6 +142,10 @@ internal sealed class DevCluster
             await _text.ReportLeaderAsync(store, leaderLost is { } since ? _time.GetElapsedTime(since) : null)
                 .ConfigureAwait(false);
         }
+        else if (update.IsRemoved)
+        {
+            await RemoveAsync(store).ConfigureAwait(false);
+        }
         else if (update.State == StoreState.Due)
         {
             Start(store);
@@ -158,6 +168,13 @@ internal sealed class DevCluster
             store.IsShown = true;
             await _text.ReportReturnAsync(store).ConfigureAwait(false);
         }
+    }
+
+    private Task RemoveAsync(DevStore store)
+    {
+        _stores.Remove(store);
+        store.Process?.Dispose();
+        return _text.TellRemovalAsync(store);
     }
 
     // If two stores report that they lead, the one with the later term is the leader.

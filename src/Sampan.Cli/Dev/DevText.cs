@@ -87,6 +87,10 @@ internal sealed class DevText
         return WriteLineAsync($"{what} {next}");
     }
 
+    /// <summary>Reports that a store has ended because it is no member anymore.</summary>
+    public Task TellRemovalAsync(DevStore store) =>
+        WriteLineAsync($"{store.Options.Name} was removed from the cluster and has stopped.");
+
     /// <summary>Reports a new leader, and the time without one if it is known.</summary>
     public Task ReportLeaderAsync(DevStore store, TimeSpan? without) => WriteLineAsync(
         $"{store.Options.Name} (process {ProcessOf(store)}) is the leader now"
@@ -122,8 +126,9 @@ internal sealed class DevText
         store.Process?.Id.ToString(CultureInfo.InvariantCulture) ?? string.Empty;
 
     private string ComplaintOf(DevStore store) => store.IsWiped
-        ? $"{store.Options.Name} lost its data, and the others refuse it. `sampan member remove "
-            + $"{store.Options.Name}` removes it. To start again without data, stop all stores and delete {_dataPath}"
+        ? $"{store.Options.Name} lost its data, and the others refuse it. If it is still a member, "
+            + $"`{_commandOf($"member remove {store.Options.Name}")}` removes it. To start again without data, stop "
+            + $"all stores and delete {_dataPath}"
         : $"{store.Options.Name} is not active yet"
             + (store.StatusUpdate.Reason.Length > 0 ? $": {store.StatusUpdate.Reason}" : ".");
 

@@ -8,6 +8,9 @@ namespace Sampan.Cli.Dev;
 /// <param name="Reason">The reason of a problem, as a sentence; empty if none is known.</param>
 internal sealed record StatusUpdate(StoreState State, ulong Term = 0, string Reason = "")
 {
+    /// <summary>Whether the process has ended because the cluster removed its member.</summary>
+    public bool IsRemoved { get; init; }
+
     /// <summary>Formats the update as a line.</summary>
     public string ToLine() => string.Create(CultureInfo.InvariantCulture, $"{State} {Term} {Reason}");
 

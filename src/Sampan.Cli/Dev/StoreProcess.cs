@@ -83,7 +83,7 @@ internal sealed class StoreProcess : IDisposable
         var end = reason is null && _endedFromOutside.Contains(process.ExitCode)
             ? new StatusUpdate(StoreState.Killed)
             : new StatusUpdate(StoreState.Failed, Reason: reason ?? $"It ended with exit code {code}.");
-        await tell(end).ConfigureAwait(false);
+        await tell(end with { IsRemoved = process.ExitCode == Commands.Running.Removed }).ConfigureAwait(false);
     }
 
     // Returns the message with which the process ended, if there was one.
