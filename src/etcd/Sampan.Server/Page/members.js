@@ -121,6 +121,10 @@ async function reasonOf(url) {
 // One lost request is no failure. It would only make the page flicker.
 export const isWell = member => member.now !== null && member.failures < 2;
 
+// Whether neither this browser nor another member reaches it.
+export const isDown = member => !isWell(member)
+  && ![...page.members.values()].some(other => isWell(other) && other.now.peers.get(member.id));
+
 export const findLeader = () => [...page.members.values()].filter(member => isWell(member) && member.now.isLeader)
   .reduce((one, other) => one && one.now.term > other.now.term ? one : other, null);
 

@@ -2,7 +2,7 @@
 
 import { clock, list, number, seconds } from './text.js';
 import { growth, slowest } from './metrics.js';
-import { historyMs, isWell, lagOf, page } from './members.js';
+import { historyMs, isDown, isWell, lagOf, page } from './members.js';
 
 // Half of the default heartbeat interval is 50 ms. In a bucket up to 64 ms, syncs can be faster than that.
 const slowSyncSeconds = 0.1;
@@ -33,12 +33,11 @@ export function findProblems() {
 
 function findAbsent(members, wells) {
   const voters = members.filter(member => !member.isLearner);
-  const isReached = member => wells.some(other => other.now.peers.get(member.id));
   const absent = members.filter(member => !isWell(member));
-  const down = absent.filter(member => !isReached(member));
+  const down = absent.filter(isDown);
   const names = list(down.map(member => member.name));
   const up = voters.length - down.filter(member => !member.isLearner).length;
-  const problems = absent.filter(isReached).map(member => ({
+  const problems = absent.filter(member => !isDown(member)).map(member => ({
     level: 'note',
     text: `${member.name} works, but this browser cannot read it.`,
     advice: member.reason || `The other members reach it. Check the way from this computer to ${list(member.urls)}.`,

@@ -3,7 +3,7 @@
 import { bytes, clock, list, number, seconds } from './text.js';
 import { element, fillRows, find, setText } from './elements.js';
 import { fromBase64, nameOf as showKey, textOf, toBase64 } from './keys.js';
-import { call, isWell, page } from './members.js';
+import { call, isDown, isWell, page } from './members.js';
 import { act } from './users.js';
 
 const placementGroup = '4294967296';
@@ -39,20 +39,25 @@ async function readRegions() {
 
 async function showRegions() {
   const [regions, stores, decisions, pause, warnings] = await Promise.all([
-    readRegions(), query('list-stores'), query('list-decisions', { Count: decisionsMax }), query('read-pause'),
-    query('list-warnings')]);
-  const members = stores.map(({ Report, IsDraining }) => ({ id: `${Report.Store}`, name: Report.Name, IsDraining }))
-    .sort((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }));
-  const nameOf = id => members.find(member => member.id === `${id}`)?.name ?? BigInt(id).toString(16);
+    readRegions(), query('list-stores', { WithRemoved: true }), query('list-decisions', { Count: decisionsMax }),
+    query('read-pause'), query('list-warnings')]);
+  const known = stores.map(({ Report, IsDraining, IsRemoved }) => ({
+    id: `${Report.Store}`, name: Report.Name, IsDraining, IsRemoved, problem: problemOf(Report.Store, IsRemoved),
+  })).sort((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }));
+  const members = known.filter(member => !member.IsRemoved);
+  const storeOf = id => known.find(member => member.id === `${id}`) ?? { name: BigInt(id).toString(16), problem: '' };
+  const nameOf = id => storeOf(id).name + storeOf(id).problem;
   const used = regions.filter(region => region.Report?.Keys)
     .map(region => ({ ...region.Report, goal: region.Goal, start: atob(region.Report.Keys.Start) }))
     .sort((one, other) => one.start < other.start ? -1 : 1);
   const size = used.reduce((sum, region) => sum + (region.Bytes ?? 0), 0);
   const draining = members.filter(member => member.IsDraining).map(member => member.name);
+  const lacking = used.filter(region => region.Voters.some(id => storeOf(id).problem)).length;
   needsUser = false;
   find('regions-show').hidden = true;
   setText(find('regions-note'), [
     `${number(used.length)} region${used.length === 1 ? '' : 's'} with ${bytes(size)}.`,
+    ...lacking > 0 ? [`${number(lacking)} ${lacking === 1 ? 'lacks' : 'lack'} a copy.`] : [],
     ...draining.length > 0 ? [`${list(draining)} ${draining.length > 1 ? 'are' : 'is'} draining.`] : [],
     ...pause ? [`Only repairs until ${clock(pause)}.`] : [],
     ...warnings.map(warning => `Warning: ${warning}.`),
@@ -60,6 +65,11 @@ async function showRegions() {
   showBar(used, size, members, nameOf);
   showRows(used, nameOf);
   showDecisions(decisions);
+}
+
+function problemOf(store, isRemoved) {
+  const member = [...page.members.values()].find(one => BigInt(`0x${one.id}`) === BigInt(store));
+  return isRemoved ? ' (removed)' : member && isDown(member) ? ' (no answer)' : '';
 }
 
 function showBar(regions, size, members, nameOf) {
@@ -130,6 +140,7 @@ export async function pollRegions() {
   const isUsed = [...page.members.values()].some(member => isWell(member) && member.now.regions > 0);
   find('regions').hidden = !isUsed;
   find('regions-link').hidden = !isUsed;
+  find('load-note').hidden = !isUsed;
   if (!isUsed || isBusy || needsUser) {
     return;
   }
