@@ -103,9 +103,14 @@ public sealed class DevTests : IDisposable
         Directory.Delete(Path.Combine(DataPath, "store1"), recursive: true);
         using var again = Start(out _);
         var endpoint = (await StoresAsync(again))[1].Endpoint;
-        await again.UntilAsync("^store1 lost its data, .*`sampan member remove store1` removes it");
+        await again.UntilAsync("^store1 lost its data, .*sampan member remove store1 .*` removes it");
         await SucceedAsync(endpoint, "region", "list");
         await SucceedAsync(endpoint, "member", "remove", "store1");
+
+        // Otherwise the next failure could cost the placement group its majority.
+        using var client = new SampanClient($"http://{endpoint}");
+        var placement = await client.Group(1UL << 32).ReadStatusAsync();
+        Assert.Equal(2, placement.Configuration.Members.Length);
         again.Signal("-INT");
         await again.EndAsync();
 

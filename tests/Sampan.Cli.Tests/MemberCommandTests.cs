@@ -15,7 +15,8 @@ public sealed class MemberCommandTests : IDisposable
         Assert.Matches(
             "^d \\([0-9a-f]+\\) was added\\. Start it with an empty data directory and these settings:\n"
             + "  name: d\n  initial-advertise-peer-urls: http://127.0.0.1:1\n"
-            + "  initial-cluster: .*d=http://127.0.0.1:1.*\n  initial-cluster-state: existing\n$",
+            + "  initial-cluster: .*d=http://127.0.0.1:1.*\n  initial-cluster-state: existing\n"
+            + "  # Like each member, it also needs listen-peer-urls, listen-client-urls and data-dir.\n$",
             added);
         var id = IdIn(added);
         Assert.Matches($"│ {id} +│ +│ voter, not started +│ http://127.0.0.1:1 +│", await RunAsync(store, "list"));

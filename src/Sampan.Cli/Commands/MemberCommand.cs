@@ -146,9 +146,13 @@ internal static class MemberCommand
 
                 await calls.CallAsync<MemberRemoveRequest, MemberRemoveResponse>(
                     new MemberRemoveRequest { ID = found.ID }).ConfigureAwait(false);
-                return await SayAsync(
-                    parsed.InvocationConfiguration, $"{Text(found)} was removed. Delete its data directory.")
-                    .ConfigureAwait(false);
+                return await connection.RunClientAsync(parsed, async client => await SayAsync(
+                    parsed.InvocationConfiguration,
+                    await MemberRegions.WaitForRemovalAsync(client, found, cancellation).ConfigureAwait(false)
+                        ? $"{Text(found)} was removed. Delete its data directory."
+                        : $"{Text(found)} was removed, but the key-value store may need its vote. Keep its data "
+                            + "directory until `sampan group placement status` no longer lists it.")
+                    .ConfigureAwait(false)).ConfigureAwait(false);
             },
             cancellation));
         return command;
@@ -261,6 +265,7 @@ internal static class MemberCommand
               initial-advertise-peer-urls: {string.Join(',', urls)}
               initial-cluster: {string.Join(',', cluster)}
               initial-cluster-state: existing
+              # Like each member, it also needs listen-peer-urls, listen-client-urls and data-dir.
             """).ConfigureAwait(false);
 
         // A member has no name until it has started.

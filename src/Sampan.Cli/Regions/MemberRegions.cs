@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Sampan.Cli.Commands;
+using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Protocol.Etcd;
 
@@ -61,6 +63,36 @@ internal static class MemberRegions
         catch (RaftException)
         {
             return 0;
+        }
+    }
+
+    /// <summary>
+    /// Waits until the placement group has removed a member too, which follows within a second. Until then, it survives
+    /// fewer failures. Returns false if that takes too long.
+    /// </summary>
+    public static async Task<bool> WaitForRemovalAsync(
+        SampanClient client, Member member, CancellationToken cancellation)
+    {
+        var (group, time) = (client.Group(RegionNumber.Placement.Value), new BootTimeProvider());
+        try
+        {
+            for (var begun = time.GetTimestamp(); time.GetElapsedTime(begun) < TimeSpan.FromSeconds(30);)
+            {
+                var status = await group.ReadStatusAsync(cancellation).ConfigureAwait(false);
+                if (status.Configuration.Members.ToArray().All(other => other.Store.Value != member.ID))
+                {
+                    return true;
+                }
+
+                await Task.Delay(TimeSpan.FromMilliseconds(100), time, cancellation).ConfigureAwait(false);
+            }
+
+            return false;
+        }
+        catch (RaftException)
+        {
+            // The cluster has no key-value store, or the endpoint was that of the member.
+            return true;
         }
     }
 

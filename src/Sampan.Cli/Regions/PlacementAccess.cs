@@ -85,8 +85,9 @@ internal sealed class PlacementAccess
         _group.ProposeAsync(command, cancellation);
 
     /// <summary>The name of a member; its ID if it is not known.</summary>
-    public string NameOf(ulong member) =>
-        _stores.FirstOrDefault(known => known.Report.Store == member)?.Name ?? Printing.Id(member);
+    public string NameOf(ulong member) => _stores.FirstOrDefault(known => known.Report.Store == member) is { } store
+        ? store.Name + (store.IsRemoved ? " (removed)" : string.Empty)
+        : Printing.Id(member);
 
     /// <summary>The names of members.</summary>
     public string NamesOf(IEnumerable<ulong> members) =>
@@ -96,6 +97,12 @@ internal sealed class PlacementAccess
     public IEnumerable<ReportedRegion> FindRegionsOn(ulong member) => Regions.Select(region => region.Report)
         .OfType<ReportedRegion>()
         .Where(region => region.Voters.Contains(member) || region.Learners.Contains(member));
+
+    /// <summary>Finds an unused empty region that has a majority if this one has; 0 if there is none.</summary>
+    public ulong FindEmptyRegionFor(ReportedRegion source) => Regions.FirstOrDefault(region =>
+        region is { Goal: null, Report: { Keys: null } empty }
+        && (empty.Voters.SequenceEqual(source.Voters) || empty.Voters.SequenceEqual([source.Leader]))
+        && !Regions.Any(other => other.Goal?.Target == region.Region))?.Region ?? 0;
 
     /// <summary>
     /// Sets the goal of a region and waits until it is reached, or cannot be. Returns the exit code. Cancellation ends
@@ -171,11 +178,11 @@ internal sealed class PlacementAccess
     }
 
     /// <summary>
-    /// Waits until a member has no regions. Writes how many remain whenever that changes.
+    /// Waits until a member has no regions. Writes how many remain whenever that changes, and each warning.
     /// </summary>
     public async Task WaitUntilEmptyAsync(ulong member, TextWriter output, CancellationToken cancellation)
     {
-        var written = 0;
+        var (written, warned) = (0, new HashSet<string>(StringComparer.Ordinal));
         while (FindRegionsOn(member).Count() is > 0 and var count)
         {
             if (count != written)
@@ -183,6 +190,12 @@ internal sealed class PlacementAccess
                 await Commands.Running.WriteLineAsync(output, $"{RegionRows.Count(count)} left on {NameOf(member)}")
                     .ConfigureAwait(false);
                 written = count;
+            }
+
+            var warnings = await _group.ReadAsync(new ListWarnings(), cancellation).ConfigureAwait(false);
+            foreach (var warning in warnings.Where(warned.Add))
+            {
+                await Commands.Running.WriteLineAsync(output, $"Warning: {warning}.").ConfigureAwait(false);
             }
 
             await Task.Delay(_interval, _time, cancellation).ConfigureAwait(false);

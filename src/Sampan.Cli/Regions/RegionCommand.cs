@@ -115,8 +115,11 @@ internal static class RegionCommand
     {
         var at = KvConnection.Key("--at", "The first key of the new region. [default: half of the bytes]");
         var command = new Command("split", "Moves the end of a region's keys to a new region.") { at };
-        return Change(connection, command, (parsed, _, _) =>
-            (Goal.OfSplit(0, parsed.GetResult(at) is null ? null : parsed.GetValue(at).Memory.ToArray()), null));
+        return Change(connection, command, (parsed, placement, region) =>
+        {
+            var key = parsed.GetResult(at) is null ? null : parsed.GetValue(at).Memory.ToArray();
+            return (Goal.OfSplit(placement.FindEmptyRegionFor(region), key), null);
+        });
     }
 
     private static Command Merge(KvConnection connection) => Change(

@@ -89,9 +89,20 @@ internal static class RuleCommand
             var placement = await PlacementAccess.OpenAsync(client, cancellation).ConfigureAwait(false);
             var isNew = await placement.ProposeAsync(new SetRule(rule), cancellation).ConfigureAwait(false);
             return await RegionCommand.SayAsync(
-                parsed, $"{(isNew ? "Set" : "Replaced")} the rule of {TextOf(rule.Prefix)}.").ConfigureAwait(false);
+                parsed, $"{(isNew ? "Set" : "Replaced")} the rule of {TextOf(rule.Prefix)}.{LackOf(rule, placement)}")
+                .ConfigureAwait(false);
         }));
         return command;
+    }
+
+    // Members can be added later, so such a rule is accepted.
+    private static string LackOf(PlacementRule rule, PlacementAccess placement)
+    {
+        var zones = placement.Members.Select(member => member.Report.Zone).ToArray();
+        var isMet = zones.Count(rule.AllowsVoterIn) >= rule.Voters && zones.Count(rule.AllowsLearnerIn) >= rule.Learners
+            && zones.Count(zone => rule.AllowsVoterIn(zone) || (rule.Learners > 0 && rule.AllowsLearnerIn(zone)))
+                >= rule.Voters + rule.Learners;
+        return isMet ? string.Empty : " It cannot be met yet: too few members can have these copies.";
     }
 
     private static Command List(KvConnection connection)

@@ -415,9 +415,7 @@ public sealed class StoreServer : IAsyncDisposable
         _alarms.Start(_jobs, _host, () => new ClusterChecks(
             () => ListOthers(directory), () => (watch.DataBytes, _options.QuotaBytes), _time)
         {
-            ReadWarnings = () => KeyValueGroups.StoreOf(_host)?.Replicas.State is { Stores.Count: > 0 } state
-                ? state.Warnings
-                : null,
+            ReadWarnings = () => KeyValueGroups.WarningsOf(_host),
         });
         StartGroupJobs(directory);
     }

@@ -4,6 +4,7 @@ namespace Sampan.Cli.Tests.KeyValues;
 public sealed class RegionCommandTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-regions-").FullName;
+    private string _endpoint = string.Empty;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -11,6 +12,7 @@ public sealed class RegionCommandTests : IDisposable
     public async Task Regions_are_split_and_merged()
     {
         await using var store = await RunningStore.StartAsync(_folder, ("zone", "north"));
+        _endpoint = store.Endpoint;
         Assert.Contains("never used", await RunAsync("region", "list"), StringComparison.Ordinal);
         Assert.Contains("no decisions", await RunAsync("region", "history"), StringComparison.Ordinal);
         await RunAsync("kv", "put", "a", "b");
@@ -32,13 +34,21 @@ public sealed class RegionCommandTests : IDisposable
         Assert.Contains("merge it into region 1", await RunAsync("region", "merge", "2"), StringComparison.Ordinal);
         await UntilListedAsync("(first) .. (last)");
         Assert.Contains("an administrator requested it", await RunAsync("region", "history", "2"));
+        await UntilListedAsync("(none)");
+        Assert.Contains("split it at n into region 2", await RunAsync("region", "split", "1", "--at", "n"));
+        await UntilListedAsync("(first) .. n ");
+        await UntilListedAsync("n .. (last)");
+        await RunAsync("region", "merge", "2");
+        await UntilListedAsync("(first) .. (last)");
 
         Assert.Contains("No keys were without a majority", await RunAsync("region", "rescue"));
         Assert.Contains("Only repairs until", await RunAsync("region", "pause", "--for", "2h"));
         Assert.Contains("Only repairs until", await RunAsync("region", "list"), StringComparison.Ordinal);
 
         // Without the pause, the rule would split the region.
-        await RunAsync("rule", "set", "order/", "--voters", "1", "--leader-zone", "north", "--keep-together", "2");
+        Assert.Contains("It cannot be met yet", await RunAsync("rule", "set", "order/"), StringComparison.Ordinal);
+        Assert.Equal("Replaced the rule of order/.\n", await RunAsync(
+            "rule", "set", "order/", "--voters", "1", "--leader-zone", "north", "--keep-together", "2"));
         Assert.Contains("in north", await RunAsync("rule", "list"), StringComparison.Ordinal);
         Assert.Contains("no store is there; the zones are north", await FailAsync(
             "rule", "set", "a", "--leader-zone", "south"));
@@ -63,20 +73,6 @@ public sealed class RegionCommandTests : IDisposable
                 // Each command reads the regions again.
             }
         }
-
-        async Task<string> RunAsync(params string[] command)
-        {
-            var run = await CommandRun.OfAsync([.. command, "--endpoints", store.Endpoint]);
-            Assert.Equal((0, string.Empty), (run.Code, run.Error));
-            return run.Output;
-        }
-
-        async Task<string> FailAsync(params string[] command)
-        {
-            var run = await CommandRun.OfAsync([.. command, "--endpoints", store.Endpoint]);
-            Assert.Equal(1, run.Code);
-            return run.Error;
-        }
     }
 
     [Theory]
@@ -90,5 +86,19 @@ public sealed class RegionCommandTests : IDisposable
         var run = await CommandRun.OfAsync(command);
         Assert.Equal(1, run.Code);
         Assert.Contains(expected, run.Error, StringComparison.Ordinal);
+    }
+
+    private async Task<string> RunAsync(params string[] command)
+    {
+        var run = await CommandRun.OfAsync([.. command, "--endpoints", _endpoint]);
+        Assert.Equal((0, string.Empty), (run.Code, run.Error));
+        return run.Output;
+    }
+
+    private async Task<string> FailAsync(params string[] command)
+    {
+        var run = await CommandRun.OfAsync([.. command, "--endpoints", _endpoint]);
+        Assert.Equal(1, run.Code);
+        return run.Error;
     }
 }

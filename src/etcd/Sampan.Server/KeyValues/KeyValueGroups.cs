@@ -77,6 +77,13 @@ internal static class KeyValueGroups
     public static RegionStore? StoreOf(StoreHost host) =>
         host.Find(RegionNumber.ToGroup(RegionNumber.First))?.Shared as RegionStore;
 
+    /// <summary>Returns the warnings about regions; null if they are not known yet.</summary>
+    public static IReadOnlyList<string>? WarningsOf(StoreHost host) =>
+        host.Groups?.TryGet(RegionNumber.Placement, out var group) == true && group.Status.Leader == ReplicaId.None
+            ? ["the placement group has no leader: start the members that `sampan group placement status` lists, or "
+                + "use `sampan recover` if most of them are lost"]
+            : StoreOf(host)?.Replicas.State is { Stores.Count: > 0 } state ? state.Warnings : null;
+
     /// <summary>Whether a group belongs to the key-value store.</summary>
     public static bool Has(GroupId group) => group.CompareTo(RegionNumber.Placement) >= 0;
 }
