@@ -13,10 +13,10 @@ public sealed class MemberCommandTests : IDisposable
         await using var store = await RunningStore.StartAsync(Path.Combine(_folder, "data"));
         var added = await RunAsync(store, "add", "d", "--peer-urls", "http://127.0.0.1:1");
         Assert.Matches(
-            "^d \\([0-9a-f]+\\) was added\\. Start it with an empty data directory and these settings:\n"
+            "^d \\([0-9a-f]+\\) was added\\. Start it with an empty data directory, its own listen URLs, and these "
+            + "settings:\n"
             + "  name: d\n  initial-advertise-peer-urls: http://127.0.0.1:1\n"
-            + "  initial-cluster: .*d=http://127.0.0.1:1.*\n  initial-cluster-state: existing\n"
-            + "  # Like each member, it also needs listen-peer-urls, listen-client-urls and data-dir.\n$",
+            + "  initial-cluster: .*d=http://127.0.0.1:1.*\n  initial-cluster-state: existing\n$",
             added);
         var id = IdIn(added);
         Assert.Matches($"│ {id} +│ +│ voter, not started +│ http://127.0.0.1:1 +│", await RunAsync(store, "list"));

@@ -256,16 +256,16 @@ internal static class MemberCommand
     {
         var added = await calls.CallAsync<MemberAddRequest, MemberAddResponse>(
             new MemberAddRequest { PeerURLs = { urls }, IsLearner = isLearner }).ConfigureAwait(false);
+        var id = Printing.Id(added.Member.ID);
         var cluster = added.Members.SelectMany(member => member.PeerURLs.Select(url => $"{NameOf(member)}={url}"));
         return await SayAsync(
             console,
             $"""
-            {name} ({Printing.Id(added.Member.ID)}) was added. Start it with an empty data directory and these settings:
+            {name} ({id}) was added. Start it with an empty data directory, its own listen URLs, and these settings:
               name: {name}
               initial-advertise-peer-urls: {string.Join(',', urls)}
               initial-cluster: {string.Join(',', cluster)}
               initial-cluster-state: existing
-              # Like each member, it also needs listen-peer-urls, listen-client-urls and data-dir.
             """).ConfigureAwait(false);
 
         // A member has no name until it has started.
