@@ -34,6 +34,30 @@ public sealed class ForwardTests
         Assert.Equal((RaftErrorCode.LeaderChanged, RequestOutcome.NotApplied), (failure.Code, failure.Outcome));
     }
 
+    /// <summary>A leader whose replica is gone does not know that it has accepted the first copy.</summary>
+    [Fact]
+    public void The_refusal_of_a_second_copy_does_not_end_an_accepted_proposal()
+    {
+        var cluster = new HostCluster(3);
+        cluster.Create(1);
+        var leader = cluster.Leader(1)!; // Create waits for it.
+        var door = cluster[leader.Store.Value == 1 ? 2 : 1];
+        ForwardedProposal? accepted = null;
+        cluster.Network.Tap = (_, message) =>
+        {
+            accepted ??= message.Forward is { IsAnswer: true } answer ? answer : null;
+            return message.Raft?.Kind == MessageKind.AppendResponse ? null : message;
+        };
+        var proposal = door.Group(1).ProposeAsync("x"u8.ToArray(), CancellationToken.None).AsTask();
+        cluster.RunUntil(() => accepted is not null);
+        var refusal = accepted!.Refuse(RaftErrorCode.Unavailable); // The line above waits for it.
+        cluster.Network.Inject(leader.Store, door.Store, StoreMessage.Of(refusal));
+        cluster.Settle();
+        cluster.Network.Tap = null;
+        cluster.RunUntil(() => proposal.IsCompleted);
+        Assert.True(proposal.IsCompletedSuccessfully, proposal.Exception?.Message);
+    }
+
     /// <summary>
     /// A learner may be removed before it has the entry that adds it. Then no member tells it the result of its
     /// forwarded proposals.

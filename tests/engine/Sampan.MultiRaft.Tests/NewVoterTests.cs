@@ -208,6 +208,36 @@ public sealed class NewVoterTests
         Assert.Equal(lost, cluster.Leader(1));
     }
 
+    /// <summary>After its restart, only the committed configuration of that member names the store.</summary>
+    [Fact]
+    public void A_replaced_store_that_leads_reaches_a_member_that_missed_the_commit_of_its_removal()
+    {
+        var cluster = new HostCluster(5);
+        cluster.Create(1);
+        var leader = cluster.Leader(1)!; // Create waits for it.
+        var others = Enumerable.Range(1, 5).Select(store => cluster[store]).Where(store => store != leader).ToArray();
+        var (lost, away) = (others[0], others[3]);
+        cluster.RunUntil(() => away.Group(1).Status.Configuration.Members.ToArray()
+            .All(member => member.Incarnation.IsBound));
+        cluster.Network.Cut(lost.Store);
+        var joint = leader.Group(1).Status.LastIndex + 1;
+        cluster.Network.Tap = (to, message) => to == away.Store && message.Raft?.Commit > joint ? null : message;
+        cluster.Change(leader, MembershipChange.Remove(lost.Store));
+        Assert.Equal(4, away.Group(1).Status.Configuration.Members.Length);
+        away.Stop();
+        lost.Wipe();
+        cluster.Network.Heal(lost.Store);
+        var again = new Member(new ReplicaId(6), lost.Store);
+        cluster.Change(leader, MembershipChange.AddVoter(again));
+        var transfer = leader.Group(1).TransferLeadershipAsync(again.Replica, CancellationToken.None).AsTask();
+        cluster.RunUntil(() => transfer.IsCompleted && cluster.Leader(1) == lost);
+        cluster.Network.Tap = null;
+        away.Start();
+        cluster.Propose(lost, 1, "x");
+        cluster.RunUntil(() => away.Commands(1).Count == 1);
+        Assert.Equal(lost, cluster.Leader(1));
+    }
+
     [Fact]
     public void A_store_is_removed_with_all_its_replicas()
     {

@@ -217,10 +217,12 @@ internal sealed class ProposalTable
         }
     }
 
-    /// <summary>Fails a proposal that was refused and had no effect.</summary>
+    /// <summary>
+    /// Fails a proposal that was refused and had no effect. If it has a position, only a second copy was refused.
+    /// </summary>
     public void Refuse(ulong sequence, RaftErrorCode code, string message)
     {
-        if (_bySequence.TryGetValue(sequence, out var request))
+        if (_bySequence.TryGetValue(sequence, out var request) && request.Position == default)
         {
             Fail(request, code, RequestOutcome.NotApplied, message);
         }

@@ -208,11 +208,11 @@ internal sealed partial class ReplicaHost
     public void AskMembers(Instant now) => IsActive |= _core.QueryRemoval(ReplicaId.None, now);
 
     /// <summary>
-    /// Whether this replica has no leader and refuses the store of a member, which has another incarnation than this
-    /// replica knows. That store may have been replaced meanwhile, and lead.
+    /// Whether this replica has no leader while a store is refused. That store may have replaced its lost disk, and
+    /// lead: the newest configuration here need not name it.
     /// </summary>
-    public bool MayHaveMissedReplacement(PeerView view) => _core.Leader == ReplicaId.None && _failure is null
-        && view.Refused.Any(store => _peers.On(store).Length > 0);
+    public bool MayHaveMissedReplacement(PeerView view) =>
+        _core.Leader == ReplicaId.None && _failure is null && view.HasRefused;
 
     /// <summary>Why no correct member can send this message; null if one can (I-39).</summary>
     public string? ObjectionTo(StoreMessage message, Instant now)

@@ -41,8 +41,8 @@ internal sealed class PeerView
     /// <summary>Connected stores, in ascending order.</summary>
     public IReadOnlyList<StoreId> Connected { get; init; } = [];
 
-    /// <summary>Stores that tried to connect and were refused, here or elsewhere.</summary>
-    public IEnumerable<StoreId> Refused => _pending.Select(known => known.Store);
+    /// <summary>Whether a store tried to connect and was refused, here or elsewhere.</summary>
+    public bool HasRefused => _pending.Count > 0;
 
     /// <summary>Connected stores that read heartbeats between stores, in ascending order.</summary>
     public IReadOnlyList<StoreId> HeartbeatReceivers { get; init; } = [];
