@@ -15,13 +15,18 @@ namespace Sampan.Storage.Log;
 internal sealed class PreallocatedFiles : IDisposable
 {
     private const int SlotCount = 4;
-    private const int StepBytes = 4 * 1024 * 1024;
+
+    // Syncs of the log wait while the disk writes or frees this much.
+    private const int StepBytes = 1024 * 1024;
 
     private readonly IFileSystem _files;
     private readonly string _directory;
     private readonly int _segmentBytes;
     private readonly PreallocatedFile?[] _slots = new PreallocatedFile?[SlotCount];
     private readonly byte[] _zeros;
+
+    // Recycled segments without a slot. The first one is being deleted, so it may be shorter than a segment.
+    private readonly List<PreallocatedFile> _surplus = [];
     private PreallocatedFile? _retired;
     private PreallocatedFile? _unfinished;
 
@@ -40,7 +45,7 @@ internal sealed class PreallocatedFiles : IDisposable
         _directory = directory;
         _segmentBytes = segmentBytes;
         _lastNumber = lastNumber;
-        _zeros = new byte[Math.Min(segmentBytes, 1024 * 1024)];
+        _zeros = new byte[Math.Min(segmentBytes, StepBytes)];
     }
 
     /// <summary>The number of ready segments. Any thread can read it, and it can change at any time.</summary>
@@ -157,6 +162,12 @@ internal sealed class PreallocatedFiles : IDisposable
             return TryRecycle(retired) ? PreallocationStatus.Working : PreallocationStatus.NoSpace;
         }
 
+        if (_surplus.Count > 0)
+        {
+            ReduceSurplus();
+            return PreallocationStatus.Working;
+        }
+
         if (Count >= LogOptions.PreallocatedMin && _unfinished is null)
         {
             Volatile.Write(ref _isFull, false);
@@ -192,7 +203,25 @@ internal sealed class PreallocatedFiles : IDisposable
         }
 
         _unfinished?.File.Dispose();
-        _recycling.ForEach(segment => segment.File.Dispose());
+        foreach (var segment in _recycling.Concat(_surplus))
+        {
+            segment.File.Dispose();
+        }
+    }
+
+    // A file system that discards freed blocks would stop the disk for long if it got a whole segment at once.
+    private static bool TryShorten(IFile file)
+    {
+        try
+        {
+            file.SetLength(Math.Max(0, file.LengthBytes - StepBytes));
+            file.SyncData();
+            return file.LengthBytes > 0;
+        }
+        catch (FileSystemException failure) when (failure.Failure == FileFailure.NoSpace)
+        {
+            return false;
+        }
     }
 
     /// <summary>
@@ -227,29 +256,35 @@ internal sealed class PreallocatedFiles : IDisposable
         _recycling = all;
         while (all.Count > 0)
         {
-            Recycle(all[0], IsWanted(all[0]));
+            var path = NextPath();
+            _files.Rename(all[0].Path, path);
+            _files.SyncDirectory(_directory);
+            var recycled = new PreallocatedFile(path, all[0].File);
+            if (!TryKeep(recycled))
+            {
+                _surplus.Add(recycled);
+            }
+
             all.RemoveAt(0);
         }
     }
 
     // A slot is reserved for the file that is being filled.
-    private bool IsWanted(PreallocatedFile segment) =>
-        segment.File.LengthBytes == _segmentBytes && Count + (_unfinished is null ? 0 : 1) < SlotCount;
+    private bool TryKeep(PreallocatedFile segment) => segment.File.LengthBytes == _segmentBytes
+        && Count + (_unfinished is null ? 0 : 1) < SlotCount && TryAdd(segment);
 
-    private void Recycle(PreallocatedFile segment, bool isWanted)
+    // After a crash, the next start deletes the rest.
+    private void ReduceSurplus()
     {
-        if (!isWanted)
+        if (TryKeep(_surplus[^1]))
         {
-            _files.DeleteFile(segment.Path);
-            segment.File.Dispose();
-            _files.SyncDirectory(_directory);
-            return;
+            _surplus.RemoveAt(_surplus.Count - 1);
         }
-
-        var path = NextPath();
-        _files.Rename(segment.Path, path);
-        _files.SyncDirectory(_directory);
-        Invariant.Holds(TryAdd(new PreallocatedFile(path, segment.File)));
+        else if (!TryShorten(_surplus[0].File))
+        {
+            Abandon(_surplus[0]);
+            _surplus.RemoveAt(0);
+        }
     }
 
     private void PrepareNew()
@@ -260,12 +295,8 @@ internal sealed class PreallocatedFiles : IDisposable
             _unfinished = Begin();
         }
 
-        for (var step = 0L; step < StepBytes && _unfinishedBytes < _segmentBytes; step += _zeros.Length)
-        {
-            WriteZeros(_unfinished, _unfinishedBytes);
-            _unfinishedBytes += _zeros.Length;
-        }
-
+        WriteZeros(_unfinished, _unfinishedBytes);
+        _unfinishedBytes += _zeros.Length;
         if (_unfinishedBytes >= _segmentBytes)
         {
             var preallocated = Finish(_unfinished);

@@ -1,0 +1,76 @@
+using Sampan.Base;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Storage.Log;
+using Sampan.Testing.Files;
+
+namespace Sampan.Storage.Tests.Log;
+
+/// <summary>Tests that a log which becomes much shorter frees its segments in small steps.</summary>
+public sealed class SurplusSegmentTests
+{
+    private const int Mebibyte = 1 << 20;
+
+    private static readonly LogOptions _options =
+        LogScripts.Options with { SegmentBytes = 3 * Mebibyte, EntryBytesMax = Mebibyte / 2 };
+
+    private readonly SimulatedFileSystem _disk = LogScripts.Disk();
+    private ulong _last;
+
+    [Fact]
+    public void Each_step_frees_at_most_a_mebibyte_and_survives_a_crash()
+    {
+        using var log = OpenCompacted();
+        var crashes = new Prng(1);
+        for (var used = _disk.UsedBytes; log.Preallocate() == PreallocationStatus.Working; used = _disk.UsedBytes)
+        {
+            Assert.InRange(used - _disk.UsedBytes, 0, Mebibyte);
+            var crashed = _disk.Clone().Crash(crashes);
+            using var found = SegmentedLog.Open(crashed, LogScripts.Folder, _options, out var store);
+            Assert.Equal(_last, store.Groups[0].LastIndex);
+            Assert.All(crashed.List(LogScripts.Folder), name =>
+            {
+                using var file = crashed.Open(Path.Combine(LogScripts.Folder, name), Io.FileOpenMode.Read);
+                Assert.Equal(_options.SegmentBytes, file.LengthBytes);
+            });
+        }
+
+        Assert.Equal(log.SegmentCount + 4, _disk.List(LogScripts.Folder).Count);
+    }
+
+    [Fact]
+    public void A_log_that_grows_again_uses_them()
+    {
+        using var log = OpenCompacted();
+        log.Preallocate();
+        var files = _disk.List(LogScripts.Folder).Count;
+        Fill(log, log.SegmentCount + 2);
+        log.Preallocate();
+        log.Preallocate();
+        _disk.CapacityBytes = _disk.UsedBytes;
+        Fill(log, log.SegmentCount + 4);
+        Assert.Equal(files, _disk.List(LogScripts.Folder).Count);
+    }
+
+    private SegmentedLog OpenCompacted()
+    {
+        var log = SegmentedLog.Open(_disk, LogScripts.Folder, _options, out _);
+        log.Append(LogScripts.Create(1));
+        Fill(log, segments: 8);
+        log.Append(LogBatch.Of(new StoreRecord
+        {
+            Kind = StoreRecordKind.CompactionMark,
+            Group = new GroupId(1),
+            CompactedTo = new LogId(1, _last - 1),
+        }));
+        return log;
+    }
+
+    private void Fill(SegmentedLog log, int segments)
+    {
+        while (log.SegmentCount < segments)
+        {
+            log.Append(LogBatch.Of(LogScripts.Entries(group: 1, term: 1, ++_last, count: 1, bytes: Mebibyte / 2)));
+        }
+    }
+}
