@@ -55,6 +55,7 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         nint error = 0;
         Options.Parse(initial, TextOf(options), settings, ref error);
         Failures.ThrowIfAny(error, "configuration", folder);
+        DiskPace.AddTo(settings);
         var database = Database.Open(settings, folder, ref error);
         Failures.ThrowIfAny(error, "open", folder);
         return new RocksDbStorage(folder, database);
@@ -188,11 +189,13 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         "bottommost_compression=kLZ4Compression",
         // The disk gets its work in small parts, so that syncs of the Raft log do not wait for long.
         "bytes_per_sync=1048576",
+        // The unused rest of a preallocated file would be freed, which is also work for the disk.
+        "allow_fallocate=false",
         // RocksDB's messages, not data.
         "max_log_file_size=1048576",
         "keep_log_file_num=4",
         "block_based_table_factory={"
-        + $"block_cache={options.MemoryBytes / 4};block_size=16384;filter_policy=bloomfilter:10:false;"
+        + $"block_cache={options.MemoryBytes / 4};block_size=4096;filter_policy=bloomfilter:10:false;"
         + "index_type=kTwoLevelIndexSearch;partition_filters=true;cache_index_and_filter_blocks=true}");
 
     private static void Add(nint changes, in StorageChange change)
