@@ -124,17 +124,17 @@ internal static class MemberCommand
             member,
             async (calls, found) =>
             {
-                var regions = 0;
-                if (!parsed.GetValue(isForced)
-                    && await connection.IsRunningAsync(parsed, found, cancellation).ConfigureAwait(false))
+                var (regions, hasPlacement) = (0, false);
+                var isChecked = !parsed.GetValue(isForced)
+                    && await connection.IsRunningAsync(parsed, found, cancellation).ConfigureAwait(false);
+                await connection.RunClientAsync(parsed, async client =>
                 {
-                    await connection.RunClientAsync(parsed, async client =>
-                    {
-                        regions = await MemberRegions.CountAsync(client, found, cancellation).ConfigureAwait(false);
-                        return 0;
-                    }).ConfigureAwait(false);
-                }
-
+                    hasPlacement = await MemberRegions.HasPlacementAsync(client, cancellation).ConfigureAwait(false);
+                    regions = isChecked && hasPlacement
+                        ? await MemberRegions.CountAsync(client, found, cancellation).ConfigureAwait(false)
+                        : 0;
+                    return 0;
+                }).ConfigureAwait(false);
                 if (regions > 0)
                 {
                     return await Running.FailAsync(
@@ -148,7 +148,8 @@ internal static class MemberCommand
                     new MemberRemoveRequest { ID = found.ID }).ConfigureAwait(false);
                 return await connection.RunClientAsync(parsed, async client => await SayAsync(
                     parsed.InvocationConfiguration,
-                    await MemberRegions.WaitForRemovalAsync(client, found, cancellation).ConfigureAwait(false)
+                    !hasPlacement
+                    || await MemberRegions.WaitForRemovalAsync(client, found, cancellation).ConfigureAwait(false)
                         ? $"{Text(found)} was removed. Delete its data directory."
                         : $"{Text(found)} was removed, but the key-value store may need its vote. Keep its data "
                             + "directory until `sampan group placement status` no longer lists it.")

@@ -66,9 +66,23 @@ internal static class MemberRegions
         }
     }
 
+    /// <summary>Whether the cluster has a placement group. It needs no leader for this.</summary>
+    public static async Task<bool> HasPlacementAsync(SampanClient client, CancellationToken cancellation)
+    {
+        try
+        {
+            await client.Group(RegionNumber.Placement.Value).ReadStatusAsync(cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (RaftException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>
     /// Waits until the placement group has removed a member too, which follows within a second. Until then, it survives
-    /// fewer failures. Returns false if that takes too long.
+    /// fewer failures. Returns false if that was not seen in time.
     /// </summary>
     public static async Task<bool> WaitForRemovalAsync(
         SampanClient client, Member member, CancellationToken cancellation)
@@ -91,8 +105,8 @@ internal static class MemberRegions
         }
         catch (RaftException)
         {
-            // The cluster has no key-value store, or the endpoint was that of the member.
-            return true;
+            // The endpoint was that of the member, for example.
+            return false;
         }
     }
 

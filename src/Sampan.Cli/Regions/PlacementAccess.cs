@@ -86,7 +86,7 @@ internal sealed class PlacementAccess
 
     /// <summary>The name of a member; its ID if it is not known.</summary>
     public string NameOf(ulong member) => _stores.FirstOrDefault(known => known.Report.Store == member) is { } store
-        ? store.Name + (store.IsRemoved ? " (removed)" : string.Empty)
+        ? store.Name + (store.IsRemoved ? " (removed)" : store.IsDown ? " (no answer)" : string.Empty)
         : Printing.Id(member);
 
     /// <summary>The names of members.</summary>
@@ -111,7 +111,9 @@ internal sealed class PlacementAccess
     public async Task<int> DecideAsync(
         ReportedRegion region, Goal goal, InvocationConfiguration console, CancellationToken cancellation)
     {
-        var number = await _group.ProposeAsync(Decide.For(region, goal, Requester), cancellation).ConfigureAwait(false);
+        ulong[] down = [.. _stores.Where(store => store.IsDown).Select(store => store.Report.Store)];
+        var number = await _group.ProposeAsync(Decide.For(region, goal, Requester, down), cancellation)
+            .ConfigureAwait(false);
         var isTold = false;
         while (true)
         {

@@ -4,6 +4,17 @@ namespace Sampan.Placement.Commands;
 /// <param name="Warnings">What only administrators can improve, as sentences.</param>
 public sealed record SetWarnings(string[] Warnings) : ICommand<PlacementState, int>
 {
+    /// <summary>The stores that do not answer.</summary>
+    public ulong[] Down { get; init; } = [];
+
     /// <inheritdoc/>
-    public int Apply(PlacementState state, CommandContext context) => (state.Warnings = Warnings).Length;
+    public int Apply(PlacementState state, CommandContext context)
+    {
+        foreach (var (id, store) in state.Stores)
+        {
+            store.IsDown = Down?.Contains(id) == true; // JSON without the property leaves it null.
+        }
+
+        return (state.Warnings = Warnings).Length;
+    }
 }

@@ -12,6 +12,10 @@ public static class PlacementWarnings
     public static IReadOnlyList<string> Find(ClusterOverview overview, int count = 100) =>
         [.. overview.State.Regions.Values.Select(region => Of(overview, region.Report)).OfType<string>().Take(count)];
 
+    /// <summary>Lists the stores that have not answered for longer than a restart takes, by ID.</summary>
+    public static ulong[] FindDown(ClusterOverview overview) =>
+        [.. overview.Stores.Where(store => store.Silence >= _silence).Select(store => store.Id)];
+
     private static string? Of(ClusterOverview overview, ReportedRegion? region)
     {
         if (region is null)

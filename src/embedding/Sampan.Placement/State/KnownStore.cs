@@ -4,7 +4,7 @@ namespace Sampan.Placement.State;
 
 /// <summary>
 /// A store in the state of the placement group. When it was last heard from is not part of it: the placement leader
-/// measures this in its memory.
+/// measures this in its memory, and the schedulers use only that.
 /// </summary>
 public sealed class KnownStore
 {
@@ -18,6 +18,10 @@ public sealed class KnownStore
     /// Whether it was removed from the cluster. It is kept, so that a late report does not add it again.
     /// </summary>
     public bool IsRemoved { get; set; }
+
+    /// <summary>Whether it has not answered the placement leader for some seconds. For administrators.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDown { get; set; }
 
     /// <summary>Whether it may get replicas.</summary>
     [JsonIgnore]

@@ -72,9 +72,12 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
         var isRescue = state.Rescue > 0
             || state.RecoveryGeneration != placement.Status.Configuration.RecoveryGeneration;
         string[] warnings = isRescue ? _obstacle : [.. PlacementWarnings.Find(overview)];
-        if (!warnings.SequenceEqual(state.Warnings))
+        var down = PlacementWarnings.FindDown(overview);
+        if (!warnings.SequenceEqual(state.Warnings)
+            || state.Stores.Any(pair => pair.Value.IsDown != down.Contains(pair.Key)))
         {
-            await _client.ProposeAsync(new SetWarnings(warnings), term.Token, term.Ended).ConfigureAwait(false);
+            var command = new SetWarnings(warnings) { Down = down };
+            await _client.ProposeAsync(command, term.Token, term.Ended).ConfigureAwait(false);
         }
 
         _obstacle = [];
