@@ -47,6 +47,19 @@ public sealed class DatabaseTests : IDisposable
     }
 
     [Fact]
+    public async Task Flush_has_a_thread_of_its_own()
+    {
+        var regions = new DurableRegions(_storage);
+        Assert.True(await FlushWorker.TryFlushAsync(regions, _time));
+        Assert.Equal("region-flush", _storage.FlushingThread);
+
+        _storage.Failures.Enqueue(FileFailure.NoSpace);
+        Assert.False(await FlushWorker.TryFlushAsync(regions, _time));
+        _storage.Failures.Enqueue(FileFailure.Device);
+        await Assert.ThrowsAsync<FileSystemException>(() => FlushWorker.TryFlushAsync(regions, _time));
+    }
+
+    [Fact]
     public void Database_is_opened_by_the_first_write()
     {
         Assert.False(_database.TryRead("a"u8, out _));
@@ -123,6 +136,8 @@ public sealed class DatabaseTests : IDisposable
 
         public Queue<FileFailure> Failures { get; } = new();
 
+        public string? FlushingThread { get; private set; }
+
         public bool TryRead(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) => _storage.TryRead(key, out value);
 
         public void Write(StorageBatch batch)
@@ -139,6 +154,15 @@ public sealed class DatabaseTests : IDisposable
 
         public long EstimateBytes(in KeyRange range) => _storage.EstimateBytes(range);
 
-        public void Flush() => _storage.Flush();
+        public void Flush()
+        {
+            FlushingThread = Thread.CurrentThread.Name;
+            if (Failures.TryDequeue(out var failure))
+            {
+                throw new FileSystemException(failure, "flush", Folder, "it has failed");
+            }
+
+            _storage.Flush();
+        }
     }
 }

@@ -125,7 +125,7 @@ internal sealed class RegionStore : IDisposable
 
             var isDue = IsFlushDue(written - flushed.Bytes, host.Time.GetElapsedTime(flushed.Time))
                 || (written > flushed.Bytes && Machines.HasUnflushed(host.SnapshotEntries));
-            if (isDue && Machines.TryFlush())
+            if (isDue && await FlushWorker.TryFlushAsync(Machines, host.Time).ConfigureAwait(false))
             {
                 flushed = (written, host.Time.GetTimestamp());
             }

@@ -1,0 +1,64 @@
+using Sampan.Base;
+using Sampan.Io;
+
+namespace Sampan.Regions.Storage;
+
+/// <summary>
+/// Runs one flush on a thread of its own, because it can take seconds. A waiting thread of the pool would delay
+/// requests on few cores, and a worker of the store would count as stalled.
+/// </summary>
+internal sealed class FlushWorker(DurableRegions regions) : IWorker, IWorkerOwner, IWorkerAlarm
+{
+    private static readonly WorkerThreadOptions _limits =
+        new() { SlowCallLimit = TimeSpan.FromMinutes(10), StallLimit = TimeSpan.FromHours(1) };
+
+    private readonly TaskCompletionSource<bool> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <inheritdoc/>
+    public string Name => "region-flush";
+
+    /// <summary>Returns the result of <see cref="DurableRegions.TryFlush"/>.</summary>
+    public static async Task<bool> TryFlushAsync(DurableRegions regions, TimeProvider time)
+    {
+        var worker = new FlushWorker(regions);
+        var runner = new WorkerThreadRunner(time, _limits, worker);
+        runner.Add(worker, worker.Name);
+        runner.Start(worker);
+        try
+        {
+            return await worker._ended.Task.ConfigureAwait(false);
+        }
+        finally
+        {
+            runner.Stop();
+        }
+    }
+
+    /// <inheritdoc/>
+    public Instant RunOnce()
+    {
+        _ended.SetResult(regions.TryFlush());
+        return Instant.Never;
+    }
+
+    /// <inheritdoc cref="IWorkerOwner.WorkerFailed"/>
+    public void WorkerFailed(string worker, Exception cause) => _ended.TrySetException(cause);
+
+    /// <inheritdoc/>
+    public void WorkersEnded()
+    {
+        // The caller has the result already.
+    }
+
+    /// <inheritdoc/>
+    public void WorkerSlow(string worker)
+    {
+        // No other worker waits for this one.
+    }
+
+    /// <inheritdoc/>
+    public void WorkerStalled(string worker)
+    {
+        // The store reports a disk that stalls.
+    }
+}
