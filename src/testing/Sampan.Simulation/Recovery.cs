@@ -288,12 +288,14 @@ internal sealed class Recovery
     private List<SimulatedStore> MembersOf(GroupId group)
     {
         var members = new List<SimulatedStore>();
-        if (LeaderOf(group)?.Status.Configuration is { } configuration)
+        if (LeaderOf(group)?.Status is { } leader)
         {
-            foreach (var member in configuration.Members)
+            leader.Configuration.TryGetMember(leader.Leader, out var leading);
+            foreach (var member in leader.Configuration.Members)
             {
                 var store = _world.StoreOf(member.Store);
-                if (store.IsUp && store.Image.Find(group)?.Replica == member.Replica && !IsGhost(store, group))
+                if (store.IsUp && store.Image.Find(group)?.Replica == member.Replica && !IsGhost(store, group)
+                    && !(HasNoConfiguration(store, group) && Refuses(store, leading)))
                 {
                     members.Add(store);
                 }
@@ -302,6 +304,10 @@ internal sealed class Recovery
 
         return members;
     }
+
+    // Such a replica knows no member that it could ask for the leader's incarnation.
+    private static bool HasNoConfiguration(SimulatedStore store, GroupId group) =>
+        store.Groups?.TryGet(group, out var found) == true && found.Status.Configuration.Members.Length == 0;
 
     // A replica that was bootstrapped again on an empty disk takes no part. Other stores refuse its store, so it does
     // not learn of its removal either: it waits for an operator.
