@@ -8,7 +8,10 @@ public sealed class ReadContext
     /// <summary>The last applied entry.</summary>
     public LogId Applied { get; private set; }
 
-    /// <summary>The time of that entry.</summary>
+    /// <summary>
+    /// The time of that entry. If the state machine found its state at the start, and has applied nothing since, it is
+    /// the time of the last entry in the log.
+    /// </summary>
     public long TimeTicks { get; private set; }
 
     /// <summary>The members of the group; null if the caller of the state machine does not know them.</summary>

@@ -22,6 +22,25 @@ public sealed class DurableMachineTests
         AssertGoesOn(cluster, installs: 0);
     }
 
+    /// <summary>
+    /// A member that gets the snapshot may lead next. Its entries would have an earlier time than those before, and
+    /// other members refuse such a log (I-10).
+    /// </summary>
+    [Fact]
+    public void A_snapshot_directly_after_a_start_has_the_time_of_the_log()
+    {
+        var cluster = new HostCluster(2);
+        cluster.Create(1);
+        var proposed = cluster.Time.GetUtcNow().UtcTicks;
+        Fill(cluster);
+        Keep(cluster, (int)cluster[1].Group(1).Status.AppliedIndex);
+        cluster[2].Stop();
+        cluster[1].Stop();
+        cluster[1].Start();
+        cluster.TakeSnapshot(cluster[1]);
+        Assert.InRange(cluster.Manifests[^1].Meta.TimeTicks, proposed, long.MaxValue);
+    }
+
     [Fact]
     public void A_machine_ahead_of_its_log_is_refused()
     {

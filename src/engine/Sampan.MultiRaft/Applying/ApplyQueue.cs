@@ -44,7 +44,7 @@ internal sealed class ApplyQueue
     /// <summary>The last entry it has applied.</summary>
     public LogId Applied { get; set; }
 
-    /// <summary>Time stamp of that entry.</summary>
+    /// <summary>Time stamp of that entry; after a start, possibly that of a later one.</summary>
     public long TimeTicks { get; set; }
 
     /// <summary>

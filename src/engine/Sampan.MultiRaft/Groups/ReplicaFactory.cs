@@ -167,7 +167,8 @@ internal sealed class ReplicaFactory
         host.Queue = new ApplyQueue(
             host, machine.Machine, recovery.Applied, ConfigurationAt(state, recovery.Applied.Index))
         {
-            TimeTicks = recovery.Install?.TimeTicks ?? 0,
+            // A state machine with its own data does not tell the time. A later one is safe in snapshots (I-10).
+            TimeTicks = recovery.Install?.TimeTicks ?? (recovery.Applied.Index > 0 ? state.TimeTicks : 0),
             SnapshotBytes = snapshotBytes,
             CompleteSnapshotIndex = state.Snapshot?.Last.Index ?? 0,
             IsFailed = failure is not null,
