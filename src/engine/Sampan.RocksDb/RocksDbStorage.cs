@@ -55,7 +55,7 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         nint error = 0;
         Options.Parse(initial, TextOf(options), settings, ref error);
         Failures.ThrowIfAny(error, "configuration", folder);
-        DiskPace.AddTo(settings);
+        FileDeletions.Limit(settings);
         var database = Database.Open(settings, folder, ref error);
         Failures.ThrowIfAny(error, "open", folder);
         return new RocksDbStorage(folder, database);

@@ -3,41 +3,22 @@ using System.Runtime.InteropServices;
 namespace Sampan.RocksDb.Native;
 
 /// <summary>
-/// Spreads the disk work of flushes and compactions over time. At full speed, it would delay syncs of the Raft log.
+/// Spreads the deletions of RocksDB's files over time. A file system that discards freed blocks would otherwise delay
+/// syncs of the Raft log after each compaction.
 /// </summary>
-internal static partial class DiskPace
+internal static partial class FileDeletions
 {
-    // The limit follows the demand, between a twentieth of this and all of it. It changes by 5 % in 100 periods.
-    private const long WrittenBytesPerSecondMax = 1L << 30;
-    private const long PeriodMicroseconds = 5000;
-
-    // Compactions come before flushes in one of this many periods.
-    private const int Fairness = 10;
-
     // Files are deleted at once if the waiting ones exceed a quarter of the database.
     private const long DeletedBytesPerSecond = 64 << 20;
 
-    /// <summary>Adds the limits to the options of a database, which keep them alive.</summary>
-    public static void AddTo(NativeObject options)
+    /// <summary>Adds the limit to the options of a database, which keep it alive.</summary>
+    public static void Limit(NativeObject options)
     {
-        using var limiter = new NativeObject(
-            CreateLimiter(WrittenBytesPerSecondMax, PeriodMicroseconds, Fairness), DestroyLimiter);
-        SetLimiter(options, limiter);
-
         using var environment = new NativeObject(CreateEnvironment(), DestroyEnvironment);
         using var manager = new NativeObject(CreateFileManager(environment), DestroyFileManager);
         SetDeletionRate(manager, DeletedBytesPerSecond);
         SetFileManager(options, manager);
     }
-
-    [LibraryImport(Database.Library, EntryPoint = "rocksdb_ratelimiter_create_auto_tuned")]
-    private static partial nint CreateLimiter(long bytesPerSecondMax, long periodMicroseconds, int fairness);
-
-    [LibraryImport(Database.Library, EntryPoint = "rocksdb_ratelimiter_destroy")]
-    private static partial void DestroyLimiter(nint limiter);
-
-    [LibraryImport(Database.Library, EntryPoint = "rocksdb_options_set_ratelimiter")]
-    private static partial void SetLimiter(NativeObject options, NativeObject limiter);
 
     /// <summary>Returns a handle of the environment of the process, which outlives the handle.</summary>
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_create_default_env")]
