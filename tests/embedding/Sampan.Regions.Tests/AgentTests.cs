@@ -153,10 +153,8 @@ public sealed class AgentTests
         Assert.Equal(256, series.PlanBytes() >> 10);
 
         time.Advance(TimeSpan.FromMilliseconds(100));
-        Assert.Equal(256, series.PlanBytes() >> 10);
 
-        time.Advance(TimeSpan.FromMilliseconds(900));
-        Assert.Equal([1024, 1024, 992, 930], Enumerable.Range(0, 4).Select(_ => series.PlanBytes() >> 10));
+        Assert.Equal([1024, 563, 256], Enumerable.Range(0, 3).Select(_ => series.PlanBytes() >> 10));
     }
 
     [Fact]

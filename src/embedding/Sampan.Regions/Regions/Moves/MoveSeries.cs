@@ -12,9 +12,6 @@ internal sealed class MoveSeries(TimeProvider time)
     private const int BytesMin = 256 << 10;
     private const long BytesPerSecond = 18 << 20;
 
-    // A delay is made up over this many chunks, so a short one does not lead to the largest size.
-    private const int CatchUpChunks = 16;
-
     private readonly long _begun = time.GetTimestamp();
     private long _plannedBytes;
 
@@ -24,11 +21,11 @@ internal sealed class MoveSeries(TimeProvider time)
     /// <summary>The key at which a split in halves ends; null if the sizes of both regions decide.</summary>
     public byte[]? MiddleKey { get; init; }
 
-    /// <summary>Returns the size of the next chunk: it grows while the series is behind its speed.</summary>
+    /// <summary>Returns the size of the next chunk: the smallest one by which the series keeps its speed.</summary>
     public int PlanBytes()
     {
         var behind = (time.GetElapsedTime(_begun).TotalSeconds * BytesPerSecond) - _plannedBytes;
-        var bytes = (int)Math.Clamp(behind / CatchUpChunks, BytesMin, ChunkSearch.ChunkBytes);
+        var bytes = (int)Math.Clamp(behind, BytesMin, ChunkSearch.ChunkBytes);
         _plannedBytes += bytes;
         return bytes;
     }
