@@ -9,13 +9,16 @@ namespace Sampan.Regions.Tests.Fixture;
 /// <summary>Decides as an administrator would, and waits for the result.</summary>
 internal static class Decisions
 {
-    /// <summary>Gives a region a goal, as soon as it is reported.</summary>
+    /// <summary>
+    /// Gives a region a goal, as soon as it and its stores are reported. A split would leave out other stores.
+    /// </summary>
     public static async Task DecideAsync(Group<PlacementState> placement, ulong region, Goal goal)
     {
         while (true)
         {
             var (version, voters) = await placement.ReadAsync(
                 state => state.Regions.GetValueOrDefault(region)?.Report is { } report
+                    && report.Voters.All(state.Stores.ContainsKey)
                     ? (report.Version, (ulong[])[.. report.Voters])
                     : default);
             try
