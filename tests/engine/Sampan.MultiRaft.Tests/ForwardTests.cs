@@ -41,17 +41,17 @@ public sealed class ForwardTests
         var cluster = new HostCluster(3);
         cluster.Create(1);
         var leader = cluster.Leader(1)!; // Create waits for it.
-        var door = cluster[leader.Store.Value == 1 ? 2 : 1];
+        var follower = cluster[leader.Store.Value == 1 ? 2 : 1];
         ForwardedProposal? accepted = null;
         cluster.Network.Tap = (_, message) =>
         {
             accepted ??= message.Forward is { IsAnswer: true } answer ? answer : null;
             return message.Raft?.Kind == MessageKind.AppendResponse ? null : message;
         };
-        var proposal = door.Group(1).ProposeAsync("x"u8.ToArray(), CancellationToken.None).AsTask();
+        var proposal = follower.Group(1).ProposeAsync("x"u8.ToArray(), CancellationToken.None).AsTask();
         cluster.RunUntil(() => accepted is not null);
         var refusal = accepted!.Refuse(RaftErrorCode.Unavailable); // The line above waits for it.
-        cluster.Network.Inject(leader.Store, door.Store, StoreMessage.Of(refusal));
+        cluster.Network.Inject(leader.Store, follower.Store, StoreMessage.Of(refusal));
         cluster.Settle();
         cluster.Network.Tap = null;
         cluster.RunUntil(() => proposal.IsCompleted);
