@@ -16,6 +16,8 @@ namespace Sampan.RocksDb;
 /// </remarks>
 public sealed class RocksDbStorage : IRegionStorage, IDisposable
 {
+    private const int PartBytes = 256 << 10;
+
     private readonly string _folder;
 
     // The options below keep the database in use during a call, so that another thread can dispose this storage.
@@ -171,7 +173,8 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         "max_write_buffer_number=4",
 
         // Each compaction of flushed buffers writes the next level again, so it waits until they are about as large.
-        "level0_file_num_compaction_trigger=8",
+        // The number of files allows for flushes of buffers that are not full.
+        "level0_file_num_compaction_trigger=12",
         $"max_bytes_for_level_base={options.BufferBytes * 8}",
         $"target_file_size_base={options.BufferBytes * 2}",
         // A read sorts the deletions of ranges that are in memory.
@@ -187,8 +190,11 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         // Most data is in the last level. Data in the others is soon written again.
         "compression=kNoCompression",
         "bottommost_compression=kLZ4Compression",
-        // The disk gets its work in small parts, so that syncs of the Raft log do not wait for long.
-        "bytes_per_sync=1048576",
+        // The disk gets its work in small parts, one after the other, so that syncs of the Raft log do not wait for
+        // long. Other systems than Linux would need a sync of the whole file for each part.
+        $"bytes_per_sync={PartBytes}",
+        $"writable_file_max_buffer_size={PartBytes}",
+        $"strict_bytes_per_sync={(OperatingSystem.IsLinux() ? "true" : "false")}",
         // The unused rest of a preallocated file would be freed, which is also work for the disk.
         "allow_fallocate=false",
         // RocksDB's messages, not data.
