@@ -57,6 +57,12 @@ internal sealed class PlacementAccess
     {
         var placement = new PlacementAccess(client);
         await placement.ReadAsync(cancellation).ConfigureAwait(false);
+        for (var begun = _time.GetTimestamp(); _time.GetElapsedTime(begun) < placement.FindTimeForReports();)
+        {
+            await Task.Delay(_interval / 5, _time, cancellation).ConfigureAwait(false);
+            await placement.ReadAsync(cancellation).ConfigureAwait(false);
+        }
+
         return placement;
     }
 
@@ -203,6 +209,14 @@ internal sealed class PlacementAccess
             await Task.Delay(_interval, _time, cancellation).ConfigureAwait(false);
             await ReadAsync(cancellation).ConfigureAwait(false);
         }
+    }
+
+    // Directly after the first use of the store, its members have not reported yet. One that is down will not soon.
+    private TimeSpan FindTimeForReports()
+    {
+        var voters = Regions.SelectMany(region => region.Report?.Voters ?? []).ToArray();
+        return TimeSpan.FromSeconds(
+            voters.Length == 0 ? 30 : voters.Except(_stores.Select(store => store.Report.Store)).Any() ? 2 : 0);
     }
 
     private static async Task<int> ReportAsync(Decision decision, TimeSpan time, InvocationConfiguration console)

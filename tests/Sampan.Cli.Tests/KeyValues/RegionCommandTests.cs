@@ -16,7 +16,7 @@ public sealed class RegionCommandTests : IDisposable
         Assert.Contains("never used", await RunAsync("region", "list"), StringComparison.Ordinal);
         Assert.Contains("no decisions", await RunAsync("region", "history"), StringComparison.Ordinal);
         await RunAsync("kv", "put", "a", "b");
-        await UntilListedAsync("(first) .. (last)");
+        Assert.Contains("(first) .. (last)", await RunAsync("region", "list"), StringComparison.Ordinal);
         var status = await CommandRun.OfAsync("group", "placement", "status", "--endpoint", $"http://{store.Endpoint}");
         Assert.Equal((0, string.Empty), (status.Code, status.Error));
 
@@ -73,6 +73,15 @@ public sealed class RegionCommandTests : IDisposable
                 // Each command reads the regions again.
             }
         }
+    }
+
+    [Fact]
+    public async Task Commands_directly_after_the_first_put_find_the_first_region()
+    {
+        await using var store = await RunningStore.StartAsync(_folder);
+        _endpoint = store.Endpoint;
+        await RunAsync("kv", "put", "a", "b");
+        Assert.Contains("Done after", await RunAsync("region", "split", "1", "--at", "m"), StringComparison.Ordinal);
     }
 
     [Theory]
