@@ -14,6 +14,7 @@ export const page = {
   answeredAt: 0,
   failure: null, // why the members could not be read
   blocked: new Set(), // addresses that the security policy of this page does not contain
+  regionProblems: [], // what the placement group reported last
   token: null,
   user: null,
   afterSignIn: null,

@@ -26,7 +26,8 @@ export function findProblems() {
       }];
   }
 
-  const problems = [...findAbsent(members, wells), ...wells.flatMap(findOwn), ...findShared(wells)];
+  const problems = [
+    ...findAbsent(members, wells), ...wells.flatMap(findOwn), ...findShared(wells), ...page.regionProblems];
   const order = ['bad', 'warn', 'note'];
   return problems.sort((one, other) => order.indexOf(one.level) - order.indexOf(other.level));
 }

@@ -62,9 +62,27 @@ async function showRegions() {
     ...pause ? [`Only repairs until ${clock(pause)}.`] : [],
     ...warnings.map(warning => `Warning: ${warning}.`),
   ].join(' '));
+  page.regionProblems = findProblems(used, storeOf, warnings);
   showBar(used, size, members, nameOf);
   showRows(used, nameOf);
   showDecisions(decisions);
+}
+
+// A member that does not answer is a problem of its own, so only copies on removed ones count.
+function findProblems(regions, storeOf, warnings) {
+  const lost = regions.filter(region => region.Voters.some(id => storeOf(id).IsRemoved)).length;
+  return [
+    ...lost === 0 ? [] : [{
+      level: 'warn',
+      text: `${number(lost)} ${lost === 1 ? 'region has' : 'regions have'} lost a copy with a removed member.`,
+      advice: 'Other members get new copies. If this number does not fall, add a member.',
+    }],
+    ...warnings.length === 0 ? [] : [{
+      level: 'warn',
+      text: `${warnings[0][0].toUpperCase()}${warnings[0].slice(1)}.`,
+      advice: '`sampan region list` shows all warnings.',
+    }],
+  ];
 }
 
 function problemOf(store, isRemoved) {
@@ -149,6 +167,7 @@ export async function pollRegions() {
   try {
     await showRegions();
   } catch (error) {
+    page.regionProblems = [];
     needsUser = /user name is empty|invalid auth token|permission denied/.test(error.message);
     find('regions-show').hidden = !needsUser;
     setText(find('regions-note'), needsUser ? 'Only users with the role root see them.' : error.message);

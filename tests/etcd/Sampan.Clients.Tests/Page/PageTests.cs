@@ -82,6 +82,43 @@ public sealed class PageTests
     }
 
     [ClientFact("chromium", "chromedriver")]
+    public async Task Regions_are_shown_and_a_lost_copy_is_a_problem()
+    {
+        await using var cluster = await LocalCluster.StartAsync(hasPage: true);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{cluster.Endpoints[0]}") };
+        using var client = new SampanClient(new SampanClientOptions
+        {
+            Addresses = [$"http://{cluster.Endpoints[0]}"], RequestTimeout = TimeSpan.FromMinutes(3),
+        });
+        await client.KeyValues().PutAsync("key", "value");
+
+        using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");
+        browser.Expect("#problems", "All 3 members work.");
+        browser.Expect("#region-rows", "(first) .. (last)");
+        browser.Expect("#region-rows", "m0 m1 m2");
+        browser.Expect("#region-members", "leads 1, has 1");
+        browser.Expect("#region-bar li[title$=' leads']", "m");
+
+        await cluster.StopAsync(2);
+        browser.Expect("#regions-note", "1 lacks a copy.");
+        browser.Expect("#region-rows", "m2 (no answer)");
+
+        using var members = JsonDocument.Parse(await PostAsync(http, "cluster/member/list", new { }));
+        var id = members.RootElement.GetProperty("members").EnumerateArray()
+            .Single(member => member.GetProperty("name").ValueEquals("m2")).GetProperty("ID").GetString();
+        var request = new Dictionary<string, string?>(StringComparer.Ordinal) { ["ID"] = id };
+
+        // The member may have been the leader. Each attempt waits for the next one.
+        for (var (left, isRemoved) = (20, false); left > 0 && !isRemoved; left--)
+        {
+            using var answer = await http.PostAsJsonAsync("/v3/cluster/member/remove", request);
+            isRemoved = answer.IsSuccessStatusCode;
+        }
+
+        browser.Expect("#problems li:first-child", "1 region has lost a copy with a removed member.");
+    }
+
+    [ClientFact("chromium", "chromedriver")]
     public async Task Sagas_are_resolved_and_alarms_are_acknowledged()
     {
         const string Saga = "/sampan/sagas/transfer", Alarm = "/sampan/alarms/sagas.transfer.withdraw.undo/1";
