@@ -36,6 +36,21 @@ public sealed class CommandTests
         Assert.Single(restored.Rules);
     }
 
+    [Fact]
+    public void Warnings_mark_the_stores_that_are_down_and_need_not_name_any()
+    {
+        Apply("""{"Warnings":["a warning"],"Down":[2,9]}""");
+        Assert.Equal([2UL], FindDown());
+
+        Apply("""{"Warnings":[]}""");
+        Assert.Empty(FindDown());
+
+        void Apply(string json) => _placement.Apply(
+            Assert.IsType<SetWarnings>(JsonSerializer.Deserialize(json, PlacementJson.Default.SetWarnings)));
+
+        ulong[] FindDown() => [.. _placement.State.Stores.Where(pair => pair.Value.IsDown).Select(pair => pair.Key)];
+    }
+
     [Theory]
     [InlineData(1, 7, "of an earlier term")]
     [InlineData(3, 6, "of a leader without the latest entries")]
