@@ -16,7 +16,7 @@ namespace Sampan.RocksDb;
 /// </remarks>
 public sealed class RocksDbStorage : IRegionStorage, IDisposable
 {
-    private const int PartBytes = 256 << 10;
+    private const int PartBytes = 512 << 10;
 
     private readonly string _folder;
 
@@ -185,7 +185,9 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         "memtable_insert_with_hint_prefix_extractor=fixed:9",
         "allow_concurrent_memtable_write=false",
         "enable_write_thread_adaptive_yield=false",
-        "max_background_jobs=2",
+
+        // One flush and one compaction, or three while compactions are behind. One alone would let writes stop.
+        "max_background_jobs=4",
 
         // Most data is in the last level. Data in the others is soon written again.
         "compression=kNoCompression",
