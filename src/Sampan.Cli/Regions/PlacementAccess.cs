@@ -211,7 +211,8 @@ internal sealed class PlacementAccess
         }
     }
 
-    // Directly after the first use of the store, its members have not reported yet. One that is down will not soon.
+    // Directly after the first use of the store, its region and members have not reported yet. The wait for a member is
+    // short, because it may be down.
     private TimeSpan FindTimeForReports()
     {
         var voters = Regions.SelectMany(region => region.Report?.Voters ?? []).ToArray();
