@@ -184,9 +184,9 @@ internal static class ProjectTable
             MayInject = true,
             Friends =
             [
-                "Alarms", "Cli", "Configuration", "Discovery", "Discovery.Server", "Locks", "Npgsql", "Npgsql.Moves",
-                "Npgsql.Tests", "Quartz", "RateLimiting", "Sagas", "Sagas.Dtm", "Server.Tests", "Services",
-                "Simulation",
+                "Alarms", "Cli", "Configuration", "Discovery", "Discovery.Server", "Kubernetes", "Kubernetes.Tests",
+                "Locks", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Quartz", "RateLimiting", "Sagas", "Sagas.Dtm",
+                "Server.Tests", "Services", "Simulation",
             ],
         },
         new("Alarms", ProjectKind.Async, ["EtcdClient", "Locks"], FirstEventId: 19000)
@@ -195,7 +195,7 @@ internal static class ProjectTable
             Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions"],
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Quartz", "Sagas", "Server", "Server.Tests", "Simulation"],
+            Friends = ["Cli", "Kubernetes", "Quartz", "Sagas", "Server", "Server.Tests", "Simulation"],
         },
         new("Configuration", ProjectKind.Async, ["EtcdClient", "Io"], FirstEventId: 13000)
         {
@@ -207,7 +207,7 @@ internal static class ProjectTable
             ],
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Load", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Services"],
+            Friends = ["Cli", "Kubernetes", "Load", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Services"],
         },
         new("Npgsql", ProjectKind.Async, ["Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
         {
@@ -288,6 +288,14 @@ internal static class ProjectTable
             IsWeb = true,
             MayInject = true,
         },
+        new(
+            "Kubernetes",
+            ProjectKind.Async,
+            ["Alarms", "Configuration", "EtcdClient", "Grpc", "Locks"],
+            FirstEventId: 23000)
+        {
+            Packages = [Protobuf, "Grpc.Tools"], IsWeb = true, MayLock = true, Friends = ["Cli"],
+        },
         new("Testing", ProjectKind.Async, ["Base", "Model", "Io", "MultiRaft.Abstractions", "Engine"])
         {
             MayLock = true,
@@ -326,6 +334,7 @@ internal static class ProjectTable
                 "Client", "Commands", "Configuration", "Embedding", "EtcdClient", "Server", "Grpc", "Protocol",
                 "Storage", "Io", "Etcd.Machine", "Mvcc", "Engine", "MultiRaft.Abstractions", "Model", "Base",
                 "Discovery.Server", "Quartz", "Alarms", "Sagas", "KeyValues", "Placement", "Npgsql", "Npgsql.Moves",
+                "Kubernetes",
             ],
             FirstEventId: 9000)
         {
@@ -336,7 +345,7 @@ internal static class ProjectTable
             ],
             IsWeb = true,
             MayLock = true,
-            Friends = ["Npgsql.Tests"],
+            Friends = ["Kubernetes.Tests", "Npgsql.Tests"],
         },
         new("Aspire.Hosting", ProjectKind.Async, ["Cli"])
         {

@@ -9,7 +9,7 @@ internal static class ProjectRules
 {
     // The folders of src, from the bottom to the top.
     private static readonly string[] _folders =
-        ["engine", "embedding", "regions", "rpc", "etcd", "services", "server", "Sampan.Cli", "testing"];
+        ["engine", "embedding", "regions", "rpc", "etcd", "services", "kubernetes", "server", "Sampan.Cli", "testing"];
 
     private static readonly string[] _analyzers =
         ["Meziantou.Analyzer", "Microsoft.CodeAnalysis.BannedApiAnalyzers"];
