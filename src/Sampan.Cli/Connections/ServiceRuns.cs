@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Documents;
 using Sampan.Io;
+using Sampan.Secrets;
 
 namespace Sampan.Cli.Connections;
 
@@ -36,7 +37,7 @@ internal static class ServiceRuns
         {
             return await Running.FailAsync(console, Explain(exception.Message)).ConfigureAwait(false);
         }
-        catch (PublishException exception)
+        catch (Exception exception) when (exception is PublishException or SecretException)
         {
             return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
         }

@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Sampan.Following;
+using Sampan.Secrets;
 
 namespace Sampan.Documents;
 
@@ -9,6 +10,7 @@ namespace Sampan.Documents;
 [JsonSerializable(typeof(DocumentState))]
 [JsonSerializable(typeof(InstanceRecord))]
 [JsonSerializable(typeof(LastGoodValues))]
+[JsonSerializable(typeof(ReaderRecord))]
 [JsonSerializable(typeof(Release))]
 internal sealed partial class DocumentJson : JsonSerializerContext
 {
