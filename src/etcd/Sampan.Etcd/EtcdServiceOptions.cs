@@ -11,7 +11,7 @@ public sealed record EtcdServiceOptions
     /// <summary>
     /// The version of etcd that the services report. Clients use it to decide which features they can request.
     /// </summary>
-    public const string EtcdVersion = "3.5.13";
+    public const string EtcdVersion = "3.5.24";
 
     /// <summary>The ID of the cluster, for the header of every response.</summary>
     public required ulong ClusterId { get; init; }

@@ -138,7 +138,7 @@ public sealed class EtcdctlTests
         }
 
         var status = await Etcdctl.RunAsync(all, "endpoint status");
-        Assert.Equal(3, status.Split("3.5.13", StringSplitOptions.None).Length - 1);
+        Assert.Equal(3, status.Split("3.5.24", StringSplitOptions.None).Length - 1);
         Assert.Equal(1, status.Split(", true, false", StringSplitOptions.None).Length - 1);
         Assert.Contains("+------", await Etcdctl.RunAsync(all, "endpoint status -w table"), StringComparison.Ordinal);
         Assert.Contains("\"dbSize\"", await Etcdctl.RunAsync(all, "endpoint status -w json"), StringComparison.Ordinal);

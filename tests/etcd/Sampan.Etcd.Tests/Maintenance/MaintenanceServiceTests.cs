@@ -24,7 +24,7 @@ public sealed class MaintenanceServiceTests
         await _services.CallAsync("KV/Put", Put("k", "v"));
         _services.Group.Leader = new ReplicaId(102);
         var status = (await _services.CallAsync("Maintenance/Status", new StatusRequest())).As<StatusResponse>();
-        Assert.Equal("3.5.13", status.Version);
+        Assert.Equal("3.5.24", status.Version);
         Assert.Equal((2UL, 5UL, 3UL, 1UL), (status.Leader, status.RaftTerm, status.RaftIndex, status.RaftAppliedIndex));
         Assert.True(status.DbSize > 0 && status.DbSizeInUse == status.DbSize);
         Assert.False(status.IsLearner);
