@@ -23,9 +23,9 @@ internal static class DiscoveryCommand
     public static Command Create()
     {
         var connection = ConnectionOptions.ForServices();
-        var dns = Address(DnsFlag, "The address for DNS queries, over UDP and TCP.", 8600);
-        var http = Address(HttpFlag, "The address for Prometheus HTTP service discovery.", 8601);
-        var consul = Address(
+        var dns = ListenOption.Create(DnsFlag, "The address for DNS queries, over UDP and TCP.", 8600);
+        var http = ListenOption.Create(HttpFlag, "The address for Prometheus HTTP service discovery.", 8601);
+        var consul = ListenOption.Create(
             ConsulFlag, "The address for Consul clients, such as 127.0.0.1:8500. Off by default.", port: null);
         var command = new ExplainedCommand(
             "discovery",
@@ -104,11 +104,11 @@ internal static class DiscoveryCommand
             }
             catch (SocketException exception)
             {
-                return await FailAsync(console, endpoint, flag, exception).ConfigureAwait(false);
+                return await ListenOption.FailAsync(console, endpoint, flag, exception).ConfigureAwait(false);
             }
             catch (IOException exception)
             {
-                return await FailAsync(console, endpoint, flag, exception).ConfigureAwait(false);
+                return await ListenOption.FailAsync(console, endpoint, flag, exception).ConfigureAwait(false);
             }
 
             dns.Start();
@@ -119,38 +119,8 @@ internal static class DiscoveryCommand
         }
     }
 
-    private static Task<int> FailAsync(
-        InvocationConfiguration console, IPEndPoint endpoint, string flag, Exception exception) =>
-        Running.FailAsync(
-            console, $"Cannot listen at {endpoint} ({flag}): {exception.GetBaseException().Message.TrimEnd('.')}.");
-
     private static IPEndPoint Of(ParseResult parsed, Option<IPEndPoint> flag) =>
         parsed.GetValue(flag) ?? throw new InvalidOperationException($"{flag.Name} has a default value.");
-
-    private static Option<IPEndPoint> Address(string name, string text, int? port)
-    {
-        var flag = new Option<IPEndPoint>(name)
-        {
-            Description = text,
-            HelpName = "address:port",
-            CustomParser = parsed =>
-            {
-                var value = parsed.Tokens[^1].Value;
-                if (!ListenAddress.TryParse(value, out var endpoint))
-                {
-                    parsed.AddError($"{name} is '{value}'; it must be {ListenAddress.Rule}.");
-                }
-
-                return endpoint;
-            },
-        };
-        if (port is { } number)
-        {
-            flag.DefaultValueFactory = _ => new IPEndPoint(IPAddress.Loopback, number);
-        }
-
-        return flag;
-    }
 
     /// <summary>Where the command answers.</summary>
     private sealed record Addresses(IPEndPoint Dns, IPEndPoint Http, IPEndPoint? Consul);

@@ -69,7 +69,8 @@ public sealed class PrometheusTargets(RegistryFollower registry, TimeProvider ti
         json.WriteStartArray();
         foreach (var (service, instances) in services)
         {
-            foreach (var instance in instances)
+            // Port 0 stands for a process that has no address.
+            foreach (var instance in instances.Where(instance => instance.Record.Uris.Values.First().Port > 0))
             {
                 Write(service, instance, json);
             }

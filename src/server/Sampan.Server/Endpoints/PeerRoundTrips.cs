@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.Transport;
 

@@ -1,8 +1,8 @@
+using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions;
-using Sampan.Server.Endpoints;
 
 namespace Sampan.Server.KeyValues;
 

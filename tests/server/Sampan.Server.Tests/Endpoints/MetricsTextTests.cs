@@ -1,4 +1,4 @@
-using Sampan.Server.Endpoints;
+using Sampan.Grpc;
 
 namespace Sampan.Server.Tests.Endpoints;
 

@@ -1,9 +1,12 @@
-namespace Sampan.Server.Endpoints;
+using System.ComponentModel;
+
+namespace Sampan.Grpc;
 
 /// <summary>
 /// A Prometheus histogram of durations: each bucket counts the durations up to its upper bound. Any thread.
 /// </summary>
-internal sealed class DurationHistogram
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class DurationHistogram
 {
     // Guards the counts and the sum, which must be consistent. No other lock is taken while it is held.
     private readonly Lock _gate = new();

@@ -1,10 +1,12 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 
-namespace Sampan.Server.Endpoints;
+namespace Sampan.Grpc;
 
 /// <summary>Writes metrics in the text format of Prometheus, version 0.0.4.</summary>
-internal sealed class MetricsText
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class MetricsText
 {
     private readonly StringBuilder _text = new();
 
