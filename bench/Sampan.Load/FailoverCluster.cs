@@ -12,9 +12,11 @@ internal sealed class FailoverCluster : IDisposable
     private readonly Uri[] _peers;
     private readonly string _program;
     private readonly bool _isEtcd;
+    private readonly string[] _flags;
 
-    private FailoverCluster(string program, bool isEtcd)
+    private FailoverCluster(string program, bool isEtcd, string[] flags)
     {
+        _flags = flags;
         _program = program;
         _isEtcd = isEtcd;
         var addresses = FreePorts.Take(Members * 2)
@@ -26,10 +28,13 @@ internal sealed class FailoverCluster : IDisposable
     /// <summary>The client endpoint of each member.</summary>
     public IReadOnlyList<Uri> Endpoints { get; }
 
-    /// <summary>Starts a cluster without data.</summary>
-    public static FailoverCluster Start(string program, bool isEtcd)
+    /// <summary>The processes of the members.</summary>
+    public IEnumerable<Process> Processes => _processes.OfType<Process>();
+
+    /// <summary>Starts a cluster without data. Each member gets these additional flags.</summary>
+    public static FailoverCluster Start(string program, bool isEtcd, params string[] flags)
     {
-        var cluster = new FailoverCluster(program, isEtcd);
+        var cluster = new FailoverCluster(program, isEtcd, flags);
         for (var member = 0; member < Members; member++)
         {
             cluster.Start(member);
@@ -42,8 +47,10 @@ internal sealed class FailoverCluster : IDisposable
     public void Start(int member)
     {
         Reap(member);
-        _processes[member] = ServerProcess.Start(
+        var start = ServerProcess.Describe(
             _program, _isEtcd, _dataPath, member, TextOf(Endpoints[member]), [.. _peers.Select(TextOf)]);
+        Array.ForEach(_flags, start.ArgumentList.Add);
+        _processes[member] = ServerProcess.Start(start);
     }
 
     /// <summary>Kills a member and does not wait for its end.</summary>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Sampan.Load;
+using Sampan.Load.Churn;
 using Sampan.Load.Kit;
 using Sampan.Load.Regions;
 using Sampan.Load.Replicas;
@@ -112,6 +113,7 @@ replicated.SetAction(async (parsed, _) =>
 });
 root.Add(replicated);
 root.Add(Failover.Command());
+root.Add(ChurnCommand.Command());
 root.Add(Streams.Command(runs, seconds));
 root.Add(Services.Command(runs));
 root.Add(Quotas.Command());

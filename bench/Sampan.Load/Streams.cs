@@ -33,7 +33,8 @@ internal sealed class Streams
 
     private static readonly ByteString _key = ByteString.CopyFromUtf8("watched");
 
-    private static readonly Method<WatchRequest, WatchResponse> _watch = Duplex(
+    /// <summary>The method of a stream of watches.</summary>
+    public static readonly Method<WatchRequest, WatchResponse> Watch = Duplex(
         "etcdserverpb.Watch", "Watch", WatchRequest.Parser, WatchResponse.Parser);
 
     private static readonly Method<LeaseKeepAliveRequest, LeaseKeepAliveResponse> _keepAlive = Duplex(
@@ -162,7 +163,7 @@ internal sealed class Streams
         var watching = Enumerable.Range(0, WatchStreams).Select(number => GuardAsync(counts, async () =>
         {
             using var call = channels[number % Connections].CreateCallInvoker()
-                .AsyncDuplexStreamingCall(_watch, host: null, new CallOptions(cancellationToken: ended));
+                .AsyncDuplexStreamingCall(Watch, host: null, new CallOptions(cancellationToken: ended));
             for (var i = 0; i < WatchersPerStream; i++)
             {
                 await call.RequestStream.WriteAsync(
