@@ -303,7 +303,8 @@ public sealed class EtcdConnection : IDisposable
         read.Select(key => new EtcdKeyValue(key, Warnings))
             .ToImmutableDictionary(key => key.Key, StringComparer.Ordinal));
 
-    private static async Task<TResponse> UnaryAsync<TRequest, TResponse>(
+    /// <summary>Sends one request to one member.</summary>
+    internal static async Task<TResponse> UnaryAsync<TRequest, TResponse>(
         Endpoint endpoint, CallOptions options, Method<TRequest, TResponse> method, TRequest request)
         where TRequest : class
         where TResponse : class

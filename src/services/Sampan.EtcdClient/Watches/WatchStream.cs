@@ -19,6 +19,9 @@ internal sealed class WatchStream : IAsyncDisposable
     private Task _reading = Task.CompletedTask;
     private Task _writing = Task.CompletedTask;
 
+    // What the watch was created with. Null once the member has sent more than its confirmation.
+    private WatchCreateRequest? _unstarted;
+
     private WatchStream(
         EtcdConnection connection, Endpoint endpoint, AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call) =>
         (_connection, _endpoint, _call) = (connection, endpoint, call);
@@ -36,15 +39,13 @@ internal sealed class WatchStream : IAsyncDisposable
         var watch = new WatchStream(connection, endpoint, call);
         try
         {
-            watch.Write(new WatchRequest
+            watch._unstarted = new WatchCreateRequest
             {
-                CreateRequest = new WatchCreateRequest
-                {
-                    Key = range.Begin,
-                    RangeEnd = range.End,
-                    StartRevision = startRevision,
-                },
-            });
+                Key = range.Begin,
+                RangeEnd = range.End,
+                StartRevision = startRevision,
+            };
+            watch.Write(new WatchRequest { CreateRequest = watch._unstarted });
             var created = await watch.AnswerAsync(watch.Next(cancellation)).ConfigureAwait(false);
             return created.Canceled
                 ? throw new RpcException(new Status(StatusCode.PermissionDenied, created.CancelReason))
@@ -62,11 +63,16 @@ internal sealed class WatchStream : IAsyncDisposable
     public async Task<WatchResponse> ReadAsync(CancellationToken cancellation)
     {
         var next = Next(cancellation);
-        if (!await EndsAsync(next, Silence).ConfigureAwait(false))
+        while (!await EndsAsync(next, Silence).ConfigureAwait(false))
         {
-            Write(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
+            if (!await IsUnchangedAsync(cancellation).ConfigureAwait(false) && !next.IsCompleted)
+            {
+                Write(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
+                break;
+            }
         }
 
+        _unstarted = null;
         return await AnswerAsync(next).ConfigureAwait(false);
     }
 
@@ -104,6 +110,41 @@ internal sealed class WatchStream : IAsyncDisposable
 
     private static RpcException ReplacedConnection() =>
         new(new Status(StatusCode.Unavailable, "the connection was replaced"));
+
+    // etcd 3.5.22 and later ignore progress requests until they reach the start revision of the watch. In a cluster
+    // without changes, only a read shows that the member answers and has nothing to send.
+    private async Task<bool> IsUnchangedAsync(CancellationToken cancellation)
+    {
+        if (_unstarted is not { } watch)
+        {
+            return false;
+        }
+
+        var request = new RangeRequest { Key = watch.Key, CountOnly = true, Serializable = true };
+        try
+        {
+            var response = await _connection.AttemptAsync(
+                _endpoint,
+                (endpoint, options) => EtcdConnection.UnaryAsync(endpoint, options, EtcdMethods.Range, request),
+                AnswerTimeout,
+                cancellation).ConfigureAwait(false);
+            return response.Header.Revision == watch.StartRevision - 1;
+        }
+        catch (RpcException)
+        {
+            // The watch can still work, for example after the user's token has expired.
+            return false;
+        }
+        catch (OperationCanceledException)
+        {
+            // The stream reports the cancellation, so that the caller closes it.
+            return false;
+        }
+        catch (ObjectDisposedException)
+        {
+            throw ReplacedConnection();
+        }
+    }
 
     private Task<bool> Next(CancellationToken cancellation)
     {
