@@ -26,6 +26,9 @@ public sealed record EtcdSetting
     /// <summary>What an operator must know about the missing feature; null if there is nothing to know.</summary>
     public string? Note { get; init; }
 
+    /// <summary>The note applies only to values that contain this text.</summary>
+    internal string NoteSubject { get; init; } = string.Empty;
+
     /// <summary>Whether the value is secret and must not appear in messages.</summary>
     internal bool IsSecret { get; init; }
 

@@ -24,6 +24,9 @@ public static class EtcdSettings
 
     private const string ServedWithClients = "/metrics and /health are at listen-client-urls";
 
+    private const string NoInitialCheck =
+        "members compare their data at the interval corrupt-check-time, not at startup";
+
     // Parts of names that request protection. An unknown variable may belong to a later etcd or to a container image.
     private static readonly string[] _tlsWords = ["ca", "cert", "cipher", "crl", "security", "tls"];
 
@@ -53,17 +56,22 @@ public static class EtcdSettings
             "backend-batch-interval", "backend-batch-limit",
             "backend-bbolt-freelist-type", "bcrypt-cost", "bootstrap-defrag-threshold-megabytes",
             "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval",
-            "downgrade-check-time", "feature-gates", "grpc-keepalive-interval", "grpc-keepalive-min-time",
+            "downgrade-check-time", "grpc-keepalive-interval", "grpc-keepalive-min-time",
             "grpc-keepalive-timeout", "max-learners", "max-snapshots", "max-wals",
             "raft-read-timeout", "raft-write-timeout", "snapshot-catchup-entries", "v2-deprecation"),
         AcceptedSwitches(
             "compact-hash-check-enabled", "enable-grpc-gateway", "enable-lease-checkpoint",
-            "enable-lease-checkpoint-persist", "enable-v2", "initial-corrupt-check", "initial-election-tick-advance",
+            "enable-lease-checkpoint-persist", "enable-v2", "initial-election-tick-advance",
             "memory-mlock", "next-cluster-version-compatible", "pre-vote", "socket-reuse-address", "socket-reuse-port",
             "stop-grpc-service-on-defrag", "txn-mode-write-with-shared-buffer",
             "unsafe-no-fsync"),
         Accepted("enable-v2v3"),
+
+        // In its settings file, etcd spells this name differently from the flag.
+        Accepted("snapshot-catch-up-entries"),
         [
+            new() { Name = "initial-corrupt-check", IsSwitch = true, Note = NoInitialCheck },
+            new() { Name = "feature-gates", Note = NoInitialCheck, NoteSubject = "InitialCorruptCheck" },
             new() { Name = "wal-dir", Note = "the log is in data-dir" },
             new() { Name = "client-cert-file", Note = OnlyGateway },
             new() { Name = "client-key-file", Note = OnlyGateway },

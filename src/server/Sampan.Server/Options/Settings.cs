@@ -383,7 +383,9 @@ public sealed class Settings
                 throw new SettingException($"{given.Source} is {value}, but {setting.Refusal}");
             }
 
-            found.Add(setting.Note is null ? given.Label : $"{given.Label} ({setting.Note})");
+            found.Add(setting.Note is not null && given.Value.Contains(setting.NoteSubject, StringComparison.Ordinal)
+                ? $"{given.Label} ({setting.Note})"
+                : given.Label);
         }
 
         return found;

@@ -169,6 +169,14 @@ public sealed class SettingsTests : IDisposable
         Assert.Equal(settings.Ignored, ServerOptions.From(settings).IgnoredVariables);
     }
 
+    [Theory]
+    [InlineData("experimental-compaction-sleep-interval", "10000000")]
+    [InlineData("experimental-snapshot-catch-up-entries", "5000")]
+    [InlineData("experimental-stop-grpc-service-on-defrag", "true")]
+    [InlineData("feature-gates", "StopGRPCServiceOnDefrag=true")]
+    public void A_file_may_tune_the_storage_of_etcd(string key, string value) =>
+        Assert.Equal([key], Gather([], [], File($"{key}: {value}")).Ignored);
+
     /// <summary>
     /// As for all settings, a flag takes precedence over a variable: it disables what the variable requests.
     /// </summary>

@@ -14,14 +14,16 @@ public sealed class TlsSettingsTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-settings-").FullName;
 
-    /// <summary>The flags with which kubeadm starts etcd.</summary>
-    [Fact]
-    public void The_flags_of_kubeadm_are_taken()
+    /// <summary>The flags with which kubeadm 1.34 starts etcd 3.5 and 3.6.</summary>
+    [Theory]
+    [InlineData("experimental-initial-corrupt-check", "true", "experimental-watch-progress-notify-interval")]
+    [InlineData("feature-gates", "InitialCorruptCheck=true", "watch-progress-notify-interval")]
+    public void The_flags_of_kubeadm_are_taken(string check, string value, string progress)
     {
         var options = From(
             "advertise-client-urls=https://10.0.0.1:2379", "cert-file=/pki/server.crt", "client-cert-auth=true",
-            "data-dir=/var/lib/etcd", "experimental-initial-corrupt-check=true",
-            "experimental-watch-progress-notify-interval=5s", "initial-advertise-peer-urls=https://10.0.0.1:2380",
+            "data-dir=/var/lib/etcd", $"{check}={value}", $"{progress}=5s",
+            "initial-advertise-peer-urls=https://10.0.0.1:2380",
             "initial-cluster=node=https://10.0.0.1:2380", "key-file=/pki/server.key",
             "listen-client-urls=https://127.0.0.1:2379,https://10.0.0.1:2379",
             "listen-metrics-urls=http://127.0.0.1:2381", "listen-peer-urls=https://10.0.0.1:2380", "name=node",
@@ -30,6 +32,10 @@ public sealed class TlsSettingsTests : IDisposable
         Assert.Equal(options.ClientEndpoints, options.TlsClientEndpoints);
         Assert.Equal(["https://10.0.0.1:2379"], options.ClientUrls);
         Assert.Equal("node=https://10.0.0.1:2380", options.Self.ToString());
+        Assert.Equal(TimeSpan.FromSeconds(5), options.WatchProgressInterval);
+        Assert.Equal(
+            $"--{check} (members compare their data at the interval corrupt-check-time, not at startup)",
+            Assert.Single(options.IgnoredVariables));
     }
 
     /// <summary>Local programs often use a port of their own without TLS.</summary>
