@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -153,12 +154,25 @@ public sealed class MembersTests : IDisposable
         await using var second = await new TestStore(await FitAsync(joining)).StartAsync();
         await second.Server.Published;
         Assert.True((await ListAsync(first)).Single(member => member.ID == added.ID).IsLearner);
+        Assert.Equal("value", await second.GetAsync("key"));
+        await second.PutAsync("key", "through the learner");
+        using var ready = await second.Http.GetAsync("/readyz/non_learner");
+        Assert.Equal(
+            (HttpStatusCode.ServiceUnavailable, "[-]non_learner failed: not supported for learner\n"),
+            (ready.StatusCode, await ready.Content.ReadAsStringAsync()));
 
         // Through any member.
         await second.CallAsync<MemberPromoteRequest, MemberPromoteResponse>(promotion);
         Assert.False((await ListAsync(first)).Single(member => member.ID == added.ID).IsLearner);
         await AssertErrorAsync<MemberPromoteRequest, MemberPromoteResponse>(
             first, promotion, StatusCode.FailedPrecondition, "etcdserver: can only promote a learner member");
+
+        // The promotion survives a restart.
+        await second.DisposeAsync();
+        await using var again = await new TestStore(await FitAsync(joining)).StartAsync();
+        await again.PutAsync("key", "again");
+        Assert.DoesNotContain(await ListAsync(again), member => member.IsLearner);
+        Assert.Equal("ok\n", await again.Http.GetStringAsync("/readyz/non_learner"));
     }
 
     [Fact]

@@ -114,6 +114,14 @@ public sealed class TlsServerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_client_needs_only_one_of_the_allowed_names()
+    {
+        await using var store = await new TestStore(
+            _files.OptionsOf(1, ("client-cert-allowed-cn", "other,client"))[0], tls: _files.Client()).StartAsync();
+        Assert.Equal("ok\n", await store.Http.GetStringAsync("/livez"));
+    }
+
+    [Fact]
     public async Task New_files_are_used_without_a_restart_and_broken_ones_are_not()
     {
         var time = new AdvancedTime();

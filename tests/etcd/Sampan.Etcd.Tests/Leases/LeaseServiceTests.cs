@@ -131,6 +131,17 @@ public sealed class LeaseServiceTests
     }
 
     [Fact]
+    public async Task A_keep_alive_does_not_renew_a_lease_that_is_revoked_while_it_waits()
+    {
+        await GrantAsync(5, 60);
+        await KeepAliveAsync(5);
+        var call = StreamAsync(5);
+        await CallAsync("LeaseRevoke", new LeaseRevokeRequest { ID = 5 });
+        Assert.False(call.IsCompleted);
+        Assert.Equal(0, (await _services.EndAsync(call)).All<LeaseKeepAliveResponse>().Single().TTL);
+    }
+
+    [Fact]
     public async Task While_there_are_many_keep_alives_none_waits_for_others()
     {
         long[] leases = [.. Enumerable.Range(1, 32)];

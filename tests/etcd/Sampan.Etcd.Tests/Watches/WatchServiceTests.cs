@@ -272,6 +272,21 @@ public sealed class WatchServiceTests
         Assert.Equal((0, 0), (_services.Watches.GetCounts().Streams, _services.Watches.GetCounts().Watchers));
     }
 
+    [Fact]
+    public async Task A_watcher_that_a_compaction_ended_is_subtracted_from_the_count_once()
+    {
+        await PutAsync("a", "2");
+        await CallAsync("KV/Compact", new CompactionRequest { Revision = 2 });
+        using var client = _services.Watch();
+        await client.CreateAsync(new WatchCreateRequest { Key = Requests.Utf8("a"), StartRevision = 1 });
+        Assert.True((await client.ReadAsync()).Created);
+        Assert.True((await client.ReadAsync()).Canceled);
+        await client.CancelAsync(0);
+        await client.CreateAsync(new WatchCreateRequest { Key = Requests.Utf8("a") });
+        Assert.Equal((1L, true, false), Kind(await client.ReadAsync()));
+        Assert.Equal((1, 0), (_services.Watches.GetCounts().Watchers, _services.Watches.GetCounts().SlowWatchers));
+    }
+
     private static (long Id, bool IsCreated, bool IsCanceled) Kind(WatchResponse response) =>
         (response.WatchId, response.Created, response.Canceled);
 
