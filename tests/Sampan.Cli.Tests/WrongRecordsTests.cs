@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using Sampan.TestClusters;
 
@@ -24,12 +25,13 @@ public sealed class WrongRecordsTests(SharedClusters clusters)
                     """config/*/current {"release":500,"rollout":{"release":2,"labels":{"a":"b"}},"last":2}""",
                     $$"""config/500/releases/* {"author":"ann","time":"{{Time}}","note":"n","values":{"A":"one"} }""",
                     "config/500/* 1",
+                    $$"""config/500/readers/* {"format":1,"publicKey":"{{NewPublicKey()}}"}""",
                     """applied/orders/* {"releases":{"500":1},"rejected":{"500":{"release":2,"reason":"too low"}}}""",
                 ],
                 [
                     "config list > 500", "config status 500 > too low", "config history 500 > ann",
                     "config get 500 > one", "config get 500 -w json > one", "config set other A=1 > Release 1 of other",
-                    "config delete 1000 --force > are deleted",
+                    "config delete 1000 --force > are deleted", "config readers list 500 > 500",
                 ]),
             ["services"] = (
                 [
@@ -140,5 +142,11 @@ public sealed class WrongRecordsTests(SharedClusters clusters)
         WrongRecords.AssertPlain(json);
         using var values = JsonDocument.Parse(json);
         Assert.Equal(Value, values.RootElement.GetProperty("A").GetString());
+    }
+
+    private static string NewPublicKey()
+    {
+        using var key = RSA.Create(2048);
+        return Convert.ToBase64String(key.ExportSubjectPublicKeyInfo());
     }
 }

@@ -41,6 +41,7 @@ internal static class ConfigCommand
             History(connection),
             Diff(connection),
             Delete(connection),
+            ConfigReadersCommand.Create(connection),
         };
         connection.AddTo(command);
         return command;
@@ -63,6 +64,26 @@ internal static class ConfigCommand
         },
     };
 
+    /// <summary>Creates the option for a reader's private key. <c>--key</c> is the key of the TLS client.</summary>
+    public static Option<string?> PrivateKey(string description) =>
+        new("--private-key") { Description = description, HelpName = "path" };
+
+    /// <summary>Creates a command whose first argument is the document.</summary>
+    public static Command Simple(
+        ConnectionOptions connection, string name, string description, Func<ConfigDocument, Task> run) =>
+        Simple(connection, name, description, (document, _) => run(document));
+
+    /// <summary>The same for a command that has further arguments.</summary>
+    public static Command Simple(
+        ConnectionOptions connection, string name, string description, Func<ConfigDocument, ParseResult, Task> run)
+    {
+        var document = Document();
+        var command = new Command(name, description) { document };
+        command.SetAction((parsed, cancellation) => connection.RunAsync(
+            parsed, document, found => run(found, parsed), cancellation));
+        return command;
+    }
+
     private static ExplainedCommand Get(ConnectionOptions connection)
     {
         var document = Document();
@@ -84,6 +105,7 @@ internal static class ConfigCommand
             DefaultValueFactory = _ => Table,
         };
         format.AcceptOnlyFromAmong(Table, Json);
+        var key = PrivateKey("Decrypts the secrets with this private key of a reader.");
         var command = new ExplainedCommand(
             "get",
             "Shows the values of a document.",
@@ -93,7 +115,7 @@ internal static class ConfigCommand
               sampan config import orders orders.json
             """)
         {
-            document, name, release, format,
+            document, name, release, format, key,
         };
         command.Aliases.Add("show");
         command.SetAction((parsed, cancellation) => connection.RunAsync(
@@ -103,7 +125,8 @@ internal static class ConfigCommand
                 found,
                 parsed.GetValue(name),
                 parsed.GetValue(release),
-                string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal)),
+                string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal),
+                parsed.GetValue(key)),
             cancellation));
         return command;
     }
@@ -115,15 +138,25 @@ internal static class ConfigCommand
     private static Command History(ConnectionOptions connection) => Simple(
         connection, "history", "Lists the releases with their authors and notes.", ConfigTables.ShowHistoryAsync);
 
-    private static Command RollBack(ConnectionOptions connection) => Simple(
-        connection,
-        "rollback",
-        "Cancels a rollout. Without a rollout, returns to the previous main release.",
-        async document =>
-        {
-            var main = await document.Publisher.RollBackAsync(document.Cancellation).ConfigureAwait(false);
-            await document.ReportAsync(main).ConfigureAwait(false);
-        });
+    private static Command RollBack(ConnectionOptions connection)
+    {
+        var key = PrivateKey("Decrypts the secrets of the previous release, if a reader was added since.");
+        var command = Simple(
+            connection,
+            "rollback",
+            "Cancels a rollout. Without a rollout, returns to the previous main release.",
+            (document, parsed) => RollBackAsync(document, parsed.GetValue(key)));
+        command.Add(key);
+        return command;
+    }
+
+    private static async Task RollBackAsync(ConfigDocument document, string? keyPath)
+    {
+        using var key = await document.LoadKeyAsync(keyPath).ConfigureAwait(false);
+        var (main, exposed) = await document.Publisher.RollBackAsync(key, document.Cancellation).ConfigureAwait(false);
+        await document.WarnOfRemovedReadersAsync(exposed).ConfigureAwait(false);
+        await document.ReportAsync(main).ConfigureAwait(false);
+    }
 
     private static Command Promote(ConnectionOptions connection)
     {
@@ -185,18 +218,4 @@ internal static class ConfigCommand
         Description = "The number of a release.",
         CustomParser = parsed => Numbers.Parse(parsed, name, (1, int.MaxValue)),
     };
-
-    private static Command Simple(
-        ConnectionOptions connection, string name, string description, Func<ConfigDocument, Task> run) =>
-        Simple(connection, name, description, (document, _) => run(document));
-
-    private static Command Simple(
-        ConnectionOptions connection, string name, string description, Func<ConfigDocument, ParseResult, Task> run)
-    {
-        var document = Document();
-        var command = new Command(name, description) { document };
-        command.SetAction((parsed, cancellation) => connection.RunAsync(
-            parsed, document, found => run(found, parsed), cancellation));
-        return command;
-    }
 }

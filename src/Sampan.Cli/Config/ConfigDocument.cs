@@ -1,4 +1,5 @@
 using Sampan.Documents;
+using Sampan.Secrets;
 
 namespace Sampan.Cli.Config;
 
@@ -9,6 +10,7 @@ internal sealed record ConfigDocument(
     DocumentPublisher Publisher,
     TimeProvider Time,
     TextWriter Output,
+    TextWriter Error,
     CancellationToken Cancellation)
 {
     // Running instances answer within milliseconds. One that is paused must not hold the command.
@@ -17,9 +19,46 @@ internal sealed record ConfigDocument(
     /// <summary>Writes a line for the administrator.</summary>
     public Task SayAsync(string line) => Running.WriteLineAsync(Output, PlainText.Line(line));
 
+    /// <summary>Writes a warning to standard error.</summary>
+    public Task WarnAsync(string line) =>
+        Running.WriteLineAsync(Error, $"{Running.Prefix}warning: {PlainText.Line(line)}");
+
+    /// <summary>Writes a sentence that ends with the names of the readers. Warns if there is only one.</summary>
+    public async Task SayReadersAsync(string beginning, IReadOnlyList<SecretReader> readers)
+    {
+        var names = readers.Select(reader => reader.Name).Order(StringComparer.Ordinal).DefaultIfEmpty("none");
+        await SayAsync($"{beginning} {string.Join(", ", names)}.").ConfigureAwait(false);
+        if (readers is [var only])
+        {
+            await WarnAsync($"{only.Name} is the only reader. If its private key is lost, so are the secrets.")
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reads the private key, if a path is given.</summary>
+    public async Task<PrivateKey?> LoadKeyAsync(string? path)
+    {
+        var key = path is null ? null : PrivateKey.Load(path);
+        if (key?.Warning is { } warning)
+        {
+            await WarnAsync(warning).ConfigureAwait(false);
+        }
+
+        return key;
+    }
+
+    /// <summary>Warns of the secrets that a rollback or an import has brought back for a removed reader.</summary>
+    public async Task WarnOfRemovedReadersAsync(IEnumerable<string> secrets)
+    {
+        foreach (var name in secrets)
+        {
+            await WarnAsync($"A removed reader can decrypt {name}, so change this secret.").ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Reports that a release is for all instances, and how many of them use it.</summary>
     /// <exception cref="PublishException">An instance has rejected the release.</exception>
-    public async Task ReportAsync(int release)
+    public async Task ReportAsync(int release, string? advice = null)
     {
         using var limit = new CancellationTokenSource(_answerTimeout, Time);
         var instances = await Reader.WaitForAsync(release, limit.Token, Cancellation).ConfigureAwait(false);
@@ -35,9 +74,9 @@ internal sealed record ConfigDocument(
             throw new PublishException(
                 $"{PlainText.Name(refusing.Instance)} has rejected the release: "
                 + $"{PlainText.Line(refusing.Record.Rejected[Name].Reason)} "
-                + (isFirst
+                + (advice ?? (isFirst
                     ? $"`sampan config set {Name} NAME=VALUE` corrects it."
-                    : $"`sampan config rollback {Name}` returns to the previous one."));
+                    : $"`sampan config rollback {Name}` returns to the previous one.")));
         }
     }
 }

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Documents;
+using Sampan.Secrets;
 
 namespace Sampan.Cli.Config;
 
@@ -10,6 +11,9 @@ namespace Sampan.Cli.Config;
 internal sealed class ConfigSetCommand
 {
     private const int PercentMax = 100;
+
+    private const string NoArgument = "--secret takes only a name, such as Db:Password, because other users can see "
+        + "arguments; type the value when asked, or pass it on standard input.";
 
     private readonly Option<int?> _percent = new("--percent")
     {
@@ -39,11 +43,17 @@ internal sealed class ConfigSetCommand
     public static Command Create(ConnectionOptions connection)
     {
         var document = ConfigCommand.Document();
+        var secret = new Option<string?>("--secret")
+        {
+            Description = "Encrypts a value for the document's readers. Asks for the value, or reads standard input.",
+            HelpName = "name",
+            CustomParser = SecretName,
+        };
         var settings = new Argument<string[]>("NAME=VALUE")
         {
             Description = "The new values. Separate section names with colons.",
             Arity = ArgumentArity.ZeroOrMore,
-            CustomParser = parsed => Pairs(parsed, "NAME=VALUE"),
+            CustomParser = parsed => Pairs(parsed, "NAME=VALUE", mayBeSecret: parsed.GetResult(secret) is not null),
         };
         var removed = new Option<string[]>("--unset") { Description = "Removes a value.", HelpName = "name" };
         var command = new ExplainedCommand(
@@ -57,9 +67,10 @@ internal sealed class ConfigSetCommand
               sampan config set orders Payments:Timeout=00:00:05 --note "bank is slow"
               sampan config set orders Beta=true --label version=1.5.0
               sampan config set orders --percent 50
+              sampan config set orders --secret Db:Password
             """)
         {
-            document, settings, removed,
+            document, settings, secret, removed,
         };
         var publishing = new ConfigSetCommand();
         publishing.AddTo(command);
@@ -67,7 +78,11 @@ internal sealed class ConfigSetCommand
             parsed,
             document,
             found => publishing.SetAsync(
-                found, parsed, parsed.GetValue(settings) ?? [], parsed.GetValue(removed) ?? []),
+                found,
+                parsed,
+                parsed.GetValue(settings) ?? [],
+                parsed.GetValue(removed) ?? [],
+                parsed.GetValue(secret)),
             cancellation));
         return command;
     }
@@ -101,25 +116,39 @@ internal sealed class ConfigSetCommand
                 await publishing.PublishAsync(
                     found,
                     parsed,
-                    all =>
+                    secret: null,
+                    draft =>
                     {
-                        all.Clear();
-                        values.ForEach(value => all[value.Key] = value.Value);
+                        draft.Values.Clear();
+                        values.ForEach(value => draft.Values[value.Key] = value.Value);
                     }).ConfigureAwait(false);
             },
             cancellation));
         return command;
     }
 
+    private static string SecretName(ArgumentResult parsed)
+    {
+        var name = parsed.Tokens[0].Value.Trim();
+        if (name.Contains('=', StringComparison.Ordinal) || name.Split(':').Any(string.IsNullOrWhiteSpace))
+        {
+            parsed.AddError(NoArgument);
+        }
+
+        return name;
+    }
+
     // Checks texts like a=b. The first equals sign ends the name.
-    private static string[] Pairs(ArgumentResult parsed, string argument)
+    private static string[] Pairs(ArgumentResult parsed, string argument, bool mayBeSecret = false)
     {
         foreach (var token in parsed.Tokens)
         {
             var name = token.Value.Split('=')[0];
             if (name.Length == token.Value.Length || name.Split(':').Any(string.IsNullOrWhiteSpace))
             {
-                parsed.AddError($"'{token.Value}' is not {argument}; write a name, an equals sign and a value.");
+                parsed.AddError(mayBeSecret
+                    ? NoArgument
+                    : $"'{token.Value}' is not {argument}; write a name, an equals sign and a value.");
             }
         }
 
@@ -134,6 +163,17 @@ internal sealed class ConfigSetCommand
             parts[0].Trim(), char.IsWhiteSpace(parts[0][^1]) ? parts[1].TrimStart() : parts[1]);
     }
 
+    // Fails before the user types a value that cannot be stored.
+    private static async Task<string> AskAsync(ConfigDocument document, string name)
+    {
+        if ((await document.Reader.ReadReadersAsync(document.Cancellation).ConfigureAwait(false)).Count == 0)
+        {
+            throw DocumentDraft.NoReaders(document.Name);
+        }
+
+        return await SecretInput.ReadAsync(document, name).ConfigureAwait(false);
+    }
+
     private void AddTo(Command command)
     {
         command.Add(_percent);
@@ -141,9 +181,17 @@ internal sealed class ConfigSetCommand
         command.Add(_note);
     }
 
-    private async Task SetAsync(ConfigDocument document, ParseResult parsed, string[] settings, string[] removed)
+    private async Task SetAsync(
+        ConfigDocument document, ParseResult parsed, string[] settings, string[] removed, string? secret)
     {
-        var names = settings.Select(setting => Split(setting).Key);
+        var names = settings.Select(setting => Split(setting).Key).ToList();
+        if (secret is not null)
+        {
+            names.Add(names.Concat(removed).Contains(secret, StringComparer.OrdinalIgnoreCase)
+                ? throw new PublishException($"{secret} is given twice; name it only after --secret.")
+                : secret);
+        }
+
         foreach (var name in names.Where(name => name.Contains("__", StringComparison.Ordinal)))
         {
             await document.SayAsync(
@@ -151,16 +199,16 @@ internal sealed class ConfigSetCommand
                 + $"{name.Replace("__", ":", StringComparison.Ordinal)}.").ConfigureAwait(false);
         }
 
-        if (settings.Length + removed.Length > 0)
+        if (names.Count + removed.Length > 0)
         {
-            await PublishAsync(document, parsed, values =>
+            await PublishAsync(document, parsed, secret, draft =>
             {
                 foreach (var setting in settings.Select(Split))
                 {
-                    values[setting.Key] = setting.Value;
+                    draft.Values[setting.Key] = setting.Value;
                 }
 
-                foreach (var name in removed.Where(name => !values.Remove(name)))
+                foreach (var name in removed.Where(name => !draft.Values.Remove(name)))
                 {
                     throw new PublishException($"{document.Name} has no value {name}.");
                 }
@@ -175,11 +223,36 @@ internal sealed class ConfigSetCommand
     }
 
     private async Task PublishAsync(
-        ConfigDocument document, ParseResult parsed, Action<SortedDictionary<string, string?>> change)
+        ConfigDocument document, ParseResult parsed, string? secret, Action<DocumentDraft> change)
     {
         var rollout = RolloutOf(parsed);
-        var release = await document.Publisher.PublishAsync(
-            change, rollout, parsed.GetValue(_note), document.Cancellation).ConfigureAwait(false);
+        var plain = secret is null ? string.Empty : await AskAsync(document, secret).ConfigureAwait(false);
+        string? before = null;
+        var (release, changed) = await document.Publisher.ChangeAsync(
+            draft =>
+            {
+                change(draft);
+                if (secret is not null)
+                {
+                    before = draft.Values.GetValueOrDefault(secret);
+                    draft.SetSecret(secret, plain);
+                }
+            },
+            rollout,
+            parsed.GetValue(_note),
+            document.Cancellation).ConfigureAwait(false);
+        if (secret is not null)
+        {
+            await document.SayReadersAsync($"{secret} is encrypted for", changed.Readers).ConfigureAwait(false);
+        }
+
+        if (before is { Length: > 0 } && !SecretValue.IsSecret(before))
+        {
+            await document.WarnAsync($"Earlier releases and backups have the previous value of {secret} as plain text.")
+                .ConfigureAwait(false);
+        }
+
+        await document.WarnOfRemovedReadersAsync(changed.Exposed).ConfigureAwait(false);
         if (release is { } number && rollout is null)
         {
             await document.ReportAsync(number).ConfigureAwait(false);

@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Sampan.Cli.Output;
 using Sampan.Documents;
+using Sampan.Secrets;
 
 namespace Sampan.Cli.Config;
 
@@ -18,8 +19,10 @@ internal static class ConfigTables
     };
 
     /// <summary>Shows all values of a release, or prints one of them.</summary>
-    public static async Task ShowValuesAsync(ConfigDocument document, string? name, int? number, bool isJson)
+    public static async Task ShowValuesAsync(
+        ConfigDocument document, string? name, int? number, bool isJson, string? keyPath)
     {
+        using var key = await document.LoadKeyAsync(keyPath).ConfigureAwait(false);
         var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation).ConfigureAwait(false);
         var shown = number ?? state.Release;
         var release = await document.Reader.ReadReleaseAsync(shown, document.Cancellation).ConfigureAwait(false);
@@ -29,10 +32,17 @@ internal static class ConfigTables
                 shown == 0 ? NoRelease(document) : $"Release {shown} of {document.Name} has no value {name}.");
         }
 
+        var values = SettingNames.Sort(release.Values.Where(
+            value => name is null || string.Equals(value.Key, name, StringComparison.OrdinalIgnoreCase)));
+
+        // JSON keeps the ciphertext, so that `import` restores the same secrets.
+        foreach (var secret in key is null && isJson ? [] : SecretValue.AllOf(document.Name, values))
+        {
+            values[secret.Name] = key is null ? SecretValue.Hidden : secret.Require(key);
+        }
+
         if (isJson)
         {
-            var values = release.Values.Where(
-                value => name is null || string.Equals(value.Key, name, StringComparison.OrdinalIgnoreCase));
             await Running.WriteJsonAsync(document.Output, ToJson(values)).ConfigureAwait(false);
             return;
         }
@@ -40,7 +50,7 @@ internal static class ConfigTables
         if (name is not null)
         {
             // A script needs the exact value, and a terminal must not execute it.
-            var value = release.Values[name] ?? string.Empty;
+            var value = values[name] ?? string.Empty;
             await (Printing.Console(document.Output).Profile.Out.IsTerminal
                 ? Running.WriteLineAsync(document.Output, value)
                 : Running.WriteExactAsync(document.Output, value)).ConfigureAwait(false);
@@ -56,7 +66,7 @@ internal static class ConfigTables
         }
 
         var table = Printing.Table("name", $"release {shown}");
-        foreach (var value in release.Values)
+        foreach (var value in values)
         {
             table.AddTexts(value.Key, value.Value ?? string.Empty);
         }
@@ -131,7 +141,7 @@ internal static class ConfigTables
             var (old, now) = (ValueOf(before, name), ValueOf(after, name));
             if (!string.Equals(old, now, StringComparison.Ordinal))
             {
-                table.AddTexts(name, old, now);
+                table.AddTexts(name, Hide(old), Hide(now));
             }
         }
 
@@ -167,6 +177,8 @@ internal static class ConfigTables
 
     private static string ValueOf(Release release, string name) =>
         release.Values.TryGetValue(name, out var value) ? value ?? string.Empty : "(none)";
+
+    private static string Hide(string value) => SecretValue.IsSecret(value) ? SecretValue.Hidden : value;
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

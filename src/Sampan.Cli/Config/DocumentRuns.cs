@@ -23,6 +23,7 @@ internal static class DocumentRuns
                 new DocumentPublisher(cluster.Connection, name, cluster.Author, cluster.Time),
                 cluster.Time,
                 parsed.InvocationConfiguration.Output,
+                parsed.InvocationConfiguration.Error,
                 cancellation)).ConfigureAwait(false);
             return 0;
         });

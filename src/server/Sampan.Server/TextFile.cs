@@ -34,7 +34,9 @@ public static class TextFile
         return Decode(bytes.ToArray(), path);
     }
 
-    private static string Decode(byte[] bytes, string path)
+    /// <summary>Returns the text of a file that was already read.</summary>
+    /// <exception cref="InvalidDataException">The message names the path and the reason.</exception>
+    public static string Decode(byte[] bytes, string path)
     {
         // The byte order mark decides. Without one the first character does, which is ASCII in JSON and YAML.
         var (encoding, start) = bytes switch

@@ -25,4 +25,15 @@ internal static partial class Log
 
     [LoggerMessage(13006, LogLevel.Error, "a handler of changed configuration has failed")]
     public static partial void HandlerFailed(ILogger logger, AggregateException exception);
+
+    [LoggerMessage(13007, LogLevel.Error,
+        "a handler of changed configuration has failed with {Type}; the message is hidden because it may contain a "
+        + "secret: {StackTrace}")]
+    public static partial void HandlerFailedWithSecrets(ILogger logger, Type type, string? stackTrace);
+
+    [LoggerMessage(13008, LogLevel.Warning, "{Warning}")]
+    public static partial void KeyFileExposed(ILogger logger, string warning);
+
+    [LoggerMessage(13009, LogLevel.Warning, "these secrets are omitted because they are for other readers: {Names}")]
+    public static partial void SecretsOmitted(ILogger logger, string names);
 }

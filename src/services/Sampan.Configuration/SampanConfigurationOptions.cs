@@ -54,6 +54,13 @@ public sealed record SampanConfigurationOptions
     public string? LastGoodFile { get; set; }
 
     /// <summary>
+    /// The PEM file with the RSA private key that decrypts the values of <c>sampan config set --secret</c>. It is read
+    /// at the start, which fails with an <see cref="ArgumentException"/> if the service's document has secrets and the
+    /// key belongs to none of its readers.
+    /// </summary>
+    public string? SecretKeyFile { get; set; }
+
+    /// <summary>
     /// Receives the log messages. By default, they go to the log of the host that uses this configuration. Messages
     /// from before the host is built are logged when it is built.
     /// </summary>

@@ -308,10 +308,11 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
     [Theory]
     [OnServer(ServerKind.Sampan)]
     [OnServer(ServerKind.Etcd)]
-    public async Task A_service_needs_only_the_documented_rights(ServerKind kind)
+    public async Task A_service_needs_the_documented_rights_even_with_a_last_good_file(ServerKind kind)
     {
         await using var cluster = await Cluster.StartAsync(kind);
         await TestUsers.AddAsync(cluster, "root");
+        await TestUsers.AddAsync(cluster, "other");
         await TestUsers.AddAsync(
             cluster,
             "rights",
@@ -326,6 +327,9 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
             options.Cluster = options.Cluster with { UserName = "rights", Password = "secret" });
         Assert.Equal("Hello", program.Configuration["Greeting"]);
         await InstancesAsync(connection, "rights", found => found.Count == 1);
+        await AssertRefusedAsync(address, "rights", "mistyped", "invalid user ID or password");
+        await AssertRefusedAsync(address, user: null, password: null, "user name is empty");
+        await AssertRefusedAsync(address, "other", "secret", "permission denied");
     }
 
     [Fact]
@@ -504,6 +508,19 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
                 return found;
             }
         }
+    }
+
+    // If the instance started, a rolling update with this mistake would replace all instances that work.
+    private async Task AssertRefusedAsync(string address, string? user, string? password, string reason)
+    {
+        void Configure(SampanConfigurationOptions options) => (options.Cluster, options.StartTimeout) =
+            (options.Cluster with { UserName = user, Password = password }, TimeSpan.FromMinutes(1));
+        var (time, lines) = (new EarlyTime(), new LogLines());
+        var elapsing = ElapseAsync(lines, time);
+        var failure = Assert.Throws<EtcdException>(
+            () => TestProgram.Start(address, _folder, ["rights"], Configure, time, lines).Dispose());
+        await elapsing;
+        Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
     }
 
     private sealed class BankOptions : IValidatableObject

@@ -20,6 +20,9 @@ internal sealed class ConfigurationKeys(string root)
     /// <summary>The beginning of all releases of a document.</summary>
     public string Releases(string document) => $"{root}/config/{document}/releases/";
 
+    /// <summary>The beginning of the public keys for which the secrets of a document are encrypted.</summary>
+    public string Readers(string document) => $"{root}/config/{document}/readers/";
+
     /// <summary>The record of an instance.</summary>
     public string Applied(string service, string instance) => $"{Applied()}{service}/{instance}";
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Sampan.Secrets;
 
 namespace Sampan.Documents;
 
@@ -26,7 +27,12 @@ internal sealed class DocumentPublisher(
         Action<SortedDictionary<string, string?>> change,
         Rollout? rollout,
         string? note,
-        CancellationToken cancellation)
+        CancellationToken cancellation) =>
+        (await ChangeAsync(draft => change(draft.Values), rollout, note, cancellation).ConfigureAwait(false)).Release;
+
+    /// <summary>Like <see cref="PublishAsync"/>, and can also change secrets and readers.</summary>
+    public async Task<(int? Release, DocumentDraft Draft)> ChangeAsync(
+        Action<DocumentDraft> change, Rollout? rollout, string? note, CancellationToken cancellation)
     {
         var (state, revision) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
         if (state.Rollout is { } running)
@@ -37,36 +43,43 @@ internal sealed class DocumentPublisher(
         }
 
         var main = await _reader.ReadReleaseAsync(state.Release, cancellation).ConfigureAwait(false);
-        var values = SettingNames.Sort(main.Values);
-        change(values);
-        if (values.SequenceEqual(main.Values))
+
+        // The readers are read after the state, and each change of readers writes the state. So the transaction fails
+        // if a secret was encrypted for readers that have changed since.
+        var readers = await _reader.ReadReadersAsync(cancellation).ConfigureAwait(false);
+        var draft = new DocumentDraft(document, main, readers);
+        change(draft);
+        draft.Validate();
+        var (transaction, next) = (new EtcdTransaction(), state);
+        int? published = null;
+        if (!draft.Values.SequenceEqual(main.Values))
         {
-            return null;
+            var number = state.Last + 1;
+            var release = new Release { Base = state.Release, Note = note, Values = draft.Values };
+            await AddReleaseAsync(transaction, number, release, main.Base, cancellation).ConfigureAwait(false);
+            published = number;
+            next = rollout is null
+                ? state with { Release = number, Last = number }
+                : state with { Rollout = rollout with { Release = number }, Last = number };
+        }
+        else if (draft.Readers.SequenceEqual(readers))
+        {
+            return (null, draft);
         }
 
-        var number = state.Last + 1;
-        var release = new Release
+        AddState(transaction, next, revision);
+        foreach (var added in draft.Readers.Except(readers))
         {
-            Base = state.Release,
-            Author = author,
-            Time = time.GetUtcNow(),
-            Note = note,
-            Values = values,
-        };
-        var text = JsonSerializer.Serialize(release, DocumentJson.Readable.Release);
-        if (Encoding.UTF8.GetByteCount(text) is var sizeBytes && sizeBytes > SizeBytesMax)
-        {
-            throw new PublishException($"The release has {sizeBytes} bytes; the limit is {SizeBytesMax}.");
+            transaction.Put(_keys.Readers(document) + added.Name, added.ToJson());
         }
 
-        var transaction = new EtcdTransaction().Put(_keys.Release(document, number), text, revision: 0);
-        await DeleteOldAsync(transaction, number - ReleasesMax, [state.Release, main.Base], cancellation)
-            .ConfigureAwait(false);
-        var next = rollout is null
-            ? state with { Release = number, Last = number }
-            : state with { Rollout = rollout with { Release = number }, Last = number };
-        await WriteAsync(transaction, next, revision, cancellation).ConfigureAwait(false);
-        return number;
+        foreach (var removed in readers.Except(draft.Readers))
+        {
+            transaction.Delete(EtcdRange.Key(_keys.Readers(document) + removed.Name));
+        }
+
+        await WriteAsync(transaction, cancellation).ConfigureAwait(false);
+        return (published, draft);
     }
 
     /// <summary>Changes which instances use the release that is being rolled out. Returns its number.</summary>
@@ -106,10 +119,20 @@ internal sealed class DocumentPublisher(
     /// Ends the rollout. Without one, returns to the release from which the main one was made. Returns the main
     /// release.
     /// </summary>
-    public async Task<int> RollBackAsync(CancellationToken cancellation)
+    public async Task<int> RollBackAsync(CancellationToken cancellation) =>
+        (await RollBackAsync(key: null, cancellation).ConfigureAwait(false)).Release;
+
+    /// <summary>
+    /// The same with a private key. If a reader was added after the earlier release, the key decrypts the secrets of
+    /// that release, and a copy for the current readers takes its place. Also returns
+    /// <see cref="DocumentDraft.Exposed"/> of the earlier release.
+    /// </summary>
+    public async Task<(int Release, IReadOnlyList<string> Exposed)> RollBackAsync(
+        PrivateKey? key, CancellationToken cancellation)
     {
         var (state, revision) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
-        var next = state with { Rollout = null };
+        var (transaction, next) = (new EtcdTransaction(), state with { Rollout = null });
+        List<string> exposed = [];
         if (state.Rollout is null)
         {
             if (state.Release == 0)
@@ -123,15 +146,26 @@ internal sealed class DocumentPublisher(
                 throw new PublishException($"{document} has no release before release {state.Release}.");
             }
 
-            await _reader.ReadReleaseAsync(main.Base, cancellation).ConfigureAwait(false);
-            next = next with { Release = main.Base };
+            var earlier = await _reader.ReadReleaseAsync(main.Base, cancellation).ConfigureAwait(false);
+            var draft = new DocumentDraft(
+                document, earlier, await _reader.ReadReadersAsync(cancellation).ConfigureAwait(false));
+            (next, exposed) = (next with { Release = main.Base }, draft.Exposed);
+            if (draft.Secrets.Select(draft.FindExcluded).OfType<SecretReader>().FirstOrDefault() is { } excluded)
+            {
+                draft.SetReaders(draft.Readers, key ?? throw new PublishException(
+                    $"The reader {excluded.Name} cannot decrypt the secrets of release {main.Base}; to encrypt them "
+                    + "again, give a key that can, as in --private-key recovery.key."));
+                var copy = earlier with { Note = $"rollback to release {main.Base}", Values = draft.Values };
+                next = next with { Release = state.Last + 1, Last = state.Last + 1 };
+                await AddReleaseAsync(transaction, next.Last, copy, state.Release, cancellation).ConfigureAwait(false);
+            }
         }
 
-        await WriteAsync(new EtcdTransaction(), next, revision, cancellation).ConfigureAwait(false);
-        return next.Release;
+        await WriteAsync(transaction, next, revision, cancellation).ConfigureAwait(false);
+        return (next.Release, exposed);
     }
 
-    /// <summary>Deletes the document with all its releases, unless running instances use it.</summary>
+    /// <summary>Deletes the document with all its releases and readers, unless running instances use it.</summary>
     public async Task DeleteAsync(bool isForced, CancellationToken cancellation)
     {
         // The value is not read, so that a document with a wrong one can be deleted too.
@@ -150,14 +184,28 @@ internal sealed class DocumentPublisher(
                 + "without its values.");
         }
 
-        var transaction = new EtcdTransaction()
-            .Delete(current, revision).Delete(EtcdRange.Prefix(_keys.Releases(document)));
+        var transaction = new EtcdTransaction().Delete(current, revision)
+            .Delete(EtcdRange.Prefix(_keys.Releases(document))).Delete(EtcdRange.Prefix(_keys.Readers(document)));
         await WriteAsync(transaction, cancellation).ConfigureAwait(false);
     }
 
     private PublishException NoRollout() => new(
         $"No release of {document} is being rolled out. "
         + $"`sampan config set {document} NAME=VALUE --percent 10` begins a rollout.");
+
+    private Task AddReleaseAsync(
+        EtcdTransaction transaction, int number, Release release, int kept, CancellationToken cancellation)
+    {
+        var text = JsonSerializer.Serialize(
+            release with { Author = author, Time = time.GetUtcNow() }, DocumentJson.Readable.Release);
+        if (Encoding.UTF8.GetByteCount(text) is var sizeBytes && sizeBytes > SizeBytesMax)
+        {
+            throw new PublishException($"The release has {sizeBytes} bytes; the limit is {SizeBytesMax}.");
+        }
+
+        transaction.Put(_keys.Release(document, number), text, revision: 0);
+        return DeleteOldAsync(transaction, number - ReleasesMax, [release.Base, kept], cancellation);
+    }
 
     private async Task DeleteOldAsync(
         EtcdTransaction transaction, int number, int[] needed, CancellationToken cancellation)
@@ -173,13 +221,16 @@ internal sealed class DocumentPublisher(
         }
     }
 
-    private Task WriteAsync(
-        EtcdTransaction transaction, DocumentState next, long revision, CancellationToken cancellation)
+    private EtcdTransaction AddState(EtcdTransaction transaction, DocumentState next, long revision)
     {
         var text = JsonSerializer.Serialize(
             next with { Author = author, Time = time.GetUtcNow() }, DocumentJson.Readable.DocumentState);
-        return WriteAsync(transaction.Put(_keys.Current(document), text, revision), cancellation);
+        return transaction.Put(_keys.Current(document), text, revision);
     }
+
+    private Task WriteAsync(
+        EtcdTransaction transaction, DocumentState next, long revision, CancellationToken cancellation) =>
+        WriteAsync(AddState(transaction, next, revision), cancellation);
 
     private async Task WriteAsync(EtcdTransaction transaction, CancellationToken cancellation)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Secrets;
 
 namespace Sampan.Documents;
 
@@ -56,6 +57,18 @@ internal sealed class DocumentReader(EtcdConnection connection, string document)
         }
 
         return [.. history.OrderByDescending(release => release.Number)];
+    }
+
+    /// <summary>Returns the readers of the document's secrets, by name.</summary>
+    public async Task<IReadOnlyList<SecretReader>> ReadReadersAsync(CancellationToken cancellation)
+    {
+        var prefix = _keys.Readers(document);
+        var found = await connection.ReadAsync(EtcdRange.Prefix(prefix), cancellation).ConfigureAwait(false);
+        return
+        [
+            .. found.All.Values.OrderBy(record => record.Key, StringComparer.Ordinal)
+                .Select(record => SecretReader.Read(record, prefix)).OfType<SecretReader>(),
+        ];
     }
 
     /// <summary>Returns the running instances that use the document, by name.</summary>

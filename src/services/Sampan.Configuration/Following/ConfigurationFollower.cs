@@ -19,6 +19,8 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly EtcdSharedSession _session;
     private readonly ILayer[] _layers;
+    private readonly LayerMerger _merger;
+    private readonly Func<MergedValues, string?> _findMistake;
     private readonly Selection _selection;
     private readonly LastGoodFile _file;
     private readonly InstanceReport? _report;
@@ -44,11 +46,12 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
     public ConfigurationFollower(
         SampanConfigurationOptions options,
         Instance instance,
-        Func<IReadOnlyDictionary<string, string?>, string?> findMistake,
+        Func<MergedValues, string?> findMistake,
         TimeProvider time,
         ILogger logger)
     {
-        (_options, _time, _logger) = (options, time, logger);
+        (_options, _findMistake, _time, _logger) = (options, findMistake, time, logger);
+        _merger = new LayerMerger(options, logger);
         _session = options.Session ?? new EtcdSharedSession(new EtcdConnection(options.Cluster, time, _logger));
         _loops = new BackgroundLoops(time, _logger, _session.Ending);
         var connection = _session.Connection;
@@ -58,7 +61,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
             .. options.KeyPrefixes.Select(prefix => new KeysLayer(connection, prefix)),
         ];
         _rejected = new Rejection?[_layers.Length];
-        _selection = new Selection(_layers.Length, values => findMistake(Merge(values)));
+        _selection = new Selection(_layers.Length, values => FindMistake(_merger.Merge(values)));
         _file = options.LastGoodFile is { } path
             ? new LastGoodFile(path, service: null, _logger)
             : new LastGoodFile(
@@ -96,7 +99,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
 
     /// <summary>Passes on the values in use, first those at the start and then each change.</summary>
     /// <exception cref="EtcdException">There are no values to start with.</exception>
-    public async Task StartAsync(Action<Dictionary<string, string?>> apply, CancellationToken cancellation)
+    public async Task StartAsync(Action<MergedValues> apply, CancellationToken cancellation)
     {
         var offers = Channel.CreateBounded<(int Layer, IReadOnlyList<LayerValues> Values)>(1);
         for (var i = 0; i < _layers.Length; i++)
@@ -107,8 +110,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
 
         if (await ReadFirstAsync(offers.Reader, cancellation).ConfigureAwait(false) is { } problem)
         {
-            _restored = _file.ReadInstead(LayerNames, problem, isAnswered: _selection.IsComplete);
-            _selection.Restore(_restored);
+            Restore(problem);
         }
 
         Apply(apply);
@@ -126,6 +128,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
     {
         await _loops.DisposeAsync().ConfigureAwait(false);
         _meter.Dispose();
+        _merger.Dispose();
         if (_session != _options.Session)
         {
             await _session.DisposeAsync().ConfigureAwait(false);
@@ -133,15 +136,19 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
         }
     }
 
-    private static Dictionary<string, string?> Merge(IReadOnlyList<LayerValues> layers)
-    {
-        var merged = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-        foreach (var value in layers.SelectMany(layer => layer.Values))
-        {
-            merged[value.Key] = value.Value;
-        }
+    private string? FindMistake(MergedValues merged) => merged.Mistake ?? _findMistake(merged);
 
-        return merged;
+    private void Restore(string problem)
+    {
+        _restored = _file.ReadInstead(LayerNames, problem, isAnswered: _selection.IsComplete);
+        _selection.Restore(_restored);
+
+        // The values were correct in the last run, but that run can have had another key.
+        var merged = _merger.Merge(_selection.Accepted ?? _restored);
+        if (merged.Unreadable.Count + merged.Omitted.Count > 0 && FindMistake(merged) is { } mistake)
+        {
+            throw _merger.CannotRestore(mistake);
+        }
     }
 
     private async Task FollowAsync(
@@ -158,7 +165,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
 
     private async Task SelectAsync(
         ChannelReader<(int Layer, IReadOnlyList<LayerValues> Values)> offers,
-        Action<Dictionary<string, string?>> apply,
+        Action<MergedValues> apply,
         CancellationToken stop)
     {
         while (true)
@@ -180,6 +187,8 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
         {
             return Failure ?? "The cluster did not answer in time.";
         }
+
+        await _merger.CheckKeyAsync(_selection.Main, _session.Connection, stop).ConfigureAwait(false);
 
         // Running instances keep an earlier release when they reject a new one, so this one also begins with it.
         for (var i = 0; i < _layers.Length && _selection.Accepted is null; i++)
@@ -214,12 +223,18 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
         }
     }
 
-    private void Apply(Action<Dictionary<string, string?>> apply)
+    private void Apply(Action<MergedValues> apply)
     {
         var accepted = _selection.Accepted ?? [];
         if (accepted != _applied)
         {
-            apply(Merge(accepted));
+            var merged = _merger.Merge(accepted);
+            if (merged.Omitted.Count > 0)
+            {
+                Log.SecretsOmitted(_logger, PlainText.Line(string.Join(", ", merged.Omitted)));
+            }
+
+            apply(merged);
             LogChanges(accepted);
             _applied = accepted;
             if (accepted != _restored)

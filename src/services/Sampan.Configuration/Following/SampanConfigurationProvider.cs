@@ -23,6 +23,7 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
     private readonly ManualResetEventSlim _hasEnded = new();
     private ExceptionDispatchInfo? _failure;
     private Task? _starting;
+    private IReadOnlyList<string> _secrets = [];
 
     /// <summary>Creates a provider without values.</summary>
     /// <param name="options">The settings.</param>
@@ -94,9 +95,9 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
         _hasEnded.Set();
     }
 
-    private void Apply(Dictionary<string, string?> values)
+    private void Apply(MergedValues merged)
     {
-        Data = values;
+        (_secrets, Data) = (merged.Decrypted, merged.Values);
         if (!_isLoaded.IsSet)
         {
             _isLoaded.Set();
@@ -107,6 +108,14 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
         {
             OnReload();
         }
+        catch (AggregateException exception) when (SecretsWith(merged).Count > 0)
+        {
+            // The binder, for example, quotes a value that it cannot convert.
+            foreach (var cause in exception.Flatten().InnerExceptions)
+            {
+                Log.HandlerFailedWithSecrets(_logger, cause.GetType(), cause.StackTrace);
+            }
+        }
         catch (AggregateException exception)
         {
             // Handlers belong to the program. The values have changed, also if one of them fails.
@@ -114,8 +123,17 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
         }
     }
 
-    private string? FindMistake(IReadOnlyDictionary<string, string?> values)
+    // Checks and handlers also see the secrets of the application's other sources.
+    private List<string> SecretsWith(MergedValues merged) =>
+    [
+        .. merged.Decrypted,
+        .. (_program?.Providers ?? []).OfType<SampanConfigurationProvider>()
+            .Where(other => other._options != _options).SelectMany(other => other._secrets),
+    ];
+
+    private string? FindMistake(MergedValues merged)
     {
+        var values = merged.Values;
         if (_options.FindMistake?.Invoke(values) is var own && (own is not null || _options.Checks.Count == 0))
         {
             return own;
@@ -127,7 +145,7 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
             provider => provider is SampanConfigurationProvider other && other._options == _options,
             _index,
             values);
-        return _options.Checks.Select(check => check.FindMistake(configuration))
+        return _options.Checks.Select(check => check.FindMistake(configuration, SecretsWith(merged)))
             .FirstOrDefault(mistake => mistake is not null);
     }
 }

@@ -20,6 +20,10 @@ internal sealed class Selection(int layers, Func<IReadOnlyList<LayerValues>, str
     /// <summary>Whether all layers are known.</summary>
     public bool IsComplete => Array.TrueForAll(_offered, offered => offered is not null);
 
+    /// <summary>The last alternative of each known layer: its main release, until it is extended.</summary>
+    public IReadOnlyList<LayerValues> Main =>
+        [.. _offered.OfType<IReadOnlyList<LayerValues>>().Select(offered => offered[^1])];
+
     /// <summary>Begins with values that were correct in the last run.</summary>
     public void Restore(IReadOnlyList<LayerValues> values)
     {

@@ -20,7 +20,7 @@ internal static class Jwe
     /// <param name="readers">The readers that can decrypt the value; at least one.</param>
     public static string Encrypt(ReadOnlySpan<byte> plain, string aad, IReadOnlyList<SecretReader> readers)
     {
-        ArgumentOutOfRangeException.ThrowIfZero(readers.Count);
+        ArgumentOutOfRangeException.ThrowIfZero(readers.Count, nameof(readers));
         SecretReader.Validate(readers);
         var header = Encode($$"""{"alg":"{{KeyAlgorithm}}","enc":"{{ContentAlgorithm}}"}""");
         var (key, nonce) = (RandomNumberGenerator.GetBytes(KeyBytes), RandomNumberGenerator.GetBytes(NonceBytes));
@@ -63,6 +63,13 @@ internal static class Jwe
     /// </summary>
     public static IReadOnlyList<string> FingerprintsOf(string json) =>
         Parse(json, root => RecipientsOf(root).Select(recipient => recipient.Id).OfType<string>().ToList()) ?? [];
+
+    /// <summary>Whether a value has this <paramref name="aad"/> and all parts that decryption needs.</summary>
+    public static bool IsWellFormed(string json, string aad) => Parse(json, root =>
+        root.GetProperty("aad").ValueEquals(Encode(aad)) && RecipientsOf(root).Any(recipient => recipient.IsSupported)
+        && Decode(root, "iv").Length == NonceBytes && Decode(root, "tag").Length == TagBytes
+            ? Decode(root, "ciphertext")
+            : null) is not null;
 
     private static byte[]? Open(JsonElement root, string aad, byte[]? unwrapped)
     {

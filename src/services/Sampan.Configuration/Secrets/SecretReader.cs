@@ -108,6 +108,10 @@ internal sealed class SecretReader
     public static string FingerprintOf(RSA key) =>
         Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()), 0, FingerprintBytes);
 
+    /// <summary>Whether a text has the form of a fingerprint.</summary>
+    public static bool IsFingerprint(string text) =>
+        text.Length == 2 * FingerprintBytes && text.All(char.IsAsciiHexDigitLower);
+
     /// <summary>Returns the value to store, which <see cref="Read"/> reads.</summary>
     public string ToJson() => JsonSerializer.Serialize(
         new ReaderRecord { Format = ReaderRecord.CurrentFormat, PublicKey = Convert.ToBase64String(_publicKey) },

@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
+using Sampan.Secrets;
 
 namespace Sampan.Sections;
 
@@ -27,7 +28,37 @@ internal sealed class SectionCheck
         });
 
     /// <summary>Returns the first wrong value and what is wrong with it, or null.</summary>
-    public string? FindMistake(IConfiguration configuration)
+    /// <param name="configuration">The values.</param>
+    /// <param name="secrets">The names of the values of which the result may not contain any part.</param>
+    public string? FindMistake(IConfiguration configuration, IEnumerable<string> secrets)
+    {
+        if (FindMistake(configuration) is not { } mistake)
+        {
+            return null;
+        }
+
+        var hidden = secrets.Where(name => $"{name}:".StartsWith($"{_section}:", StringComparison.OrdinalIgnoreCase))
+            .Distinct(StringComparer.OrdinalIgnoreCase)
+            .Select(name => new KeyValuePair<string, string?>(name, SecretValue.Hidden)).ToList();
+        if (hidden.Count == 0)
+        {
+            return mistake;
+        }
+
+        // A search for the secret in the text would miss a part of it, or a lowercase copy, as parsers of connection
+        // strings report them. But a text that is the same without the secrets cannot contain them.
+        var without = new ConfigurationBuilder().AddConfiguration(configuration).AddInMemoryCollection(hidden).Build();
+        if (string.Equals(FindMistake(without), mistake, StringComparison.Ordinal))
+        {
+            return mistake;
+        }
+
+        var wrong = configuration.GetSection(_section).AsEnumerable().Select(value => value.Key)
+            .FirstOrDefault(name => mistake.StartsWith($"{name}: ", StringComparison.OrdinalIgnoreCase), _section);
+        return $"{wrong} is invalid; the reason is hidden because it may contain a secret.";
+    }
+
+    private string? FindMistake(IConfiguration configuration)
     {
         var section = configuration.GetSection(_section);
         try

@@ -30,6 +30,7 @@ internal sealed class ServiceSettings
             nameof(EtcdClientOptions.SessionTtl), nameof(SampanDiscoveryOptions.Advertise),
             nameof(SampanDiscoveryOptions.Zone), nameof(SampanDiscoveryOptions.DrainTime),
             nameof(SampanConfigurationOptions.StartTimeout), nameof(SampanConfigurationOptions.LastGoodFile),
+            nameof(SampanConfigurationOptions.SecretKeyFile),
         ];
         if (section.GetChildren().FirstOrDefault(
             setting => !names.Contains(setting.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)
@@ -69,6 +70,7 @@ internal sealed class ServiceSettings
         Apply(options.Cluster);
         options.StartTimeout = ReadTime(nameof(options.StartTimeout), options.StartTimeout);
         options.LastGoodFile = _section[nameof(options.LastGoodFile)];
+        options.SecretKeyFile = _section[nameof(options.SecretKeyFile)];
         if (_section[nameof(SampanDiscoveryOptions.Zone)] is { } zone)
         {
             options.Labels["zone"] = zone;

@@ -21,7 +21,7 @@ public sealed class PageTests
         (
             "config/orders/current",
             """{"release":7,"rollout":{"release":8,"percent":10,"labels":{"version":"1.5.0"}},"author":"ann"}"""),
-        ("config/orders/releases/7", """{"author":"bob","values":{}}"""),
+        ("config/orders/releases/7", """{"author":"bob","values":{"Db:Password":"jwe:{}"}}"""),
         ("config/orders/releases/8", """{"author":"ann","note":"faster","values":{"Payments:Timeout":"5"}}"""),
         (
             "jobs/night/triggers/mail/daily%2Freport",
@@ -69,6 +69,7 @@ public sealed class PageTests
         browser.Type(Keys.Tab + Keys.Enter);
         browser.Expect("#document-rows li:first-child", "by ann: faster");
         browser.Expect("#document-rows li:first-child pre", "Payments:Timeout=5");
+        browser.Expect("#document-rows li:last-child pre", "Db:Password=(secret)");
 
         // The page was served by this member, and continues with the answers of the others.
         await cluster.StopAsync(0);
