@@ -56,7 +56,8 @@ internal static class SampanCommand
         help.Action = new ExplainedHelp(groups);
 
         // A command that only contains other commands shows its help.
-        foreach (var command in root.Subcommands.Append(root).Where(command => command.Subcommands.Count > 0))
+        var all = root.Subcommands.SelectMany(command => command.Subcommands.Prepend(command)).Append(root);
+        foreach (var command in all.Where(command => command.Subcommands.Count > 0))
         {
             command.Action ??= help.Action;
         }
@@ -113,5 +114,5 @@ internal static class SampanCommand
         .Select(known => $"`{path} {known.Name} {word}`").FirstOrDefault();
 
     private static IEnumerable<string> PathOf(Command command) => command.Parents.OfType<Command>()
-        .Where(parent => parent is not RootCommand).Select(parent => parent.Name).Append(command.Name);
+        .Where(parent => parent is not RootCommand).SelectMany(PathOf).Append(command.Name);
 }

@@ -27,7 +27,7 @@ internal sealed class TlsArguments
         command.Add(_key);
         command.Add(_isUnchecked);
         command.Validators.Add(Check);
-        foreach (var one in command.Subcommands)
+        foreach (var one in command.Subcommands.SelectMany(child => child.Subcommands.Prepend(child)))
         {
             one.Validators.Add(Check);
         }
@@ -62,7 +62,9 @@ internal sealed class TlsArguments
         var (hasCertificate, hasKey) = (parsed.GetValue(_certificate) is not null, parsed.GetValue(_key) is not null);
         if (hasCertificate != hasKey)
         {
-            parsed.AddError("--cert and --key must be given together.");
+            parsed.AddError(hasKey && parsed.Command.Options.Any(option => option.Name is "--private-key")
+                ? "--key is the TLS key that belongs to --cert; give the key of a reader with --private-key."
+                : "--cert and --key must be given together.");
             return;
         }
 

@@ -26,7 +26,7 @@ internal sealed class UserArgument
     {
         command.Add(_user);
         command.Validators.Add(Check);
-        foreach (var one in command.Subcommands)
+        foreach (var one in command.Subcommands.SelectMany(child => child.Subcommands.Prepend(child)))
         {
             one.Validators.Add(Check);
         }
