@@ -21,7 +21,7 @@ public static class SampanConfigurationExtensions
     /// <param name="documents">The documents. Later ones override earlier ones.</param>
     /// <param name="configure">Changes further settings.</param>
     /// <exception cref="EtcdException">
-    /// The cluster is unavailable, and there are no values of an earlier run.
+    /// The cluster denies access, or it is unavailable and there are no values of an earlier run.
     /// </exception>
     public static IConfigurationBuilder AddSampanConfiguration(
         this IConfigurationBuilder builder,
@@ -45,7 +45,7 @@ public static class SampanConfigurationExtensions
     /// <param name="prefix">The beginning of the keys.</param>
     /// <param name="configure">Changes further settings.</param>
     /// <exception cref="EtcdException">
-    /// The cluster is unavailable, and there are no values of an earlier run.
+    /// The cluster denies access, or it is unavailable and there are no values of an earlier run.
     /// </exception>
     public static IConfigurationBuilder AddEtcdKeys(
         this IConfigurationBuilder builder,

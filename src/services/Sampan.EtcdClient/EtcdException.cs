@@ -37,4 +37,8 @@ public sealed class EtcdException : Exception
     /// processor time, it can be the cause.
     /// </summary>
     internal bool IsTimeout { get; init; }
+
+    /// <summary>Whether the user or password is wrong or missing, or the user lacks a permission.</summary>
+    internal bool IsAccessDenied => Code == StatusCode.PermissionDenied || Message
+        is "etcdserver: user name is empty" or "etcdserver: authentication failed, invalid user ID or password";
 }

@@ -39,7 +39,7 @@ public static class SampanServicesExtensions
     /// </param>
     /// <exception cref="ArgumentException">The name or a setting is wrong.</exception>
     /// <exception cref="EtcdException">
-    /// The cluster does not answer, and there are no values of an earlier run.
+    /// The cluster denies access, or it does not answer and there are no values of an earlier run.
     /// </exception>
     public static IHostApplicationBuilder AddSampanServices(
         this IHostApplicationBuilder builder, string service, Action<SampanConfigurationOptions>? configure = null)

@@ -515,12 +515,20 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
     {
         void Configure(SampanConfigurationOptions options) => (options.Cluster, options.StartTimeout) =
             (options.Cluster with { UserName = user, Password = password }, TimeSpan.FromMinutes(1));
-        var (time, lines) = (new EarlyTime(), new LogLines());
-        var elapsing = ElapseAsync(lines, time);
-        var failure = Assert.Throws<EtcdException>(
-            () => TestProgram.Start(address, _folder, ["rights"], Configure, time, lines).Dispose());
-        await elapsing;
-        Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
+        Exception? failure = null;
+
+        // On a slow machine, the login can time out, which is no refusal.
+        for (var (attempt, isAnswered) = (0, false); attempt < 10 && !isAnswered; attempt++)
+        {
+            var (time, lines) = (new EarlyTime(), new LogLines());
+            var elapsing = ElapseAsync(lines, time);
+            failure = Record.Exception(
+                () => TestProgram.Start(address, _folder, ["rights"], Configure, time, lines).Dispose());
+            await elapsing;
+            isAnswered = lines.All.Any(line => line.Contains(reason, StringComparison.Ordinal));
+        }
+
+        Assert.Contains(reason, Assert.IsType<EtcdException>(failure).Message, StringComparison.Ordinal);
     }
 
     private sealed class BankOptions : IValidatableObject

@@ -140,6 +140,20 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
 
     private void Restore(string problem)
     {
+        // The file is for an outage. With wrong credentials, the instance would pass its readiness probe without ever
+        // registering, and a rolling update would replace all instances that work.
+        foreach (var layer in _layers)
+        {
+            if (layer.Refusal is { IsAccessDenied: true } denial)
+            {
+                throw new EtcdException(
+                    $"The cluster denies access to {layer.Name} ({denial.Message}); check UserName, Password and the "
+                    + "user's permissions.",
+                    denial.Code,
+                    denial);
+            }
+        }
+
         _restored = _file.ReadInstead(LayerNames, problem, isAnswered: _selection.IsComplete);
         _selection.Restore(_restored);
 
@@ -182,7 +196,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
         ChannelReader<(int Layer, IReadOnlyList<LayerValues> Values)> offers, CancellationToken stop)
     {
         if (!await TryCompleteAsync(offers, _options.StartTimeout, stop).ConfigureAwait(false)
-            && (_file.HasValues(LayerNames) || _layers.Any(layer => layer.IsRefused)
+            && (_file.HasValues(LayerNames) || _layers.Any(layer => layer.Refusal is not null)
                 || !await TryCompleteAsync(offers, _slowStartTimeout, stop).ConfigureAwait(false)))
         {
             return Failure ?? "The cluster did not answer in time.";

@@ -50,7 +50,7 @@ internal sealed class DocumentLayer : ILayer
     }
 
     /// <inheritdoc/>
-    public bool IsRefused => _cache.Failure is { IsTimeout: false };
+    public EtcdException? Refusal => _cache.Failure is { IsTimeout: false } failure ? failure : null;
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<LayerValues>> ReadNextAsync(CancellationToken cancellation)

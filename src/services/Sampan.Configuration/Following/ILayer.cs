@@ -9,8 +9,8 @@ internal interface ILayer : IAsyncDisposable
     /// <summary>Why its values may be out of date; null while they are followed.</summary>
     string? Failure { get; }
 
-    /// <summary>Whether <see cref="Failure"/> is more than a late answer.</summary>
-    bool IsRefused { get; }
+    /// <summary>Why the cluster cannot be read, if the reason is more than a late answer.</summary>
+    EtcdException? Refusal { get; }
 
     /// <summary>
     /// Waits for values. They are alternatives: if the first ones are refused, the instance uses the next ones.

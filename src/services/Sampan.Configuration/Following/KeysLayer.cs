@@ -16,7 +16,7 @@ internal sealed class KeysLayer(EtcdConnection connection, string prefix) : ILay
     public string? Failure => _cache.Failure?.Message;
 
     /// <inheritdoc/>
-    public bool IsRefused => _cache.Failure is { IsTimeout: false };
+    public EtcdException? Refusal => _cache.Failure is { IsTimeout: false } failure ? failure : null;
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<LayerValues>> ReadNextAsync(CancellationToken cancellation)
