@@ -48,6 +48,7 @@ await app.StartAsync();
 using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3));
 var stop = limit.Token;
 Expect("configuration", "hello", app.Configuration["Greeting"]);
+Expect("secrets", true, app.Configuration["Db:Password"] == "sesame");
 Expect("embedded state", 5L, await Get<Group<Counter>>().ProposeAsync(new Add(5), stop));
 await Get<KeyValueStore>().PutAsync("user/2", "bob", stop);
 Expect("embedded key-value store", "bob", $"{(await Get<KeyValueStore>().GetAsync("user/2"))?.Value}");
