@@ -13,12 +13,13 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
     private const string Plain = " correct hörse ";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-cli-").FullName;
+    private readonly string _root = $"/{Guid.NewGuid():N}";
     private string _cluster = string.Empty;
 
     public async Task InitializeAsync()
     {
         var endpoint = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].Authority;
-        _cluster = $"--endpoints {endpoint} --root /{Guid.NewGuid():N}";
+        _cluster = $"--endpoints {endpoint} --root {_root}";
         foreach (var name in new[] { "orders", "recovery" })
         {
             using var key = RSA.Create(2048);
@@ -63,7 +64,11 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
         await RefusedAsync("get orders --private-key ~/orders.key", "it is not encrypted for the key");
         await RunAsync("rollback orders", "A removed reader can decrypt Pin");
         Assert.DoesNotContain("orders", await RunAsync("readers list orders", "recovery"), StringComparison.Ordinal);
-        await RunAsync("delete orders");
+        await (await clusters.GetAsync(ServerKind.Sampan)).PutAsync(
+            $"{_root}/applied/orders/one",
+            """{"releases":{"orders":1},"rejected":{"orders":{"release":6,"reason":"Pin cannot be decrypted."}}}""");
+        await RunAsync("set orders A=1", "Its SecretKeyFile must be the key of a reader;", code: 1);
+        await RunAsync("delete orders --force");
         await RunAsync("readers list orders", "orders has no readers.");
     }
 

@@ -58,7 +58,7 @@ internal sealed record ConfigDocument(
 
     /// <summary>Reports that a release is for all instances, and how many of them use it.</summary>
     /// <exception cref="PublishException">An instance has rejected the release.</exception>
-    public async Task ReportAsync(int release, string? advice = null)
+    public async Task ReportAsync(int release)
     {
         using var limit = new CancellationTokenSource(_answerTimeout, Time);
         var instances = await Reader.WaitForAsync(release, limit.Token, Cancellation).ConfigureAwait(false);
@@ -70,13 +70,15 @@ internal sealed record ConfigDocument(
             .ConfigureAwait(false);
         if (instances.FirstOrDefault(instance => instance.Rejects(Name, release)) is { } refusing)
         {
+            var reason = refusing.Record.Rejected[Name].Reason;
             var isFirst = (await Reader.ReadReleaseAsync(release, Cancellation).ConfigureAwait(false)).Base == 0;
             throw new PublishException(
                 $"{PlainText.Name(refusing.Instance)} has rejected the release: "
-                + $"{PlainText.Line(refusing.Record.Rejected[Name].Reason)} "
-                + (advice ?? (isFirst
-                    ? $"`sampan config set {Name} NAME=VALUE` corrects it."
-                    : $"`sampan config rollback {Name}` returns to the previous one.")));
+                + $"{PlainText.Line(reason)} "
+                + (reason.EndsWith(SecretValue.Unreadable, StringComparison.Ordinal)
+                    ? $"Its SecretKeyFile must be the key of a reader; see `sampan config readers list {Name}`."
+                    : isFirst ? $"`sampan config set {Name} NAME=VALUE` corrects it."
+                    : $"`sampan config rollback {Name}` returns to the previous one."));
         }
     }
 }

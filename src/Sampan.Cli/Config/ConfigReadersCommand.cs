@@ -125,8 +125,7 @@ internal static class ConfigReadersCommand
                 await document.SayAsync($"  {secret.Name}").ConfigureAwait(false);
             }
 
-            await document.ReportAsync(number, "Restart it with a remaining reader's key, or add its reader again.")
-                .ConfigureAwait(false);
+            await document.ReportAsync(number).ConfigureAwait(false);
         }
     }
 }

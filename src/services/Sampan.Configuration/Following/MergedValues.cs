@@ -1,3 +1,5 @@
+using Sampan.Secrets;
+
 namespace Sampan.Following;
 
 /// <summary>The values of all layers as the application sees them. They contain decrypted secrets.</summary>
@@ -17,5 +19,5 @@ internal sealed class MergedValues
 
     /// <summary>Why the values may not be used, or null. It is public, so it is the same for every cause.</summary>
     public string? Mistake =>
-        Unreadable is [var first, ..] ? $"{PlainText.Name(first.Name)} cannot be decrypted." : null;
+        Unreadable is [var first, ..] ? $"{PlainText.Name(first.Name)} {SecretValue.Unreadable}" : null;
 }

@@ -13,6 +13,9 @@ internal sealed class SecretValue(string document, string name, string stored)
     /// <summary>What is shown in the place of the value.</summary>
     public const string Hidden = "(secret)";
 
+    /// <summary>Follows the name in the reason of a rejection.</summary>
+    public const string Unreadable = "cannot be decrypted.";
+
     private const int Format = 1;
 
     /// <summary>The full name, such as <c>Db:Password</c>.</summary>
