@@ -117,3 +117,26 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found damaged files when it started"
           description: "Its log names them. Check the disk."
+  # For the job "sampan-kms", which scrapes `sampan kms serve`.
+  - name: sampan-kms
+    rules:
+      - alert: SampanKmsDown
+        expr: up{job="sampan-kms"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The KMS plug-in at {{ $labels.instance }} does not answer"
+          description: "Start it. Within three minutes of its exit, its API server can no longer write secrets."
+      - alert: SampanKmsUnhealthy
+        expr: sampan_kms_healthy == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The KMS plug-in at {{ $labels.instance }} cannot use all keys"
+          description: "Its log and `sampan alarms` say what to do."
+      - alert: SampanKmsRequestsFail
+        expr: increase(sampan_kms_request_failures_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.method }} requests to the KMS plug-in at {{ $labels.instance }} fail"
+          description: "The API server's log says why. See also `sampan kms status`."

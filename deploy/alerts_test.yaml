@@ -89,3 +89,19 @@ tests:
             exp_annotations:
               summary: "The data of a fills 90% of its quota"
               description: "At 100 %, writes are refused. Delete keys and compact, or raise quota-backend-bytes."
+  - name: only the faulty KMS plug-ins have alerts
+    interval: 1m
+    input_series:
+      - {series: 'up{job="sampan-kms",instance="good"}', values: "1x10"}
+      - {series: 'sampan_kms_healthy{instance="good"}', values: "0 1x9"}
+      - {series: 'sampan_kms_request_failures_total{instance="good",method="Decrypt"}', values: "3x10"}
+      - {series: 'up{job="sampan-kms",instance="a"}', values: "0x10"}
+      - {series: 'sampan_kms_healthy{instance="b"}', values: "0x10"}
+      - {series: 'sampan_kms_request_failures_total{instance="c",method="Decrypt"}', values: "0+1x10"}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="SampanKmsDown",instance="a"}', value: 1}
+          - {labels: '{alertname="SampanKmsUnhealthy",instance="b"}', value: 1}
+          - {labels: '{alertname="SampanKmsRequestsFail",instance="c"}', value: 1}

@@ -10,6 +10,7 @@ using Sampan.Cli.Groups;
 using Sampan.Cli.Inspect;
 using Sampan.Cli.Jobs;
 using Sampan.Cli.KeyValues;
+using Sampan.Cli.Kubernetes;
 using Sampan.Cli.Members;
 using Sampan.Cli.Regions;
 using Sampan.Cli.Sagas;
@@ -43,6 +44,7 @@ internal static class SampanCommand
                     ConfigCommand.Create(), ServicesCommand.Create(), DiscoveryCommand.Create(), JobsCommand.Create(),
                     SagasCommand.Create(), ShardsCommand.Create(),
                 ]),
+            new("Work with Kubernetes", [KmsCommand.Create()]),
             new("Manage applications that embed Sampan", [GroupCommand.Create()]),
             new("Troubleshoot and measure", [InspectCommand.Create(), RecoverCommand.Create(), BenchCommand.Create()]),
         ];

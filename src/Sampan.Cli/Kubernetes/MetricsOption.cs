@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Sampan.Cli.Services;
+using Sampan.Grpc;
 
 namespace Sampan.Cli.Kubernetes;
 

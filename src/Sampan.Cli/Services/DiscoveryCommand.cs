@@ -9,6 +9,7 @@ using Sampan.Discovery.Server;
 using Sampan.Discovery.Server.Consul;
 using Sampan.Discovery.Server.Dns;
 using Sampan.Discovery.Server.Registry;
+using Sampan.Grpc;
 
 namespace Sampan.Cli.Services;
 

@@ -207,7 +207,8 @@ internal static class ProjectTable
             ],
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Kubernetes", "Load", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Services"],
+            Friends =
+                ["Cli", "Kubernetes", "Kubernetes.Tests", "Load", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Services"],
         },
         new("Npgsql", ProjectKind.Async, ["Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
         {
@@ -291,7 +292,7 @@ internal static class ProjectTable
         new(
             "Kubernetes",
             ProjectKind.Async,
-            ["Alarms", "Configuration", "EtcdClient", "Grpc", "Locks"],
+            ["Alarms", "Configuration", "EtcdClient", "Grpc", "Io", "Locks", "Protocol"],
             FirstEventId: 23000)
         {
             Packages = [Protobuf, "Grpc.Tools"], IsWeb = true, MayLock = true, Friends = ["Cli"],
@@ -334,7 +335,7 @@ internal static class ProjectTable
                 "Client", "Commands", "Configuration", "Embedding", "EtcdClient", "Server", "Grpc", "Protocol",
                 "Storage", "Io", "Etcd.Machine", "Mvcc", "Engine", "MultiRaft.Abstractions", "Model", "Base",
                 "Discovery.Server", "Quartz", "Alarms", "Sagas", "KeyValues", "Placement", "Npgsql", "Npgsql.Moves",
-                "Kubernetes",
+                "Kubernetes", "Grpc",
             ],
             FirstEventId: 9000)
         {

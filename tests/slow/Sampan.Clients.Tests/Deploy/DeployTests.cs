@@ -18,15 +18,19 @@ public sealed partial class DeployTests
     private static readonly string[] _probes = ["startupProbe", "livenessProbe", "readinessProbe"];
 
     [ClientFact("systemd-analyze")]
-    public async Task The_unit_has_no_unknown_settings()
+    public async Task The_units_have_no_unknown_settings()
     {
         var folder = Directory.CreateTempSubdirectory("sampan-unit-").FullName;
-        var unit = await File.ReadAllTextAsync(Path.Combine(_folder, "sampan.service"));
-        Assert.Contains("ExecStart=sampan server ", unit, StringComparison.Ordinal);
-        // The check needs a program that exists.
-        var copy = Path.Combine(folder, "sampan.service");
-        await File.WriteAllTextAsync(copy, unit.Replace("=sampan ", "=/bin/true ", StringComparison.Ordinal));
-        Assert.Equal("exit 0\n", await RunAsync("systemd-analyze", "verify", copy));
+        foreach (var (name, command) in new[] { ("sampan.service", "server"), ("sampan-kms.service", "kms serve") })
+        {
+            var unit = await File.ReadAllTextAsync(Path.Combine(_folder, name));
+            Assert.Contains($"ExecStart=sampan {command} ", unit, StringComparison.Ordinal);
+            // The check needs a program that exists.
+            var copy = Path.Combine(folder, name);
+            await File.WriteAllTextAsync(copy, unit.Replace("=sampan ", "=/bin/true ", StringComparison.Ordinal));
+            Assert.Equal("exit 0\n", await RunAsync("systemd-analyze", "verify", copy));
+        }
+
         Directory.Delete(folder, recursive: true);
     }
 
@@ -69,7 +73,8 @@ public sealed partial class DeployTests
         Assert.Equal(panels.Count, panels.Select(panel => panel.GetProperty("id").GetInt32()).Distinct().Count());
         var queries = panels.SelectMany(panel => panel.GetProperty("targets").EnumerateArray())
             .Select(target => target.GetProperty("expr").GetString());
-        var alerts = await File.ReadAllTextAsync(Path.Combine(_folder, "alerts.yaml"));
+        // The further groups are for the commands for Kubernetes, whose tests check them.
+        var alerts = (await File.ReadAllTextAsync(Path.Combine(_folder, "alerts.yaml"))).Split("\n  - name: ")[1];
         var names = Metric().Matches($"{alerts}\n{string.Join('\n', queries)}")
             .Select(match => match.Value.Replace("_bucket", string.Empty, StringComparison.Ordinal))
             .Distinct(StringComparer.Ordinal).ToList();

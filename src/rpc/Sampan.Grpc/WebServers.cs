@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -5,10 +6,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Sampan.Cli.Services;
+namespace Sampan.Grpc;
 
 /// <summary>The web servers of a command, each at an address of its own. They end with this object.</summary>
-internal sealed class WebServers(ILoggerFactory logs) : IAsyncDisposable
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class WebServers(ILoggerFactory logs) : IAsyncDisposable
 {
     private readonly List<WebApplication> _started = [];
 
@@ -18,21 +20,29 @@ internal sealed class WebServers(ILoggerFactory logs) : IAsyncDisposable
     /// <param name="configure">Decides what answers the requests.</param>
     /// <param name="cancellation">Ends the start.</param>
     /// <exception cref="IOException">The address cannot be used.</exception>
-    public async Task StartAsync(
+    public Task StartAsync(
         IPEndPoint endpoint,
         int connectionsMax,
         Action<IApplicationBuilder> configure,
-        CancellationToken cancellation)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton(logs);
-        builder.Services.AddSingleton<IHostLifetime, SignalsOfProgram>();
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        CancellationToken cancellation) => StartAsync(
+        host => host.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxConcurrentConnections = connectionsMax;
             kestrel.Listen(endpoint);
-        });
+        }),
+        configure,
+        cancellation);
+
+    /// <summary>Starts a server whose address and limits the caller configures.</summary>
+    /// <exception cref="IOException">The address cannot be used.</exception>
+    public async Task StartAsync(
+        Action<IWebHostBuilder> listen, Action<IApplicationBuilder> configure, CancellationToken cancellation)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddSingleton(logs);
+        builder.Services.AddSingleton<IHostLifetime, SignalsOfProgram>();
+        listen(builder.WebHost.UseKestrelCore());
         var web = builder.Build();
         _started.Add(web);
         configure(web);
