@@ -4,6 +4,27 @@ rule_files:
 evaluation_interval: 1m
 
 tests:
+  - name: Only faults of pods have alerts
+    interval: 1m
+    input_series:
+      - {series: 'sampan_pods_active{job="good"}', values: "1x20"}
+      - {series: 'sampan_pods_checks_total{job="good"}', values: "0+12x20"}
+      - {series: 'sampan_pods_success_ratio{job="good"}', values: "1x20"}
+      - {series: 'sampan_pods_late{job="good"}', values: "9x20"}
+      - {series: 'sampan_nodes_repair_failing{job="good"}', values: "0x20"}
+      - {series: 'sampan_pods_active{job="bad"}', values: "1x20"}
+      - {series: 'sampan_pods_checks_total{job="bad"}', values: "7x20"}
+      - {series: 'sampan_pods_success_ratio{job="bad"}', values: "0.8x20"}
+      - {series: 'sampan_pods_late{job="bad"}', values: "9x20"}
+      - {series: 'sampan_nodes_repair_failing{job="bad"}', values: "1x20"}
+    promql_expr_test:
+      - expr: 'count by (alertname, job) (ALERTS{alertstate="firing"})'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="SampanPodsLate",job="bad"}', value: 1}
+          - {labels: '{alertname="SampanPodsUnchecked",job="bad"}', value: 1}
+          - {labels: '{alertname="SampanNodeRepairFails",job="bad"}', value: 1}
+
   - name: A healthy cluster has no alerts
     interval: 1m
     input_series:

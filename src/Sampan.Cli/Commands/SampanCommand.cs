@@ -44,7 +44,7 @@ internal static class SampanCommand
                     ConfigCommand.Create(), ServicesCommand.Create(), DiscoveryCommand.Create(), JobsCommand.Create(),
                     SagasCommand.Create(), ShardsCommand.Create(),
                 ]),
-            new("Work with Kubernetes", [KmsCommand.Create()]),
+            new("Work with Kubernetes", [KmsCommand.Create(), PodsCommand.Create()]),
             new("Manage applications that embed Sampan", [GroupCommand.Create()]),
             new("Troubleshoot and measure", [InspectCommand.Create(), RecoverCommand.Create(), BenchCommand.Create()]),
         ];

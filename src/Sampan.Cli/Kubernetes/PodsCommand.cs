@@ -1,0 +1,134 @@
+using System.CommandLine;
+using Sampan.Cli.Commands;
+using Sampan.Cli.Output;
+using Sampan.Kubernetes.Pods;
+using Sampan.Kubernetes.Pods.Delivery;
+
+namespace Sampan.Cli.Kubernetes;
+
+/// <summary><c>sampan pods</c>: shows the pods of Kubernetes that are late, and why.</summary>
+internal static class PodsCommand
+{
+    private const string Text = """
+        A pod is late if it is not ready within its deadline. The exit code is 1 if a
+        pod is late. The command works with any Kubernetes cluster, and needs no Sampan
+        cluster. See docs/operate/kubernetes-pods.md.
+
+        Examples, while `kubectl proxy` is running:
+          sampan pods --server http://127.0.0.1:8001
+          sampan pods shop/web-7f-x2 --server http://127.0.0.1:8001
+        """;
+
+    /// <summary>Creates the command.</summary>
+    public static Command Create()
+    {
+        var (shared, name) = (new PodsArguments(), NameArgument());
+        var command = new ExplainedCommand("pods", "Finds late pods and their causes, and repairs failing nodes.", Text)
+        {
+            name, PodsFollowCommand.Create(shared, name),
+        };
+        shared.AddTo(command);
+        command.SetAction((parsed, cancellation) => shared.RunAsync(parsed, async api =>
+        {
+            var (console, wanted, now) = (parsed.InvocationConfiguration, parsed.GetValue(name), Durations.Now);
+            var report = await PodReport.ReadAsync(api, wanted, shared.WithinOf(parsed), now, cancellation)
+                .ConfigureAwait(false);
+            if (report.Problem is { } problem)
+            {
+                await Running.WriteLineAsync(console.Error, $"{Running.Prefix}warning: {problem}")
+                    .ConfigureAwait(false);
+            }
+
+            if (report.Pod is { } pod)
+            {
+                await Running.WriteLineAsync(console.Output, $"{pod.FullName} {StateOf(pod, report.Late)}.")
+                    .ConfigureAwait(false);
+                WriteDetails(console.Output, pod, report.Warnings, now);
+            }
+            else if (report.Late.Count > 0)
+            {
+                WriteList(console.Output, report.Late);
+            }
+            else if (wanted is not null)
+            {
+                return await Running.FailAsync(console, $"There is no pod {wanted}.").ConfigureAwait(false);
+            }
+            else
+            {
+                await Running.WriteLineAsync(console.Output, $"No pod is late ({report.Count} checked).")
+                    .ConfigureAwait(false);
+            }
+
+            return report.Late.Count > 0 ? Running.Failed : 0;
+        }));
+        return command;
+    }
+
+    private static Argument<string?> NameArgument()
+    {
+        var name = new Argument<string?>("POD")
+        {
+            Description = "NAMESPACE/NAME of a pod whose phases and warnings to show.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        name.Validators.Add(parsed =>
+        {
+            if (parsed.Tokens is [var token] && token.Value.Split('/') is not [[not ('.' or '-'), ..], [_, ..]])
+            {
+                parsed.AddError($"POD is '{token.Value}'; it must be NAMESPACE/NAME, such as default/web-0.");
+            }
+        });
+        return name;
+    }
+
+    private static string StateOf(Pod pod, List<LatePod> late) => pod switch
+    {
+        _ when late is [{ Cause: var cause }, ..] =>
+            $"is late{(pod.Node is "" ? null : $" on {pod.Node}")}. The cause blames the {cause.Blames}: {cause}",
+        { Deleted: not null } => "is being deleted",
+        { IsGated: true } => "is waiting for its scheduling gates",
+        { Phase: Phase.Delivered } => $"was delivered on {pod.Node}",
+        { WasReady: true } => $"was delivered on {pod.Node}, but is no longer ready",
+        { HasFailed: true } => $"has failed: {pod.Cause}",
+        _ => "is starting, and is not late yet",
+    };
+
+    private static void WriteList(TextWriter output, List<LatePod> pods)
+    {
+        var table = Printing.Table("pod", "waits", "in phase", "cause", "blames", "node", "message");
+        foreach (var (name, waits, phase, cause, node) in pods)
+        {
+            table.AddTexts(name, Amounts.Age(waits), phase, cause.Name, cause.Blames, node, cause.Message);
+        }
+
+        Printing.Console(output).Write(table);
+    }
+
+    private static void WriteDetails(TextWriter output, Pod pod, List<Warning> warnings, DateTimeOffset now)
+    {
+        var phases = Printing.Table("phase", "state", "time");
+        foreach (var (index, name) in Phases.Names.Index())
+        {
+            var (state, end) = (index - (int)pod.Phase) switch
+            {
+                < 0 => ("done", pod.Began[index + 1]),
+                0 => pod.HasFailed ? ("failed", default(DateTimeOffset?)) : ("waiting", now),
+                _ => ("not begun", null),
+            };
+            var time = end - pod.Began.Take(index + 1).Max();
+            phases.AddTexts(name, state, time is null ? string.Empty : Amounts.Age(time.Value));
+        }
+
+        Printing.Console(output).Write(phases);
+        if (warnings.Count > 0)
+        {
+            var table = Printing.Table("warning", "last seen", "message");
+            foreach (var warning in warnings.OrderBy(warning => warning.Last))
+            {
+                table.AddTexts(warning.Reason, $"{Amounts.Age(now - warning.Last)} ago", warning.Message);
+            }
+
+            Printing.Console(output).Write(table);
+        }
+    }
+}
