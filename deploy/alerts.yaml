@@ -1,31 +1,5 @@
 # Alert rules of Prometheus for the job "sampan". Each description says what to do. alerts_test.yaml tests them.
 groups:
-  # For `sampan pods follow`.
-  - name: sampan-pods
-    rules:
-      - alert: SampanPodsLate
-        expr: sampan_pods_success_ratio < 0.99 and sampan_pods_late >= 5
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "Only {{ $value | humanizePercentage }} of the pods are delivered in time"
-          description: "`sampan pods` lists the late pods and their causes."
-      - alert: SampanPodsUnchecked
-        expr: |
-          count by (job) (last_over_time(sampan_pods_active[1h]))
-            unless sum by (job) (rate(sampan_pods_checks_total[5m])) > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "No instance of `sampan pods follow` checks the pods"
-          description: "Start an instance, or read its log."
-      - alert: SampanNodeRepairFails
-        expr: sampan_nodes_repair_failing > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "The API server refuses a taint or an eviction"
-          description: "The log of `sampan pods follow` says why."
   - name: sampan
     rules:
       - alert: SampanNoLeader
@@ -166,3 +140,29 @@ groups:
         annotations:
           summary: "{{ $labels.method }} requests to the KMS plug-in at {{ $labels.instance }} fail"
           description: "The API server's log says why. See also `sampan kms status`."
+  # For `sampan pods follow`.
+  - name: sampan-pods
+    rules:
+      - alert: SampanPodsLate
+        expr: sampan_pods_success_ratio < 0.99 and sampan_pods_late >= 5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Only {{ $value | humanizePercentage }} of the pods are delivered in time"
+          description: "`sampan pods` lists the late pods and their causes."
+      - alert: SampanPodsUnchecked
+        expr: |
+          count by (job) (last_over_time(sampan_pods_active[1h]))
+            unless sum by (job) (rate(sampan_pods_checks_total[5m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "No instance of `sampan pods follow` checks the pods"
+          description: "Start an instance, or read its log."
+      - alert: SampanNodeRepairFails
+        expr: sampan_nodes_repair_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The API server refuses a taint or an eviction"
+          description: "The log of `sampan pods follow` says why."

@@ -80,9 +80,6 @@ public sealed partial class DeployTests
             .Distinct(StringComparer.Ordinal).ToList();
         Assert.True(names.Count > 15);
 
-        // The tests of `sampan pods follow` check its metrics.
-        names.RemoveAll(name => name.Split('_') is ["sampan", "pods" or "nodes", ..]);
-
         await using var cluster = await LocalCluster.StartAsync();
         using var http = new HttpClient();
         var metrics = await http.GetStringAsync($"http://{cluster.Endpoints[0]}/metrics");
