@@ -93,7 +93,8 @@ public sealed class ControlPlaneTests
     private static async Task DeployAsync(ControlPlane plane, ApiServer api, string name)
     {
         await api.EnsureAsync(HttpMethod.Post, Deployments, $$"""
-            {"metadata": {"name": "{{name}}"}, "spec": {"replicas": 3, "selector": {"matchLabels": {"app": "{{name}}"} },
+            {"metadata": {"name": "{{name}}"},
+             "spec": {"replicas": 3, "selector": {"matchLabels": {"app": "{{name}}"} },
              "template": {"metadata": {"labels": {"app": "{{name}}"} },
              "spec": {"containers": [{"name": "app", "image": "app:1"}]} } } }
             """);

@@ -1,0 +1,11 @@
+# Creates a Kubernetes cluster that stores its objects in Sampan: kubeadm init --config kubeadm.yaml
+# Set the addresses of your members, and copy the three certificate files to each node of the control plane.
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+kubernetesVersion: v1.34.3
+etcd:
+  external:
+    endpoints: ["https://10.0.0.1:2379", "https://10.0.0.2:2379", "https://10.0.0.3:2379"]
+    caFile: /etc/kubernetes/pki/etcd/ca.crt
+    certFile: /etc/kubernetes/pki/apiserver-etcd-client.crt
+    keyFile: /etc/kubernetes/pki/apiserver-etcd-client.key
