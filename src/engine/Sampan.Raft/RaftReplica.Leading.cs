@@ -167,7 +167,7 @@ public sealed partial class RaftReplica
         if (_protocol.CheckQuorum)
         {
             var contact = _replication.Tracker.QuorumContact(_history.Newest.Configuration, _options.Replica);
-            if (contact.After(_options.ElectionTimeout) <= _state.Now)
+            if (contact.After(_options.ElectionTimeout + _pauses.GetPatience(_state.Now)) <= _state.Now)
             {
                 BecomeFollower(_state.Term, ReplicaId.None);
                 _outbox.Emit(RaftEventKind.QuorumLost);

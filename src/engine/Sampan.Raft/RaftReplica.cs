@@ -39,6 +39,7 @@ public sealed partial class RaftReplica
     private readonly MessageObjections _objections;
     private readonly ElectionTimer _timer;
     private readonly LeaderContact _contact;
+    private readonly OwnPauses _pauses;
     private readonly VoteTally _tally = new();
     private readonly UncommittedBytes _uncommitted = new();
 
@@ -81,6 +82,7 @@ public sealed partial class RaftReplica
         };
         _objections = new MessageObjections(options, _state, _log, _reads, _replication.Tracker);
         _timer = new ElectionTimer(options.ElectionTimeout, prng);
+        _pauses = new OwnPauses(options.ElectionTimeout);
         _contact = new LeaderContact(options, startedWithTerm: _state.Term > 0, now);
         Hibernation = new Hibernation(options, _state, _log, _persist, _history, _replication, _timer, _contact);
         _timer.ResetPriority(_history.Newest.Configuration);

@@ -39,6 +39,9 @@ internal sealed class GroupWorker : IWorker
     private Instant _scanAt = Instant.Zero;
     private Instant _checkAt = Instant.Zero;
 
+    // When the next round begins at the latest, unless the process is paused or gets no CPU time.
+    private Instant _roundAt = Instant.Never;
+
     // The state of the store with which all replicas were checked last.
     private GroupFacts _checkedWith = GroupFacts.None;
     private bool _wasOutOfSpace;
@@ -105,6 +108,7 @@ internal sealed class GroupWorker : IWorker
         // (D5).
         var now = _store.Clock.Now;
         _round++;
+        NotePause(now);
         TakeLeft(now);
         TakeMail(now);
         if (_scanAt <= now)
@@ -116,12 +120,8 @@ internal sealed class GroupWorker : IWorker
         var isShortOfBudget = RouteAll(endOfRound, now);
         _store.Transport.Flush();
         Share.Caches.Evict(_hosts);
-        if (!endOfRound)
-        {
-            return Instant.Zero;
-        }
-
-        return isShortOfBudget ? now.After(_scanInterval) : NextWake(now);
+        _roundAt = !endOfRound ? now : isShortOfBudget ? now.After(_scanInterval) : NextWake(now);
+        return endOfRound ? _roundAt : Instant.Zero;
     }
 
     /// <summary>Ends all groups after the workers stopped. Clients get the reason.</summary>
@@ -131,6 +131,18 @@ internal sealed class GroupWorker : IWorker
         foreach (var host in _hosts)
         {
             host.End(reason);
+        }
+    }
+
+    // A round that is late by less than a heartbeat interval has missed no heartbeat.
+    private void NotePause(Instant now)
+    {
+        if (_roundAt.After(_store.Options.HeartbeatInterval) < now)
+        {
+            foreach (var host in _hosts)
+            {
+                host.Paused(now.Since(_roundAt), now);
+            }
         }
     }
 

@@ -351,6 +351,9 @@ internal sealed partial class ReplicaHost
         }
     }
 
+    /// <summary>The worker did not run for this long, until now.</summary>
+    public void Paused(TimeSpan length, Instant now) => _core.Paused(length, now);
+
     /// <summary>The connection to a store was lost.</summary>
     public void PeerLost(StoreConnection connection, Instant now)
     {

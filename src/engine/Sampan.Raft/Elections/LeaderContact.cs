@@ -34,6 +34,10 @@ internal sealed class LeaderContact
     /// <summary>The last contact with a leader.</summary>
     public Instant Last { get; private set; }
 
+    /// <summary>Whether a replica with this patience still waits for its leader, although T has passed.</summary>
+    public bool IsAwaited(TimeSpan patience, Instant now) =>
+        _any && patience > TimeSpan.Zero && now < Last.After(_timeout + patience);
+
     /// <summary>Records contact with a leader.</summary>
     public void Note(Instant now)
     {
