@@ -63,7 +63,7 @@ internal static class DevStoreCommand
         using var abandoned = new CancellationTokenSource();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, abandoned.Token);
         var time = new BootTimeProvider();
-        var server = new StoreServer(options, time, logs);
+        var server = new StoreServer(options, time, logs) { OwnsProcess = true };
         try
         {
             await using (server.ConfigureAwait(false))

@@ -151,7 +151,7 @@ internal static class ServerCommand
             var time = new BootTimeProvider();
             options = await new JoiningMember(options, new OsFileSystem(), time, logger).FitAsync(stopping)
                 .ConfigureAwait(false);
-            var server = new StoreServer(options, time, logs);
+            var server = new StoreServer(options, time, logs) { OwnsProcess = true };
             await using (server.ConfigureAwait(false))
             {
                 await server.StartAsync(stopping).ConfigureAwait(false);

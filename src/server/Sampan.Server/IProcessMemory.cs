@@ -9,6 +9,12 @@ internal interface IProcessMemory
     /// <summary>The bytes of the objects that the last complete garbage collection kept.</summary>
     long KeptBytes { get; }
 
+    /// <summary>The bytes of the objects that were left after the last collection of any generation.</summary>
+    long SurvivedBytes { get; }
+
+    /// <summary>How long all garbage collections together have stopped the process.</summary>
+    TimeSpan TotalPauses { get; }
+
     /// <summary>The bytes of all objects that were ever created.</summary>
     long TotalAllocatedBytes { get; }
 

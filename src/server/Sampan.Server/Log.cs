@@ -143,7 +143,10 @@ internal sealed partial class Log : IStoreLog
     public partial void Failed(string reason);
 
     [LoggerMessage(
-        8008, LogLevel.Warning, "the disk is slow: {Count} calls took longer than {Limit} ms since the last report")]
+        8008,
+        LogLevel.Warning,
+        "the disk is slow: {Count} calls took longer than {Limit} ms since the last report. Too little CPU time has "
+        + "the same effect")]
     public static partial void SlowDisk(ILogger logger, double limit, long count);
 
     [LoggerMessage(
@@ -181,6 +184,20 @@ internal sealed partial class Log : IStoreLog
         "the machine is overloaded, or a request is very large: {Count} steps took longer than {Limit} ms since the "
         + "last report, which is the time after which other members elect a new leader")]
     public static partial void Stalled(ILogger logger, double limit, long count);
+
+    [LoggerMessage(
+        8150,
+        LogLevel.Warning,
+        "garbage collection paused this member for {Pause} ms, and the election timeout is {Timeout} ms. A collection "
+        + "usually takes this long because the member gets too little CPU time; reserve a core for it")]
+    public static partial void CollectionPause(ILogger logger, long pause, long timeout);
+
+    [LoggerMessage(
+        8151,
+        LogLevel.Warning,
+        "this member did not run for {Pause} ms, and the election timeout is {Timeout} ms. It got too little CPU time, "
+        + "or its process or machine was suspended")]
+    public static partial void ProcessPause(ILogger logger, long pause, long timeout);
 
     [LoggerMessage(8016, LogLevel.Warning, "{Reason}")]
     public partial void Waiting(string reason);

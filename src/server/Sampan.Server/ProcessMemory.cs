@@ -13,10 +13,15 @@ internal sealed class ProcessMemory : IProcessMemory
         {
             var (beside, blocking) = (
                 GC.GetGCMemoryInfo(GCKind.Background), GC.GetGCMemoryInfo(GCKind.FullBlocking));
-            var last = beside.Index > blocking.Index ? beside : blocking;
-            return last.HeapSizeBytes - last.FragmentedBytes;
+            return BytesAfter(beside.Index > blocking.Index ? beside : blocking);
         }
     }
+
+    /// <inheritdoc/>
+    public long SurvivedBytes => BytesAfter(GC.GetGCMemoryInfo());
+
+    /// <inheritdoc/>
+    public TimeSpan TotalPauses => GC.GetTotalPauseDuration();
 
     /// <inheritdoc/>
     public long TotalAllocatedBytes => GC.GetTotalAllocatedBytes();
@@ -27,4 +32,6 @@ internal sealed class ProcessMemory : IProcessMemory
 
     /// <inheritdoc/>
     public void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+
+    private static long BytesAfter(GCMemoryInfo collection) => collection.HeapSizeBytes - collection.FragmentedBytes;
 }

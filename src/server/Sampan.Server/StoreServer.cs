@@ -140,6 +140,11 @@ public sealed class StoreServer : IAsyncDisposable
     /// <summary>Why this store may have no leader, as a sentence; null if no reason is known.</summary>
     public string? Complaint => _events.Obstacle;
 
+    /// <summary>
+    /// Whether the process runs only this server. The server then limits the growth of the heap, and logs long pauses.
+    /// </summary>
+    public bool OwnsProcess { get; init; }
+
     /// <summary>The memory of the process.</summary>
     internal IProcessMemory Memory { get; init; } = new ProcessMemory();
 
@@ -381,10 +386,7 @@ public sealed class StoreServer : IAsyncDisposable
             Quota = _etcd.Observers.Quota,
         };
         _jobs.StartPeriodic("watch the store", StoreWatch.Interval, watch.CheckAsync);
-        var memory = new MemoryWatch(_memory, Memory, _etcd.Observers.Memory, _time, _logger);
-        _jobs.StartPeriodic("watch the memory", MemoryWatch.Interval, memory.CheckAsync);
-        var idle = new IdleMemory(Memory, _options.ElectionTimeout);
-        _jobs.StartPeriodic("return unused memory", IdleMemory.Interval, idle.CheckAsync);
+        StartProcessJobs();
         Invariant.Holds(_host.Transport is not null);
         var members = new MemberWatch(directory, _options, _events, _text, _host.Transport, _time);
         _jobs.StartPeriodic("watch the members", MemberWatch.Interval, members.CheckAsync);
@@ -430,6 +432,20 @@ public sealed class StoreServer : IAsyncDisposable
         });
         StartDiskAlarm();
         StartGroupJobs(directory);
+    }
+
+    private void StartProcessJobs()
+    {
+        var memory = new MemoryWatch(_memory, Memory, _etcd.Observers.Memory, _time, _logger);
+        _jobs.StartPeriodic("watch the memory", MemoryWatch.Interval, memory.CheckAsync);
+        var idle = new IdleMemory(Memory, _options.ElectionTimeout);
+        _jobs.StartPeriodic("return unused memory", IdleMemory.Interval, idle.CheckAsync);
+        if (OwnsProcess)
+        {
+            _jobs.StartPeriodic("limit the heap", HeapPacer.Interval, new HeapPacer(Memory).CheckAsync);
+            var pauses = new PauseWatch(Memory, _options.ElectionTimeout, _time, _logger);
+            _jobs.StartPeriodic("report pauses", PauseWatch.Interval, pauses.CheckAsync);
+        }
     }
 
     private void StartDiskAlarm()

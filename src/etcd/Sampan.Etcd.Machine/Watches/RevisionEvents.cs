@@ -72,6 +72,12 @@ internal sealed class RevisionEvents
         }
     }
 
+    /// <summary>
+    /// Forgets the encoded events, after the watchers that are up to date have got them. Otherwise a copy of each value
+    /// would live so long that garbage collections move it twice. Watchers that are behind share a second encoding.
+    /// </summary>
+    public void ForgetBytes() => (_plain, _withPrevious) = (null, null);
+
     // An element of WatchResponse.events, with its tag and length.
     private static byte[] Encode(in KeyChange change, bool withPrevious)
     {

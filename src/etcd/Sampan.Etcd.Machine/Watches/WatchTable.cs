@@ -135,6 +135,7 @@ public sealed class WatchTable
         }
 
         _selected.Clear();
+        events.ForgetBytes();
         NotifyAwaiting();
     }
 

@@ -7,6 +7,10 @@ internal sealed class FakeMemory : IProcessMemory
 
     public long KeptBytes { get; set; }
 
+    public long SurvivedBytes { get; set; }
+
+    public TimeSpan TotalPauses { get; set; }
+
     public long TotalAllocatedBytes { get; set; }
 
     public int Collections { get; private set; }
