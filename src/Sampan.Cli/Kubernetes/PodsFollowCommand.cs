@@ -60,6 +60,8 @@ internal sealed class PodsFollowCommand
             follow._repair, follow._objective, follow._conditions, follow._metrics.Option,
         };
         follow._connection.AddTo(command);
+        command.Options.Single(option => option.Name is "--endpoints").Description =
+            "Client addresses of Sampan members, separated by commas. Without them, alarms are only logged.";
         command.Validators.Add(parsed =>
         {
             if (parsed.GetResult(pod) is { Tokens: [var token] })
