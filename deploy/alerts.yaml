@@ -166,3 +166,13 @@ groups:
         annotations:
           summary: "The API server refuses a taint or an eviction"
           description: "The log of `sampan pods follow` says why."
+  # For services that export their OpenTelemetry metrics to Prometheus.
+  - name: sampan-services
+    rules:
+      - alert: SampanConfigRejected
+        expr: sampan_config_rejected > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejects the newest release of its configuration"
+          description: "A value is invalid, or a secret cannot be decrypted. `sampan config status` says which."

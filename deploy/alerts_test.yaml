@@ -126,3 +126,13 @@ tests:
           - {labels: '{alertname="SampanKmsDown",instance="a"}', value: 1}
           - {labels: '{alertname="SampanKmsUnhealthy",instance="b"}', value: 1}
           - {labels: '{alertname="SampanKmsRequestsFail",instance="c"}', value: 1}
+  - name: only a rejected release that is not corrected has an alert
+    interval: 1m
+    input_series:
+      - {series: 'sampan_config_rejected{instance="good"}', values: "0 1 0x8"}
+      - {series: 'sampan_config_rejected{instance="a"}', values: "1x10"}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="SampanConfigRejected",instance="a"}', value: 1}

@@ -60,7 +60,12 @@ internal sealed class AlarmHosting : IAsyncDisposable
             "send alarms",
             stopping => host.LeadAsync(
                 EtcdGroup.Id,
-                term => _sender.RunAsync([check(), _services, new SagaChecks(Keys.ReadViewAsync, _time)], term.Ended),
+                term => _sender.RunAsync(
+                    [
+                        check(), _services, new SagaChecks(Keys.ReadViewAsync, _time),
+                        new ConfigurationChecks(Keys.ReadViewAsync, _time),
+                    ],
+                    term.Ended),
                 stopping));
         if (_file is not null)
         {
