@@ -45,7 +45,7 @@ public sealed partial class RaftReplica
     }
 
     /// <summary>This replica did not run for this long, until now. It then waits longer for others.</summary>
-    public void Paused(TimeSpan length, Instant now) => _pauses.Add(length, now);
+    public void Paused(TimeSpan length, Instant now) => _timer.Pauses.Add(length, now);
 
     private void StartTimer(Instant now)
     {
@@ -112,13 +112,6 @@ public sealed partial class RaftReplica
             _roundOpen = false;
             _outbox.Emit(RaftEventKind.CampaignFailed);
             _timer.RoundFailed(_state.Now);
-            return;
-        }
-
-        var patience = _pauses.GetPatience(_state.Now);
-        if (_state.Leader != ReplicaId.None && _contact.IsAwaited(patience, _state.Now))
-        {
-            _timer.Restart(_contact.Last.After(patience));
             return;
         }
 

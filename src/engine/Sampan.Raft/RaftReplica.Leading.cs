@@ -164,15 +164,13 @@ public sealed partial class RaftReplica
 
     private void TickLeader()
     {
-        if (_protocol.CheckQuorum)
+        var contact = _replication.Tracker.QuorumContact(_history.Newest.Configuration, _options.Replica);
+        var timeout = _options.ElectionTimeout + _timer.Pauses.GetPatience(_state.Now);
+        if (_protocol.CheckQuorum && contact.After(timeout) <= _state.Now)
         {
-            var contact = _replication.Tracker.QuorumContact(_history.Newest.Configuration, _options.Replica);
-            if (contact.After(_options.ElectionTimeout + _pauses.GetPatience(_state.Now)) <= _state.Now)
-            {
-                BecomeFollower(_state.Term, ReplicaId.None);
-                _outbox.Emit(RaftEventKind.QuorumLost);
-                return;
-            }
+            BecomeFollower(_state.Term, ReplicaId.None);
+            _outbox.Emit(RaftEventKind.QuorumLost);
+            return;
         }
 
         if (_transfer.IsActive && _transfer.Deadline <= _state.Now)

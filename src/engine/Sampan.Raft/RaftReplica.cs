@@ -39,7 +39,6 @@ public sealed partial class RaftReplica
     private readonly MessageObjections _objections;
     private readonly ElectionTimer _timer;
     private readonly LeaderContact _contact;
-    private readonly OwnPauses _pauses;
     private readonly VoteTally _tally = new();
     private readonly UncommittedBytes _uncommitted = new();
 
@@ -82,7 +81,6 @@ public sealed partial class RaftReplica
         };
         _objections = new MessageObjections(options, _state, _log, _reads, _replication.Tracker);
         _timer = new ElectionTimer(options.ElectionTimeout, prng);
-        _pauses = new OwnPauses(options.ElectionTimeout);
         _contact = new LeaderContact(options, startedWithTerm: _state.Term > 0, now);
         Hibernation = new Hibernation(options, _state, _log, _persist, _history, _replication, _timer, _contact);
         _timer.ResetPriority(_history.Newest.Configuration);
@@ -222,7 +220,7 @@ public sealed partial class RaftReplica
         {
             TickLeader();
         }
-        else if (_timer.Deadline <= _state.Now)
+        else if (_timer.Deadline <= _state.Now && !_timer.MaybeWaitLonger(_contact, _state))
         {
             ElectionDue();
         }

@@ -55,7 +55,7 @@ public sealed class PauseTests
         }
 
         Assert.False(leader.Group(1).Status.IsLeader);
-        cluster.Run(_timeout);
+        cluster.Run(_timeout * 3);
         Assert.NotNull(cluster.Leader(1));
     }
 

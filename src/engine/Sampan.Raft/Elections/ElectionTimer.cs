@@ -27,7 +27,11 @@ internal sealed class ElectionTimer
         _timeout = timeout;
         _firstSpread = timeout / 4;
         _spread = _firstSpread;
+        Pauses = new OwnPauses(timeout);
     }
+
+    /// <summary>The recent pauses of this replica.</summary>
+    public OwnPauses Pauses { get; }
 
     /// <summary>When it fires next.</summary>
     public Instant Deadline { get; private set; } = Instant.Never;
@@ -38,6 +42,19 @@ internal sealed class ElectionTimer
         _spread = _firstSpread;
         _quickUntil = Instant.Zero;
         Deadline = now.After(_timeout + _prng.NextBelow(_spread));
+    }
+
+    /// <summary>Postpones a timer that is due, if the follower has recently been paused.</summary>
+    public bool MaybeWaitLonger(LeaderContact contact, RoleState state)
+    {
+        var patience = Pauses.GetPatience(state.Now);
+        if (state.Leader == ReplicaId.None || !contact.IsAwaited(patience, state.Now))
+        {
+            return false;
+        }
+
+        Restart(contact.Last.After(patience));
+        return true;
     }
 
     /// <summary>Waits only the random part, because no leader existed before.</summary>
