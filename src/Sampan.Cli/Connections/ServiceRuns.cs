@@ -48,7 +48,7 @@ internal static class ServiceRuns
     {
         "etcdserver: user name is empty" => $"The cluster needs a user: {UserArgument.HowToGive}.",
         "etcdserver: permission denied" =>
-            "The user lacks a permission below /sampan/. docs/operate/security.md lists the permissions that the "
+            "The user lacks a permission. docs/operate/security.md lists the permissions that the "
             + "commands need.",
         _ => message,
     };

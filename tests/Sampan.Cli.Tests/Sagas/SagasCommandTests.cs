@@ -219,7 +219,7 @@ public sealed class SagasCommandTests(SharedClusters clusters)
         Assert.Equal(
             "sampan: The user may not search all sagas for 1: write the name too, as in transfer 1.\n",
             await FailAsync("retry", "1", "--user", "ann:secret"));
-        const string Refused = "sampan: The user lacks a permission below /sampan/. docs/operate/security.md lists the "
+        const string Refused = "sampan: The user lacks a permission. docs/operate/security.md lists the "
             + "permissions that the commands need.\n";
         Assert.Equal(Refused, await FailAsync("--user", "ann:secret"));
         Assert.Equal(Refused, await FailAsync("undo", "order", "1", "--user", "bob:secret"));
