@@ -65,9 +65,14 @@ internal sealed class ConfigurationChecks(Func<CancellationToken, Task<MvccView>
                 ? [.. rejected.EnumerateObject().Select(document => document.Name).Where(AlarmKeys.IsName)]
                 : [];
         }
-        catch (Exception exception) when (exception is JsonException or InvalidOperationException)
+        catch (JsonException)
         {
             // `sampan config status` warns about a wrong record.
+            return [];
+        }
+        catch (InvalidOperationException)
+        {
+            // The record is JSON, but has another structure.
             return [];
         }
     }
