@@ -51,6 +51,7 @@ internal static class ChurnCommand
                 "renice", ["-n", "19", "-p", .. runs.SelectMany(run => run.ThreadIds).Select(id => $"{id}")])
             {
                 RedirectStandardOutput = true,
+                UseShellExecute = false,
             });
             await (renice?.StandardOutput.ReadToEndAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         }

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Sampan.Cli;
+using Sampan.Io;
 using Sampan.Protocol.Etcd;
 
 namespace Sampan.Load.Churn;
@@ -23,6 +24,7 @@ internal sealed class ChurnRun : IDisposable
     private static readonly ByteString _large = ByteString.CopyFrom(new byte[80_000]);
     private static readonly ByteString _small = ByteString.CopyFrom(new byte[2_000]);
 
+    private readonly BootTimeProvider _time = new();
     private readonly string _program;
     private readonly int _rate;
     private readonly int _history;
@@ -54,7 +56,7 @@ internal sealed class ChurnRun : IDisposable
     {
         foreach (var endpoint in _cluster.Endpoints)
         {
-            await FirstRead.WaitAsync(null, endpoint, TimeProvider.System, cancellation).ConfigureAwait(false);
+            await FirstRead.WaitAsync(null, endpoint, _time, cancellation).ConfigureAwait(false);
         }
 
         _firstLeaders = await HighestAsync([Changes], cancellation).ConfigureAwait(false);
@@ -125,7 +127,7 @@ internal sealed class ChurnRun : IDisposable
             }
             catch (RpcException) when (!ended.IsCancellationRequested)
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, ended).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromSeconds(1), _time, ended).ConfigureAwait(false);
             }
         }
     }
@@ -133,7 +135,7 @@ internal sealed class ChurnRun : IDisposable
     private async Task WriteAsync(GrpcChannel channel, CancellationToken ended)
     {
         var options = new CallOptions(cancellationToken: ended);
-        using var pace = new PeriodicTimer(TimeSpan.FromSeconds((double)Writers / _rate));
+        using var pace = new PeriodicTimer(TimeSpan.FromSeconds((double)Writers / _rate), _time);
         while (await pace.WaitForNextTickAsync(ended).ConfigureAwait(false))
         {
             var number = Interlocked.Increment(ref _sent) % Objects;
