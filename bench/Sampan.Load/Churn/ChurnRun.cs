@@ -104,7 +104,7 @@ internal sealed class ChurnRun : IDisposable
         _cluster.Dispose();
     }
 
-    private static async Task WatchAsync(GrpcChannel channel, CancellationToken ended)
+    private async Task WatchAsync(GrpcChannel channel, CancellationToken ended)
     {
         var all = new WatchCreateRequest
         {
