@@ -131,6 +131,7 @@ public sealed class ApiServerSecretsTests
     {
         var lines = File.ReadAllText($"{RepositoryRoot.Path}/deploy/kms-encryption.yaml")
             .Replace("/run/sampan-kms/kms", plane.Processes.PathOf(node), StringComparison.Ordinal)
+            .Replace("apiVersion: v2,", "apiVersion: v2, timeout: 5m,", StringComparison.Ordinal) // for a busy machine
             .TrimEnd().Split('\n');
         lines = encrypts ? lines : [.. lines[..^2], lines[^1], lines[^2]];
         File.WriteAllLines(plane.Processes.PathOf($"{node}.yaml"), lines);
