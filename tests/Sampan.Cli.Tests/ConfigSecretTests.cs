@@ -35,6 +35,18 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_import_keeps_the_secrets_that_its_file_lacks()
+    {
+        await RunAsync("readers add orders ~/recovery.pub", "recovery");
+        await RunAsync("set orders Old=1", "Release 1");
+        await SetAsync("1234"u8.ToArray(), code: 0);
+        await File.WriteAllTextAsync($"{_folder}/plain.json", """{"New": 2}""");
+        await RunAsync("import orders ~/plain.json", "Release 3");
+        Assert.DoesNotContain("Old", await RunAsync("get orders", "New"), StringComparison.Ordinal);
+        await RunAsync("get orders Pin --private-key ~/recovery.key", "1234");
+    }
+
+    [Fact]
     public async Task A_secret_outlasts_export_import_rollback_and_changes_of_readers()
     {
         await RefusedAsync("set orders --secret Pin", "`sampan config readers add orders orders.pub recovery.pub`");
@@ -60,6 +72,7 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
         Assert.Matches("│ 4 +│ main release +│ 1 .*rollback to release 2", await RunAsync("history orders"));
         await RunAsync("get orders Pin --private-key ~/orders.key", Plain);
 
+        await RefusedAsync("readers remove orders orders --private-key ~/orders.key", "a reader that remains");
         await RunAsync("readers remove orders orders --private-key ~/recovery.key", "secrets:\n  Pin\nRelease 5");
         await RefusedAsync("get orders --private-key ~/orders.key", "it is not encrypted for the key");
         await RunAsync("rollback orders", "A removed reader can decrypt Pin");

@@ -110,7 +110,16 @@ internal static class ConfigReadersCommand
                         + $"`sampan config readers list {document.Name}`.");
                 }
 
-                draft.SetReaders([.. draft.Readers.Where(reader => !names.Contains(reader.Name))], key);
+                // This rule proves that the private key of a remaining reader still exists.
+                List<SecretReader> remaining = [.. draft.Readers.Where(reader => !names.Contains(reader.Name))];
+                if (draft.Secrets.Count > 0 && remaining.Count > 0
+                    && draft.Readers.Except(remaining).FirstOrDefault(reader => reader.Fingerprint == key?.Fingerprint)
+                        is { } own)
+                {
+                    throw new PublishException($"To remove {own.Name}, use the private key of a reader that remains.");
+                }
+
+                draft.SetReaders(remaining, key);
             },
             rollout: null,
             $"readers removed: {string.Join(", ", names)}",

@@ -97,7 +97,7 @@ internal sealed class ConfigSetCommand
             "Replaces all values with the values of a JSON file.",
             """
             The file can contain comments and trailing commas. Values that are not in the
-            file are removed. Run `sampan config diff` to see what changed.
+            file are removed, except secrets. Run `sampan config diff` to see what changed.
 
             Example:
               sampan config import orders appsettings.json
@@ -119,7 +119,10 @@ internal sealed class ConfigSetCommand
                     secret: null,
                     draft =>
                     {
+                        // A settings file usually lacks the secrets, and the service would lose its passwords.
+                        var secrets = draft.Secrets;
                         draft.Values.Clear();
+                        secrets.ForEach(secret => draft.Values[secret.Name] = secret.Identity.Stored);
                         values.ForEach(value => draft.Values[value.Key] = value.Value);
                     }).ConfigureAwait(false);
             },
