@@ -112,9 +112,9 @@ internal static class ConfigReadersCommand
 
                 // This rule proves that the private key of a remaining reader still exists.
                 List<SecretReader> remaining = [.. draft.Readers.Where(reader => !names.Contains(reader.Name))];
-                if (draft.Secrets.Count > 0 && remaining.Count > 0
-                    && draft.Readers.Except(remaining).FirstOrDefault(reader => reader.Fingerprint == key?.Fingerprint)
-                        is { } own)
+                SecretReader? own = draft.Readers.Except(remaining).FirstOrDefault(
+                    reader => string.Equals(reader.Fingerprint, key?.Fingerprint, StringComparison.Ordinal));
+                if (draft.Secrets.Count > 0 && remaining.Count > 0 && own is not null)
                 {
                     throw new PublishException($"To remove {own.Name}, use the private key of a reader that remains.");
                 }
