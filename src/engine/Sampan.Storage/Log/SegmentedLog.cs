@@ -500,8 +500,11 @@ public sealed partial class SegmentedLog : ILogStorage, IDisposable
     {
         if (Volatile.Read(ref _failure) is { } failure)
         {
-            throw new FileSystemException(
-                FileFailure.Device, "use", _directory, $"the log failed before: {failure.Message}");
+            // Several threads use the log, and any of them may be the first to report why the store stops.
+            throw failure is FileSystemException
+                ? new FileSystemException(failure.Message, failure)
+                : new FileSystemException(
+                    FileFailure.Device, "use", _directory, $"the log failed before: {failure.Message}");
         }
     }
 

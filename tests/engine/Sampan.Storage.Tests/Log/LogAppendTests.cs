@@ -186,13 +186,17 @@ public sealed class LogAppendTests
         log.Append(LogScripts.Create(1));
         disk.AddFault(new FileFault { Kind = kind });
         var batch = LogBatch.Of(LogScripts.Entries(group: 1, term: 1, first: 1, count: 1));
-        Assert.Throws<FileSystemException>(() => log.Append(batch));
+        var first = Assert.Throws<FileSystemException>(() => log.Append(batch));
         disk.ClearFaults();
         var calls = disk.CallCount;
-        Assert.Throws<FileSystemException>(() => log.Append(batch));
-        Assert.Throws<FileSystemException>(log.MarkIdle);
-        Assert.Throws<FileSystemException>(() => log.Preallocate());
-        Assert.Throws<FileSystemException>(() => Read(log, _slow, new IndexRange(1, 2)));
+        FileSystemException[] later =
+        [
+            Assert.Throws<FileSystemException>(() => log.Append(batch)),
+            Assert.Throws<FileSystemException>(log.MarkIdle),
+            Assert.Throws<FileSystemException>(() => log.Preallocate()),
+            Assert.Throws<FileSystemException>(() => Read(log, _slow, new IndexRange(1, 2))),
+        ];
+        Assert.All(later, failure => Assert.Equal(first.Message, failure.Message));
         Assert.Equal(calls, disk.CallCount);
     }
 
