@@ -33,7 +33,7 @@ internal static class ProjectTable
         new("Mvcc", ProjectKind.Pure, ["Base", "Engine"]),
         new("MultiRaft.Abstractions", ProjectKind.Worker, ["Base", "Model"])
         {
-            Friends = ["Commands", "Embedding", "KeyValues"],
+            Friends = ["Commands", "Embedding", "KeyValues", "Queue"],
         },
         new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000)
         {
@@ -83,10 +83,13 @@ internal static class ProjectTable
             Friends =
             [
                 "Answers", "AspNetCore", "Client", "ClusterTesting", "Embedding", "KeyValues", "Regions",
-                "Regions.Machine", "Regions.Tests", "Server", "Simulation",
+                "Regions.Machine", "Regions.Tests", "Server", "Simulation", "Queue", "Queue.Tests",
             ],
         },
-        new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"]) { Friends = ["KeyValues", "Regions"] },
+        new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"])
+        {
+            Friends = ["KeyValues", "Queue", "Regions"],
+        },
         new(
             "Regions.Machine",
             ProjectKind.Pure,
@@ -118,7 +121,7 @@ internal static class ProjectTable
             Friends =
             [
                 "Answers", "AspNetCore", "Cli", "ClusterTesting", "Hosting", "Regions", "Regions.Tests", "Server",
-                "Server.Tests",
+                "Server.Tests", "Queue", "Queue.Tests",
             ],
         },
         new(
@@ -129,7 +132,32 @@ internal static class ProjectTable
                 "Placement", "Regions.Machine", "RocksDb", "Storage", "Store", "Transport",
             ])
         {
-            Namespace = Embedded, MayLock = true, Friends = ["Server", "Server.Tests", "Simulation"],
+            Namespace = Embedded, MayLock = true, Friends = ["Queue", "Server", "Server.Tests", "Simulation"],
+        },
+        new(
+            "Queue.Catalog",
+            ProjectKind.Pure,
+            ["Base", "Commands", "Model"])
+        {
+            Friends = ["Cli", "Queue", "Server", "Server.Tests", "Simulation"],
+        },
+        new(
+            "Queue.Machine",
+            ProjectKind.Worker,
+            ["Base", "Io", "Model", "MultiRaft.Abstractions"])
+        {
+            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", "Simulation"],
+        },
+        new(
+            "Queue",
+            ProjectKind.Async,
+            [
+                "Base", "Commands", "Embedding", "Io", "Model", "MultiRaft.Abstractions", "Placement", "Queue.Catalog",
+                "Queue.Machine", "Regions",
+            ],
+            FirstEventId: 22000)
+        {
+            IsWeb = true, MayLock = true, Friends = ["Cli", "Fuzz.Tests", "Server", "Server.Tests", "Simulation"],
         },
         new(
             "Hosting",
@@ -308,6 +336,7 @@ internal static class ProjectTable
                 "Store", "Transport", "Etcd", "Etcd.Machine", "Etcd.Runtime", "Grpc", "Protocol", "Engine", "Io",
                 "Raft", "MultiRaft", "Storage", "MultiRaft.Abstractions", "Model", "Base", "Discovery.Server", "Mvcc",
                 "Commands", "Embedding", "Alarms", "KeyValues", "Placement", "Regions", "Answers", "Wire",
+                "Queue.Catalog", "Queue.Machine", "Queue",
             ],
             FirstEventId: 8000)
         {
@@ -320,6 +349,7 @@ internal static class ProjectTable
                 "Store", "Testing", "Linearizability", "Etcd.Machine", "Etcd.Runtime", "Base", "Model", "Io", "Raft",
                 "Commands", "MultiRaft.Abstractions", "MultiRaft", "Storage", "Engine", "Mvcc", "Protocol", "Alarms",
                 "EtcdClient", "KeyValues", "Placement", "Regions", "Regions.Machine", "Sagas",
+                "Queue.Catalog", "Queue.Machine", "Queue",
             ]) { Friends = ["ClusterTesting"] },
         new(
             "ClusterTesting",
@@ -335,7 +365,7 @@ internal static class ProjectTable
                 "Client", "Commands", "Configuration", "Embedding", "EtcdClient", "Server", "Grpc", "Protocol",
                 "Storage", "Io", "Etcd.Machine", "Mvcc", "Engine", "MultiRaft.Abstractions", "Model", "Base",
                 "Discovery.Server", "Quartz", "Alarms", "Sagas", "KeyValues", "Placement", "Npgsql", "Npgsql.Moves",
-                "Kubernetes", "Grpc",
+                "Kubernetes", "Queue.Catalog", "Queue.Machine", "Queue",
             ],
             FirstEventId: 9000)
         {

@@ -9,7 +9,10 @@ internal static class ProjectRules
 {
     // The folders of src, from the bottom to the top.
     private static readonly string[] _folders =
-        ["engine", "embedding", "regions", "rpc", "etcd", "services", "kubernetes", "server", "Sampan.Cli", "testing"];
+    [
+        "engine", "embedding", "regions", "queue", "rpc", "etcd", "services", "kubernetes", "server", "Sampan.Cli",
+        "testing",
+    ];
 
     private static readonly string[] _analyzers =
         ["Meziantou.Analyzer", "Microsoft.CodeAnalysis.BannedApiAnalyzers"];
@@ -21,7 +24,7 @@ internal static class ProjectRules
         "Microsoft.Diagnostics.NETCore.Client", "Microsoft.Diagnostics.Tracing.TraceEvent", "Selenium.WebDriver",
         "Npgsql", "OpenTelemetry.Extensions.Hosting", "Consul", "Microsoft.EntityFrameworkCore.Sqlite",
         "Npgsql.EntityFrameworkCore.PostgreSQL", "Microsoft.AspNetCore.Mvc.Testing", "Aspire.Hosting.Testing",
-        "Microsoft.Orleans.Server", "Yarp.ReverseProxy",
+        "Microsoft.Orleans.Server", "Yarp.ReverseProxy", "Confluent.Kafka", "WolverineFx.Kafka",
     ];
 
     /// <summary>Checks the kind, the references and the friends of a project against the table.</summary>
