@@ -29,8 +29,11 @@ public sealed record Handshake
     /// <summary>The first version in which stores tell each other which commands they know.</summary>
     public const uint CommandProtocol = 8;
 
+    /// <summary>The first version in which the receiver of a snapshot can request attached files.</summary>
+    public const uint AttachedProtocol = 9;
+
     /// <summary>The version of the peer protocol that this code uses.</summary>
-    public static uint NewestProtocol => CommandProtocol;
+    public static uint NewestProtocol => AttachedProtocol;
 
     /// <summary>
     /// The question of a new store that does not know its ID yet: which stores are members. The answer is a handshake

@@ -26,7 +26,9 @@ public sealed class SnapshotFrame
     /// <summary>Offer: the manifest.</summary>
     public ReadOnlyMemory<byte> Manifest { get; init; }
 
-    /// <summary>Chunk: the position of the file in the manifest.</summary>
+    /// <summary>
+    /// Chunk: the position of the file in the manifest; the number of files in it for the requested attached file.
+    /// </summary>
     public int File { get; init; }
 
     /// <summary>Chunk: the offset in the file, which is always the end of the previous chunk.</summary>
@@ -37,6 +39,9 @@ public sealed class SnapshotFrame
 
     /// <summary>Credit: how many more bytes the sender may send.</summary>
     public int CreditBytes { get; init; }
+
+    /// <summary>Request: the range that the sender shall send in chunks.</summary>
+    public AttachedRange Range { get; init; }
 
     /// <summary>Abort: the reason.</summary>
     public string Reason { get; init; } = string.Empty;

@@ -17,4 +17,7 @@ public enum SnapshotFrameKind : byte
 
     /// <summary>From either side: the transfer is aborted, with a reason.</summary>
     Abort = 5,
+
+    /// <summary>From the receiver: requests a range of an attached file. Since version 9 of the protocol.</summary>
+    Request = 6,
 }
