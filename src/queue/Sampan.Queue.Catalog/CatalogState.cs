@@ -1,0 +1,47 @@
+using System.Text.Json.Serialization;
+
+namespace Sampan.Queue.Catalog;
+
+/// <summary>
+/// The state of the catalog: members, topics and consumer groups. Each member has a copy. Only the thread that applies
+/// commands may use it; other threads use a <see cref="CatalogView"/> or a query.
+/// </summary>
+internal sealed class CatalogState
+{
+    /// <summary>The largest number of partitions of all topics together.</summary>
+    public const int PartitionsMax = 10_000;
+
+    private const int KnownFormat = 1;
+
+    /// <summary>
+    /// The version of the stored state. A later one throws an <see cref="InvalidDataException"/>, because this release
+    /// would drop the fields that it does not know.
+    /// </summary>
+    public int Format
+    {
+        get;
+        set => field = value <= KnownFormat ? value : throw new InvalidDataException(
+            $"the catalog of the queue has format {value}, and this version of Sampan reads format {KnownFormat}: "
+            + "update this member");
+    } = KnownFormat;
+
+    /// <summary>The members that accept Kafka's clients, by store ID.</summary>
+    [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+    public SortedDictionary<ulong, KafkaMember> Members { get; } = [];
+
+    /// <summary>The topics, by name.</summary>
+    [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+    public SortedDictionary<string, Topic> Topics { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Rises whenever a member or a topic changes.</summary>
+    public long Version { get; set; }
+
+    /// <summary>The highest ID that a member has had in Kafka's protocol.</summary>
+    public int LastKafkaId { get; set; }
+
+    /// <summary>The highest ID that a topic has had.</summary>
+    public long LastTopicId { get; set; }
+
+    /// <summary>The highest ID that a producer has had.</summary>
+    public long LastProducerId { get; set; }
+}

@@ -1,0 +1,60 @@
+namespace Sampan.Queue.Catalog;
+
+/// <summary>The members and topics of the catalog at one time. It never changes, so any thread can use it.</summary>
+internal sealed class CatalogView
+{
+    private readonly Dictionary<string, Topic> _byName;
+    private readonly Dictionary<long, Topic> _byId;
+
+    private CatalogView(CatalogState state)
+    {
+        Version = state.Version;
+        LastTopicId = state.LastTopicId;
+        Members = [.. state.Members.Values.OrderBy(member => member.KafkaId)];
+        Topics = [.. state.Topics.Values];
+        _byName = Topics.ToDictionary(topic => topic.Name, StringComparer.Ordinal);
+        _byId = Topics.ToDictionary(topic => topic.Id);
+    }
+
+    /// <summary>The view of a catalog without members and topics.</summary>
+    public static CatalogView Empty { get; } = new(new CatalogState());
+
+    /// <summary>Is higher in a later view.</summary>
+    public long Version { get; }
+
+    /// <summary>The highest ID that a topic has had. A missing topic with an ID up to this one was deleted.</summary>
+    public long LastTopicId { get; }
+
+    /// <summary>The members that accept Kafka's clients, ordered by their ID in Kafka's protocol.</summary>
+    public IReadOnlyList<KafkaMember> Members { get; }
+
+    /// <summary>The topics, ordered by name.</summary>
+    public IReadOnlyList<Topic> Topics { get; }
+
+    /// <summary>
+    /// Copies a state, on the thread that applies commands. Returns <paramref name="previous"/>, an earlier view of the
+    /// same catalog, if no member or topic has changed since.
+    /// </summary>
+    public static CatalogView Of(CatalogState state, CatalogView? previous) =>
+        previous?.Version == state.Version ? previous : new CatalogView(state);
+
+    /// <summary>Returns the topic with this name, or null.</summary>
+    public Topic? FindTopic(string name) => _byName.GetValueOrDefault(name);
+
+    /// <summary>Returns the topic with this ID, or null.</summary>
+    public Topic? FindTopic(long id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>Returns the member with this store ID, or null if it has no address for Kafka's clients.</summary>
+    public KafkaMember? FindMember(ulong store)
+    {
+        for (var i = 0; i < Members.Count; i++)
+        {
+            if (Members[i].Store == store)
+            {
+                return Members[i];
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,74 @@
+namespace Sampan.Queue.Catalog.Commands;
+
+/// <summary>Changes settings of a topic: either all of them, or none if one is refused.</summary>
+/// <param name="Name">The name of the topic.</param>
+/// <param name="Changes">The changes, in their order.</param>
+/// <param name="ResetsOthers">Whether all other settings get their defaults again, as with AlterConfigs.</param>
+/// <param name="IsDryRun">Whether the command only returns its result, and changes nothing.</param>
+internal sealed record ChangeSettings(
+    string Name, SettingChange[] Changes, bool ResetsOthers = false, bool IsDryRun = false)
+    : ICommand<CatalogState, TopicResult>
+{
+    /// <inheritdoc/>
+    public TopicResult Apply(CatalogState state, CommandContext context)
+    {
+        if (!state.Topics.TryGetValue(Name, out var topic))
+        {
+            return TopicResult.Unknown(Name);
+        }
+
+        var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value) in ResetsOthers ? [] : topic.Settings)
+        {
+            values[name] = value;
+        }
+
+        foreach (var change in Changes)
+        {
+            if (Change(values, change) is { } problem)
+            {
+                return TopicResult.Refused(TopicStatus.InvalidSetting, problem);
+            }
+        }
+
+        topic = topic with { Settings = [.. values.Select(pair => new TopicSetting(pair.Key, pair.Value))] };
+        if (!IsDryRun)
+        {
+            state.Topics[Name] = topic;
+            state.Version++;
+        }
+
+        return TopicResult.Done(topic);
+    }
+
+    // Returns the reason if the change is refused.
+    private static string? Change(SortedDictionary<string, string> values, SettingChange change)
+    {
+        var (name, operation, value) = change;
+        if (TopicSettings.Find(name) is not { } definition)
+        {
+            return TopicSettings.DescribeUnknown(name);
+        }
+
+        switch (operation)
+        {
+            case SettingOperation.Set:
+                break;
+            case SettingOperation.Delete:
+                values.Remove(name);
+                return null;
+            case SettingOperation.Append or SettingOperation.Subtract when definition.Kind == SettingKind.List:
+                var before = SettingDefinition.Split(values.GetValueOrDefault(name, definition.Default));
+                var words = SettingDefinition.Split(value);
+                value = string.Join(',', operation == SettingOperation.Append
+                    ? before.Union(words, StringComparer.Ordinal)
+                    : before.Except(words, StringComparer.Ordinal));
+                break;
+            default:
+                return $"{name} does not support this kind of change";
+        }
+
+        values[name] = value;
+        return definition.FindProblem(value);
+    }
+}

@@ -1,0 +1,23 @@
+namespace Sampan.Queue.Catalog.Commands;
+
+/// <summary>
+/// Deletes a topic and the offsets that consumer groups have committed for it. The leaders of its regions then find
+/// that its ID is gone, and drop its partitions.
+/// </summary>
+/// <param name="Name">The name of the topic.</param>
+/// <param name="Id">The ID that the topic must have, or 0 for any.</param>
+internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogState, TopicResult>
+{
+    /// <inheritdoc/>
+    public TopicResult Apply(CatalogState state, CommandContext context)
+    {
+        if (!state.Topics.TryGetValue(Name, out var topic) || (Id != 0 && Id != topic.Id))
+        {
+            return TopicResult.Unknown(Name);
+        }
+
+        state.Topics.Remove(Name);
+        state.Version++;
+        return TopicResult.Done(topic);
+    }
+}

@@ -1,0 +1,25 @@
+namespace Sampan.Queue.Catalog.Commands;
+
+/// <summary>
+/// Sets the address at which Kafka's clients reach a member. The result is the member's ID in Kafka's protocol, which
+/// stays the same when the address changes.
+/// </summary>
+/// <param name="Store">The ID of the member's store.</param>
+/// <param name="Host">The host, without brackets.</param>
+/// <param name="Port">The port.</param>
+internal sealed record SetMember(ulong Store, string Host, int Port) : ICommand<CatalogState, int>
+{
+    /// <inheritdoc/>
+    public int Apply(CatalogState state, CommandContext context)
+    {
+        if (Host.Length is 0 or > 255 || Port is < 1 or > ushort.MaxValue)
+        {
+            throw new CommandException("the address of a member needs a host and a port from 1 to 65535");
+        }
+
+        var id = state.Members.TryGetValue(Store, out var known) ? known.KafkaId : ++state.LastKafkaId;
+        state.Members[Store] = new KafkaMember(Store, id, Host, Port);
+        state.Version++;
+        return id;
+    }
+}

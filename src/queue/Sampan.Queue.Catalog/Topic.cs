@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.Text.Json.Serialization;
+
+namespace Sampan.Queue.Catalog;
+
+/// <summary>A topic. The object never changes, so threads can share it; commands replace it.</summary>
+/// <param name="Name">The name.</param>
+/// <param name="Id">The ID. A later topic has a higher ID, even if it has the same name.</param>
+/// <param name="Regions">For each partition, the value of the group ID of its queue region.</param>
+/// <param name="Settings">The settings that were set explicitly, ordered by name.</param>
+internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting[] Settings)
+{
+    /// <summary>The longest name, as in Kafka.</summary>
+    public const int NameLengthMax = 249;
+
+    /// <summary>The number of partitions.</summary>
+    [JsonIgnore]
+    public int Partitions => Regions.Length;
+
+    /// <summary>The age in milliseconds at which messages are deleted; null if there is no limit.</summary>
+    [JsonIgnore]
+    public long? RetentionMs => FindRetention(TopicSettings.RetentionMs);
+
+    /// <summary>The size of a partition above which messages are deleted; null if there is no limit.</summary>
+    [JsonIgnore]
+    public long? RetentionBytes => FindRetention(TopicSettings.RetentionBytes);
+
+    /// <summary>The largest batch that a producer may send to this topic, including its header.</summary>
+    [JsonIgnore]
+    public int BatchBytesMax => (int)GetNumber(TopicSettings.MaxMessageBytes);
+
+    /// <summary>Returns why a topic cannot have this name, or null if it can.</summary>
+    public static string? FindNameProblem(string name) =>
+        name.Length is > 0 and <= NameLengthMax && name is not ("." or "..")
+            && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-')
+            ? null
+            : $"the name of a topic has 1 to {NameLengthMax} ASCII letters, digits, '.', '_' and '-', "
+                + "and is not '.' or '..'";
+
+    /// <summary>Returns the value of a setting if it was set explicitly, otherwise null.</summary>
+    public string? FindSetting(string name)
+    {
+        foreach (var setting in Settings)
+        {
+            if (string.Equals(setting.Name, name, StringComparison.Ordinal))
+            {
+                return setting.Value;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the value of one of <see cref="TopicSettings.All"/>, or its default.</summary>
+    public string GetSetting(string name) => FindSetting(name) ?? TopicSettings.GetDefault(name);
+
+    private long GetNumber(string name) => long.Parse(GetSetting(name), CultureInfo.InvariantCulture);
+
+    // A topic that is only compacted keeps every message, whatever its limits are.
+    private long? FindRetention(string name) =>
+        GetSetting(TopicSettings.CleanupPolicy).Contains("delete", StringComparison.Ordinal)
+            && GetNumber(name) is >= 0 and var limit ? limit : null;
+}
