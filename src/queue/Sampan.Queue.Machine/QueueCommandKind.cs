@@ -1,0 +1,17 @@
+namespace Sampan.Queue.Machine;
+
+/// <summary>The first byte of a command. The other numbers are free for later commands.</summary>
+internal enum QueueCommandKind
+{
+    /// <summary>Not a command.</summary>
+    None = 0,
+
+    /// <summary>Appends batches to partitions.</summary>
+    Append = 1,
+
+    /// <summary>Deletes the first messages of partitions.</summary>
+    Trim = 2,
+
+    /// <summary>Deletes a topic.</summary>
+    Drop = 3,
+}

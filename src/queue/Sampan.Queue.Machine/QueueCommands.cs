@@ -1,0 +1,86 @@
+using System.Globalization;
+using Sampan.Queue.Machine.Format;
+
+namespace Sampan.Queue.Machine;
+
+/// <summary>Encodes the commands of a queue region, and decodes their results.</summary>
+internal static class QueueCommands
+{
+    /// <summary>The bytes that an append needs for each batch, besides the batch. One more byte is its kind.</summary>
+    public const int BatchOverheadBytes = 16;
+
+    /// <summary>The size of each partition's part of a trim.</summary>
+    public const int TrimBytes = 21;
+
+    /// <summary>The size of each <see cref="PartitionResult"/> in a result.</summary>
+    public const int ResultBytes = 17;
+
+    /// <summary>Appends the batches in this order. The command has a copy of them, and a result for each.</summary>
+    public static byte[] Append(params ReadOnlySpan<PartitionBatch> batches)
+    {
+        var length = 1;
+        foreach (var batch in batches)
+        {
+            length += BatchOverheadBytes + batch.Batch.Length;
+        }
+
+        var command = GC.AllocateUninitializedArray<byte>(length);
+        var writer = new FieldWriter(command);
+        writer.Byte((byte)QueueCommandKind.Append);
+        foreach (var batch in batches)
+        {
+            writer.Partition(batch.Partition);
+            writer.Int32(batch.Batch.Length);
+            writer.Bytes(batch.Batch.Span);
+        }
+
+        return command;
+    }
+
+    /// <summary>Trims partitions. The command has a result for each. An offset below the start is no error.</summary>
+    public static byte[] Trim(params ReadOnlySpan<PartitionTrim> trims)
+    {
+        var command = new byte[1 + (trims.Length * TrimBytes)];
+        var writer = new FieldWriter(command);
+        writer.Byte((byte)QueueCommandKind.Trim);
+        foreach (var trim in trims)
+        {
+            writer.Partition(trim.Partition);
+            writer.Int64(trim.Offset);
+            writer.Flag(trim.ClosesFile);
+        }
+
+        return command;
+    }
+
+    /// <summary>Deletes the partitions of a topic, and refuses its ID from then on. The result is empty.</summary>
+    public static byte[] Drop(long topic)
+    {
+        var command = new byte[9];
+        var writer = new FieldWriter(command);
+        writer.Byte((byte)QueueCommandKind.Drop);
+        writer.Int64(topic);
+        return command;
+    }
+
+    /// <summary>Returns the result for the batch or trim at this position of its command.</summary>
+    public static PartitionResult ResultAt(ReadOnlySpan<byte> result, int position)
+    {
+        var reader = new FieldReader(result.Slice(position * ResultBytes, ResultBytes));
+        return new PartitionResult((QueueOutcome)reader.Byte(), reader.Int64(), reader.Int64());
+    }
+
+    /// <summary>
+    /// The name of a command for <see cref="MultiRaft.Abstractions.ICommandCatalog"/>: null for the commands that every
+    /// release with a queue can apply, and otherwise a name that this release does not know.
+    /// </summary>
+    public static string? NameOf(ReadOnlySpan<byte> command) => KindOf(command) switch
+    {
+        QueueCommandKind.Append or QueueCommandKind.Trim or QueueCommandKind.Drop => null,
+        var other => string.Create(CultureInfo.InvariantCulture, $"queue-{(int)other}"),
+    };
+
+    /// <summary>Returns the kind of a command, which this release may not know.</summary>
+    public static QueueCommandKind KindOf(ReadOnlySpan<byte> command) =>
+        command.IsEmpty ? QueueCommandKind.None : (QueueCommandKind)command[0];
+}
