@@ -23,6 +23,8 @@ public static class PlacementCommands
         .Command<RecordRescue>("record-rescue")
         .Command<EndRescue>("end-rescue")
         .Command<SetWarnings>("set-warnings")
+        .Command<DemandQueue>("demand-queue")
+        .Command<AddQueueRegions>("add-queue-regions")
         .Query<ListWarnings>("list-warnings")
         .Query<ReadRoutes>("read-routes")
         .Query<ListStores>("list-stores")

@@ -20,6 +20,7 @@ internal sealed class PlacementCopy
             Format = state.Format,
             LastDecision = state.LastDecision,
             LastRegion = state.LastRegion,
+            LastQueueRegion = state.LastQueueRegion,
             RoutingVersion = state.RoutingVersion,
             PausedUntil = state.PausedUntil,
             Rescue = state.Rescue,

@@ -21,6 +21,8 @@ namespace Sampan.Placement;
 [JsonSerializable(typeof(RecordRescue))]
 [JsonSerializable(typeof(EndRescue))]
 [JsonSerializable(typeof(SetWarnings))]
+[JsonSerializable(typeof(DemandQueue))]
+[JsonSerializable(typeof(AddQueueRegions))]
 [JsonSerializable(typeof(ListWarnings))]
 [JsonSerializable(typeof(ReadRoutes))]
 [JsonSerializable(typeof(RoutingTable))]

@@ -21,11 +21,12 @@ public sealed class PlacementState
     /// <summary>The largest number of regions.</summary>
     public const int RegionsMax = 20_000;
 
-    private const int KnownFormat = 1;
+    private const int FirstFormat = 1, QueueFormat = 2, KnownFormat = QueueFormat;
 
     /// <summary>
     /// The version of the stored state. A later one throws an <see cref="InvalidDataException"/>, because this release
-    /// would drop the fields that it does not know.
+    /// would drop the fields that it does not know. It is 2 only in a cluster that uses the message queue, so any other
+    /// cluster can return to a release without it.
     /// </summary>
     public int Format
     {
@@ -33,7 +34,11 @@ public sealed class PlacementState
         set => field = value <= KnownFormat ? value : throw new InvalidDataException(
             $"the placement state has format {value}, and this version of Sampan reads format {KnownFormat}: update "
             + "this store");
-    } = KnownFormat;
+    } = FirstFormat;
+
+    /// <summary>Whether the cluster uses the message queue.</summary>
+    [JsonIgnore]
+    public bool HasQueue => Format >= QueueFormat;
 
     /// <summary>The stores, by ID.</summary>
     [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
@@ -54,8 +59,12 @@ public sealed class PlacementState
     /// <summary>The number of the latest decision.</summary>
     public ulong LastDecision { get; set; }
 
-    /// <summary>The highest number of a region. Numbers are never used again.</summary>
+    /// <summary>The highest number of a region of keys. Numbers are never used again.</summary>
     public ulong LastRegion { get; set; } = RegionNumber.First;
+
+    /// <summary>How many queue regions were added: 12 after q12.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong LastQueueRegion { get; set; }
 
     /// <summary>Rises when the range, leader or members of a region change.</summary>
     public ulong RoutingVersion { get; set; }
@@ -96,4 +105,11 @@ public sealed class PlacementState
                 && string.Equals(region.CreatorIncarnation, incarnation, StringComparison.Ordinal))
             .Select(region => region.Region),
     ];
+
+    /// <summary>Records that the cluster uses the message queue.</summary>
+    internal void UseQueue() => Format = Math.Max(Format, QueueFormat);
+
+    /// <summary>Whether at least half of the voters of a region were removed from the cluster.</summary>
+    internal bool IsLost(ReportedRegion region) =>
+        region.Voters.Count(voter => Stores.GetValueOrDefault(voter)?.IsRemoved == false) <= region.Voters.Length / 2;
 }

@@ -58,19 +58,20 @@ public sealed class Decide : ICommand<PlacementState, ulong>
     {
         if (!state.Regions.TryGetValue(Region, out var region) || region.Report is not { } report)
         {
-            throw new CommandException($"there is no region {Region}");
+            throw new CommandException($"there is no region {RegionNumber.NameOf(Region)}");
         }
 
         if (report.Version != Version || !report.HasMembers(Voters, Learners))
         {
             throw new CommandException(
-                $"region {Region} has changed: it has version {report.Version} and the members "
+                $"region {RegionNumber.NameOf(Region)} has changed: it has version {report.Version} and the members "
                 + $"{state.NamesOf(report.Voters.Concat(report.Learners))}");
         }
 
         if (region.Goal?.Decision > LastKnown)
         {
-            throw new CommandException($"region {Region} has got another goal by decision {region.Goal?.Decision}");
+            throw new CommandException(
+                $"region {RegionNumber.NameOf(Region)} has got another goal by decision {region.Goal?.Decision}");
         }
 
         if (new GoalCheck(state, report).FindProblem(Goal) is { } problem)
@@ -89,16 +90,20 @@ public sealed class Decide : ICommand<PlacementState, ulong>
     }
 
     /// <summary>Adds an empty region, which begins with one replica on this store. Returns its number.</summary>
-    internal static ulong AddRegion(PlacementState state, ulong creator)
+    internal static ulong AddRegion(PlacementState state, ulong creator) =>
+        AddRegion(state, ++state.LastRegion, creator).Region;
+
+    /// <summary>Adds a region with a number that was never used.</summary>
+    internal static KnownRegion AddRegion(PlacementState state, ulong number, ulong creator)
     {
-        var number = ++state.LastRegion;
-        state.Regions.Add(number, new KnownRegion
+        var region = new KnownRegion
         {
             Region = number,
             Creator = creator,
             CreatorIncarnation = state.Stores[creator].Report.Incarnation,
-        });
-        return number;
+        };
+        state.Regions.Add(number, region);
+        return region;
     }
 
     // A store can move keys only between regions of which it has replicas, so both have the same members.

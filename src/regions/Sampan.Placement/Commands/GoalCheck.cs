@@ -6,14 +6,22 @@ namespace Sampan.Placement.Commands;
 /// <summary>Checks a goal against the present state, because administrators set goals too.</summary>
 internal sealed class GoalCheck(PlacementState state, ReportedRegion region)
 {
+    private string Name => RegionNumber.NameOf(region.Region);
+
     /// <summary>Why the region cannot get this goal, as a sentence; null if it can.</summary>
     public string? FindProblem(Goal goal) => goal.Kind switch
     {
         GoalKind.Members => OfMembers(goal.Voters ?? [], goal.Learners ?? []),
+        GoalKind.Leader when region.IsQueue && region.Voters.Contains(goal.Leader)
+            && state.Stores.GetValueOrDefault(goal.Leader)?.Report.HasKafkaAddress != true =>
+            $"{state.NameOf(goal.Leader)} has no listen-kafka-address, so it cannot lead region {Name}",
         GoalKind.Leader => region.Voters.Contains(goal.Leader)
             ? null
-            : $"{state.NameOf(goal.Leader)} has no voter of region {region.Region}; "
+            : $"{state.NameOf(goal.Leader)} has no voter of region {Name}; "
                 + $"the voters are {state.NamesOf(region.Voters)}",
+        GoalKind.Split or GoalKind.Merge when region.IsQueue || RegionNumber.IsQueue(goal.Target) =>
+            $"region {(region.IsQueue ? Name : RegionNumber.NameOf(goal.Target))} belongs to the message queue; only "
+            + "regions of keys can be split or merged",
         GoalKind.Split => OfSplit(goal),
         GoalKind.Merge => OfMerge(goal.Target),
         _ => $"the kind of the goal is {(int)goal.Kind}, which this release does not know",
@@ -32,15 +40,15 @@ internal sealed class GoalCheck(PlacementState state, ReportedRegion region)
 
         if (voters.Concat(learners).Distinct().Count() != voters.Length + learners.Length)
         {
-            return $"a store has two members of region {region.Region}; it can have one";
+            return $"a store has two members of region {Name}; it can have one";
         }
 
         // An empty region loses nothing, and gets the members of the region whose keys it will have.
-        var least = region.Keys is not { } keys
-            ? 1
-            : Math.Min(region.Voters.Length, new RuleTable(state.Rules).MostVotersOf(keys));
+        var least = region.HasContents
+            ? Math.Min(region.Voters.Length, new RuleTable(state.Rules).MostVotersOf(region.Region, region.Keys))
+            : 1;
         return voters.Length < least
-            ? $"region {region.Region} would have {voters.Length} voters; it must have at least {least}"
+            ? $"region {Name} would have {voters.Length} voters; it must have at least {least}"
             : null;
     }
 
@@ -48,7 +56,7 @@ internal sealed class GoalCheck(PlacementState state, ReportedRegion region)
     {
         if (region.Keys is not { } keys)
         {
-            return $"region {region.Region} is empty, so it cannot be split";
+            return $"region {Name} is empty, so it cannot be split";
         }
 
         if (goal.Key is { } key)
@@ -56,7 +64,7 @@ internal sealed class GoalCheck(PlacementState state, ReportedRegion region)
             var rule = new RuleTable(state.Rules).Find(key);
             if (!keys.CanDivideAt(key))
             {
-                return $"the key {KeyText.Of(key)} is not within the range {keys} of region {region.Region}";
+                return $"the key {KeyText.Of(key)} is not within the range {keys} of region {Name}";
             }
 
             // A rule can begin within keys that it keeps together itself.
@@ -87,7 +95,7 @@ internal sealed class GoalCheck(PlacementState state, ReportedRegion region)
         && target.Report?.Keys is { } others
         && (keys.IsFollowedBy(others) || others.IsFollowedBy(keys))
             ? null
-            : $"region {number} has no keys next to those of region {region.Region}";
+            : $"region {number} has no keys next to those of region {Name}";
 
     private ulong? FindOther(ulong target)
     {

@@ -23,7 +23,7 @@ public sealed record RemoveStore(ulong Store) : ICommand<PlacementState, bool>
         // These do not exist, and no other store may create them.
         foreach (var region in state.Regions.Values.Where(region => region.Creator == Store).ToArray())
         {
-            var reason = $"{store.Name} was removed before it created region {region.Region}";
+            var reason = $"{store.Name} was removed before it created region {RegionNumber.NameOf(region.Region)}";
             foreach (var source in state.Regions.Values.Where(source => source.Goal?.Target == region.Region))
             {
                 GoalChanges.End(state, source, reason, context.Time);

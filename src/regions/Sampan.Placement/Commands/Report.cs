@@ -47,7 +47,16 @@ public sealed class Report : ICommand<PlacementState, bool>
         {
             region = new KnownRegion { Region = report.Region };
             state.Regions.Add(report.Region, region);
-            state.LastRegion = Math.Max(state.LastRegion, report.Region);
+            if (report.IsQueue)
+            {
+                // After a recovery, the state can be older than the regions.
+                state.UseQueue();
+                state.LastQueueRegion = Math.Max(state.LastQueueRegion, report.Region - RegionNumber.OfQueue(0));
+            }
+            else
+            {
+                state.LastRegion = Math.Max(state.LastRegion, report.Region);
+            }
         }
 
         // A former leader can still report, and a new one can be without the latest entries for a moment. The

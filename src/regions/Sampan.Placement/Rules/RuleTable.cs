@@ -54,6 +54,13 @@ public sealed class RuleTable
         .TakeWhile((section, position) => position == 0 || keys.CanDivideAt(section.Start))
         .Max(section => section.Rule.Voters);
 
+    /// <summary>The most voters that a rule wants for the contents of a region; 0 if it is empty.</summary>
+    internal int MostVotersOf(ulong region, KeyBounds? keys) =>
+        RegionNumber.IsQueue(region) ? Find([]).Voters : keys is null ? 0 : MostVotersOf(keys);
+
+    /// <summary>The rule of queue regions, which is that of the empty prefix.</summary>
+    internal static PlacementRule OfQueue(IReadOnlyCollection<PlacementRule> rules) => FindLongest(rules, []);
+
     /// <summary>Whether no split separates two keys, except while they move.</summary>
     internal static bool KeepsTogether(
         IReadOnlyCollection<PlacementRule> rules, ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)

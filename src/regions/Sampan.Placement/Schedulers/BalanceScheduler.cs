@@ -15,14 +15,10 @@ namespace Sampan.Placement.Schedulers;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class BalanceScheduler
 {
-    // A store that has just stopped leads nothing, so it would get leaders. Each attempt blocks a region's writes.
-    private static readonly TimeSpan _silenceMax = TimeSpan.FromMilliseconds(500);
-
     /// <summary>Finds the next decision; null if the stores are balanced.</summary>
     public static Decide? FindNext(ClusterOverview overview)
     {
-        var stores = overview.Stores.Where(store => overview.IsAvailable(store) && store.Silence < _silenceMax)
-            .ToArray();
+        var stores = overview.Stores.Where(overview.IsAnswering).ToArray();
         return stores.Length < 2
             ? null
             : FindSpace(overview, stores) ?? FindLeader(overview, stores) ?? FindIdleLeader(overview, stores)
@@ -61,7 +57,7 @@ public static class BalanceScheduler
         foreach (var busiest in byLoad.Where(store => store.Requests > mean))
         {
             var led = overview.FreeRegions.Select(region => region.Report)
-                .Where(region => region.Keys is not null && region.Leader == busiest.Id)
+                .Where(region => region.HasContents && region.Leader == busiest.Id)
                 .ToArray();
             foreach (var idlest in byLoad.Reverse().Where(store => busiest.Requests - store.Requests > allowed))
             {
@@ -86,11 +82,14 @@ public static class BalanceScheduler
             foreach (var fewest in byLeaders.Reverse().Where(store => most.Led - store.Led > least))
             {
                 var idle = overview.FreeRegions.Select(region => region.Report).FirstOrDefault(region =>
-                    region.Leader == most.Id && region.Keys is not null && ClusterOverview.LoadOf(region) == 0
+                    region.Leader == most.Id && region.HasContents && ClusterOverview.LoadOf(region) == 0
                     && MayLead(overview, region, fewest));
                 if (idle is not null)
                 {
-                    return Decide.For(idle, Goal.OfLeader(fewest.Id), ReasonOf(most, fewest));
+                    var reason = overview.IsQueue
+                        ? $"{most.Store.Name} leads {most.Led} queue regions, and {fewest.Store.Name} {fewest.Led}"
+                        : ReasonOf(most, fewest);
+                    return Decide.For(idle, Goal.OfLeader(fewest.Id), reason);
                 }
             }
         }
@@ -105,7 +104,7 @@ public static class BalanceScheduler
         foreach (var idlest in byLoad.Reverse().Where(store => busiest.Requests - store.Requests > least))
         {
             var movable = overview.FreeRegions.Select(region => region.Report)
-                .Where(region => region.Keys is not null && region.Leader == busiest.Id)
+                .Where(region => region.HasContents && region.Leader == busiest.Id)
                 .Where(region => IsAmongEmptiest(region) && FindLeaving(overview, region, idlest) != 0);
             if (FindBest(movable, busiest.Requests - idlest.Requests, least) is { } best)
             {
@@ -160,7 +159,7 @@ public static class BalanceScheduler
     // A store that gets replicas may still install the snapshot of this one, and clients would wait for that.
     private static bool MayLead(ClusterOverview overview, ReportedRegion region, StoreLoad store) =>
         store.Changes == 0 && region.Voters.Contains(store.Id)
-        && overview.Rules.Find(region).AllowsLeaderIn(store.Store.Report.Zone);
+        && overview.AllowsLeaderOn(overview.Rules.Find(region), store.Id);
 
     // Returns the region that makes two stores most equal; null if each one would only exchange their roles. Loads
     // vary between measurements, so the other store must then have clearly less than the first one had.
@@ -170,7 +169,7 @@ public static class BalanceScheduler
 
     // The voter that a store can replace: not the leader, and on the fullest disk. 0 means none.
     private static ulong FindLeaving(ClusterOverview overview, ReportedRegion region, StoreLoad next) =>
-        !overview.Rules.Find(region).AllowsLeaderIn(next.Store.Report.Zone)
+        !overview.AllowsLeaderOn(overview.Rules.Find(region), next.Id)
             ? 0
             : region.Voters
                 .Where(voter => voter != region.Leader && MayReplace(overview, region, voter, next))
@@ -179,7 +178,7 @@ public static class BalanceScheduler
 
     private static bool MayReplace(ClusterOverview overview, ReportedRegion region, ulong leaving, StoreLoad next)
     {
-        if (region.Keys is null || !region.Voters.Contains(leaving) || region.Voters.Contains(next.Id)
+        if (!region.HasContents || !region.Voters.Contains(leaving) || region.Voters.Contains(next.Id)
             || region.Learners.Contains(next.Id) || !overview.CanTake(next, region)
             || overview.Find(leaving) is not { } store || overview.IsSilent(store))
         {
@@ -190,7 +189,7 @@ public static class BalanceScheduler
         var others = region.Voters.Where(voter => voter != leaving).ToArray();
         return rule.AllowsVoterIn(next.Store.Report.Zone)
             && overview.CountInZone(next.Id, others) <= overview.CountInZone(leaving, others)
-            && (others.Append(next.Id).Any(voter => rule.AllowsLeaderIn(overview.ZoneOf(voter))));
+            && (others.Append(next.Id).Any(voter => overview.AllowsLeaderOn(rule, voter)));
     }
 
     private static Decide Replace(

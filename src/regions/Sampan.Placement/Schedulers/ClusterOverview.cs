@@ -8,6 +8,10 @@ namespace Sampan.Placement.Schedulers;
 /// What the schedulers see: the state of the placement group, what its leader has measured, and the load of each store.
 /// It is valid until the state changes.
 /// </summary>
+/// <remarks>
+/// An overview has either the regions of keys or the queue regions. So each kind is balanced by itself, the long
+/// transfer of a queue region does not delay the repair of keys, and splits and merges never see a queue region.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterOverview
 {
@@ -17,13 +21,16 @@ public sealed class ClusterOverview
     // Fewer requests per second count as none. They vary too much, and leaders would move back and forth.
     private const long IdleRequests = 100;
 
+    // A store that has just stopped leads nothing, so it would get leaders. Each attempt blocks a region's writes.
+    private static readonly TimeSpan _answerTime = TimeSpan.FromMilliseconds(500);
+
     private readonly List<StoreLoad> _stores = [];
     private readonly Dictionary<ulong, StoreLoad> _byId = [];
     private readonly HashSet<ulong> _targets = [];
     private readonly int _zones;
     private readonly List<(KnownRegion Region, ReportedRegion Report)> _free = [];
 
-    /// <summary>Creates an overview.</summary>
+    /// <summary>Creates an overview of the regions of keys.</summary>
     /// <param name="state">The state of the placement group.</param>
     /// <param name="silence">
     /// How long the present placement leader has not heard from each store. A new leader begins with zero, so a store
@@ -36,7 +43,19 @@ public sealed class ClusterOverview
         IReadOnlyDictionary<ulong, TimeSpan> silence,
         DateTimeOffset time,
         PlacementOptions options)
+        : this(state, silence, time, options, isQueue: false)
     {
+    }
+
+    /// <summary>Creates an overview of the queue regions, or of the regions of keys.</summary>
+    internal ClusterOverview(
+        PlacementState state,
+        IReadOnlyDictionary<ulong, TimeSpan> silence,
+        DateTimeOffset time,
+        PlacementOptions options,
+        bool isQueue)
+    {
+        IsQueue = isQueue;
         options.Validate();
         State = state;
         Time = time;
@@ -52,7 +71,7 @@ public sealed class ClusterOverview
         }
 
         _zones = _stores.Where(IsAvailable).Select(store => store.Zone).Distinct().Count();
-        foreach (var region in state.Regions.Values)
+        foreach (var region in Regions)
         {
             if (region.Report is { } report && (region.Goal is null || IsStuck(region.Goal, report))
                 && !_targets.Contains(region.Region)
@@ -71,6 +90,13 @@ public sealed class ClusterOverview
 
     /// <summary>The thresholds.</summary>
     public PlacementOptions Options { get; }
+
+    /// <summary>Whether it has the queue regions; otherwise it has the regions of keys.</summary>
+    internal bool IsQueue { get; }
+
+    /// <summary>The regions of its kind, by number.</summary>
+    internal IEnumerable<KnownRegion> Regions =>
+        State.Regions.Values.Where(region => RegionNumber.IsQueue(region.Region) == IsQueue);
 
     /// <summary>The rules.</summary>
     internal RuleTable Rules { get; }
@@ -95,6 +121,21 @@ public sealed class ClusterOverview
 
     /// <summary>Whether a store can get leaders and replicas.</summary>
     internal bool IsAvailable(StoreLoad store) => store.Store.IsAvailable && !IsSilent(store);
+
+    /// <summary>Whether a store is available, and has answered just now.</summary>
+    internal bool IsAnswering(StoreLoad store) => IsAvailable(store) && store.Silence < _answerTime;
+
+    /// <summary>
+    /// Whether a store may lead the regions of a rule. Clients reach a queue region only through a leader with Kafka's
+    /// address, so the zone of the rule counts only if it has such a store.
+    /// </summary>
+    internal bool AllowsLeaderOn(PlacementRule rule, ulong store) => !IsQueue
+        ? rule.AllowsLeaderIn(ZoneOf(store))
+        : HasKafkaAddress(store) && (rule.AllowsLeaderIn(ZoneOf(store)) || !_stores.Exists(
+            other => IsAvailable(other) && HasKafkaAddress(other.Id) && rule.AllowsLeaderIn(other.Store.Report.Zone)));
+
+    /// <summary>Whether Kafka's clients can connect to a store.</summary>
+    internal bool HasKafkaAddress(ulong store) => Find(store)?.Store.Report.HasKafkaAddress == true;
 
     /// <summary>Whether a majority of the voters can answer. Without one, no goal can be reached.</summary>
     internal bool IsRunning(ReportedRegion region) => CountSpareVoters(region) >= 0;
@@ -123,17 +164,36 @@ public sealed class ClusterOverview
 
     /// <summary>The size by which a region counts.</summary>
     internal static long WeightOf(ReportedRegion region) =>
-        region.Keys is null ? 0 : Math.Max(region.Bytes, RegionBytes);
+        region.HasContents ? Math.Max(region.Bytes, RegionBytes) : 0;
 
     /// <summary>The load by which a leader counts; 0 if it is idle.</summary>
     internal static long LoadOf(ReportedRegion region) =>
-        region.Keys is null || region.RequestsPerSecond < IdleRequests ? 0 : region.RequestsPerSecond;
+        !region.HasContents || region.RequestsPerSecond < IdleRequests ? 0 : region.RequestsPerSecond;
 
     /// <summary>Whether a store can get a replica of a region now.</summary>
     internal bool CanTake(StoreLoad store, ReportedRegion region) =>
         IsAvailable(store)
-        && (region.Keys is null || store.Changes < Options.ChangesPerStoreMax * (LacksCopy(region) ? 2 : 1))
-        && store.HasSpaceFor(region.Bytes, Options.FreePercent);
+        && (!NeedsTransfer(region)
+            || store.Changes < (IsQueue ? 1 : Options.ChangesPerStoreMax * (LacksCopy(region) ? 2 : 1)))
+        && HasSpaceFor(store, region);
+
+    /// <summary>
+    /// Whether a store has the space for a replica. A queue region without messages needs none, or no topic could be
+    /// created on a disk that still accepts messages.
+    /// </summary>
+    internal bool HasSpaceFor(StoreLoad store, ReportedRegion region) =>
+        (IsQueue && region.Bytes == 0) || store.HasSpaceFor(region.Bytes, Options.FreePercent);
+
+    /// <summary>Counts a queue region that does not exist yet.</summary>
+    internal void AddPlanned(ulong creator, Goal members)
+    {
+        Find(creator)?.Led += 1;
+        foreach (var store in (members.Voters ?? []).Concat(members.Learners ?? []).Select(Find))
+        {
+            store?.Bytes += RegionBytes;
+            store?.ComingBytes += RegionBytes;
+        }
+    }
 
     /// <summary>
     /// Whether some voters of a region are in one zone, although there are more zones with available stores.
@@ -154,6 +214,9 @@ public sealed class ClusterOverview
 
         return zones < Math.Min(region.Voters.Length, _zones);
     }
+
+    private static bool NeedsTransfer(ReportedRegion region) =>
+        region.Keys is not null || (region.IsQueue && region.Bytes > 0);
 
     private void AddStores(IReadOnlyDictionary<ulong, TimeSpan> silence)
     {
@@ -199,6 +262,34 @@ public sealed class ClusterOverview
 
     private void Add(KnownRegion region)
     {
+        if (RegionNumber.IsQueue(region.Region) != IsQueue)
+        {
+            AddOtherKind(region);
+        }
+        else if (IsQueue && region is { Report: null, Goal: { } members })
+        {
+            AddPlanned(region.Creator, members);
+        }
+        else
+        {
+            AddOwnKind(region);
+        }
+    }
+
+    // Both kinds share the disks.
+    private void AddOtherKind(KnownRegion region)
+    {
+        if (region is { Report: { } report, Goal: { Voters: { } voters } goal })
+        {
+            foreach (var store in voters.Concat(goal.Learners ?? []).Except(report.Voters).Except(report.Learners))
+            {
+                Find(store)?.OtherComingBytes += report.Bytes;
+            }
+        }
+    }
+
+    private void AddOwnKind(KnownRegion region)
+    {
         // The target region of a merge has keys, and may need the repair that the merge waits for.
         if (region.Goal is { Target: > 0 } move
             && !(move.Kind == GoalKind.Merge && region.Report is { } source && IsStuck(move, source)))
@@ -212,7 +303,7 @@ public sealed class ClusterOverview
         }
 
         var goal = region.Goal;
-        IsRepairing |= goal?.Kind == GoalKind.Members && report.Keys is not null && LacksCopy(report);
+        IsRepairing |= goal?.Kind == GoalKind.Members && report.HasContents && LacksCopy(report);
 
         // A region that is merged moves to the stores of its target first.
         var merged = goal?.Kind == GoalKind.Merge ? State.Regions.GetValueOrDefault(goal.Target)?.Report : null;
@@ -234,7 +325,7 @@ public sealed class ClusterOverview
         if (Find(leader) is { } leading)
         {
             leading.Requests += LoadOf(report);
-            leading.Led += report.Keys is null ? 0 : 1;
+            leading.Led += report.HasContents ? 1 : 0;
             leading.Moves += goal?.Kind is GoalKind.Split or GoalKind.Merge ? 1 : 0;
         }
     }
@@ -249,12 +340,12 @@ public sealed class ClusterOverview
             }
 
             store.Bytes += WeightOf(region);
-            if (region.Keys is not null && !region.Voters.Contains(id))
+            if (region.HasContents && !region.Voters.Contains(id))
             {
                 // A new voter is reported as a learner while it gets the keys.
                 var isNew = !region.Learners.Contains(id);
                 store.ComingBytes += isNew ? WeightOf(region) : 0;
-                store.Changes += isNew || areVoters ? 1 : 0;
+                store.Changes += (isNew || areVoters) && NeedsTransfer(region) ? 1 : 0;
             }
         }
     }

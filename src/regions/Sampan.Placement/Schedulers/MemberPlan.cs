@@ -40,10 +40,10 @@ internal sealed class MemberPlan
         ReplaceLost(_voters, isVoter: true);
         ReplaceLost(_learners, isVoter: false);
         Fill(_voters, CountWantedVoters(_rule, _region), isVoter: true);
-        if (_region.Keys is { } keys)
+        if (_region.HasContents)
         {
             Fill(_learners, _rule.Learners, isVoter: false);
-            if (_overview.Rules.FindBoundary(keys) is null)
+            if (_region.Keys is not { } keys || _overview.Rules.FindBoundary(keys) is null)
             {
                 // Otherwise the split comes first, because the other keys may need these members.
                 Shrink(_voters, _rule.Voters);
@@ -62,7 +62,7 @@ internal sealed class MemberPlan
     /// If it loses one of them, it gets an odd number again.
     /// </summary>
     public static int CountWantedVoters(PlacementRule rule, ReportedRegion region) =>
-        region.Keys is null ? Math.Max(rule.Voters, region.Voters.Length | 1) : rule.Voters;
+        region.HasContents ? rule.Voters : Math.Max(rule.Voters, region.Voters.Length | 1);
 
     /// <summary>Why a store cannot keep its member, as a sentence; null if it can.</summary>
     public static string? FindProblem(ClusterOverview overview, PlacementRule rule, ulong id, bool isVoter)
@@ -157,7 +157,7 @@ internal sealed class MemberPlan
 
     private void AddLeaderZone()
     {
-        if (_voters.Exists(voter => _rule.AllowsLeaderIn(_overview.ZoneOf(voter))))
+        if (_voters.Exists(voter => _overview.AllowsLeaderOn(_rule, voter)))
         {
             return;
         }
@@ -165,7 +165,9 @@ internal sealed class MemberPlan
         var leaving = _voters.Where(MayMove)
             .OrderByDescending(voter => _overview.CountInZone(voter, _voters))
             .FirstOrDefault(_region.Leader);
-        var reason = $"its leader shall be in the zone {_rule.LeaderZone}";
+        var reason = _overview.IsQueue && !_voters.Exists(_overview.HasKafkaAddress)
+            ? "none of its voters has a listen-kafka-address"
+            : $"its leader shall be in the zone {_rule.LeaderZone}";
         if (FindStore(isVoter: true, leaving, mayLead: true) is { } next)
         {
             Take(next, reason);
@@ -193,7 +195,7 @@ internal sealed class MemberPlan
         var others = _voters.Where(voter => voter != leaving).ToArray();
         return FindOthers(isVoter)
             .Where(store => FindProblem(_overview, _rule, store.Id, isVoter) is null)
-            .Where(store => !mayLead || _rule.AllowsLeaderIn(store.Store.Report.Zone))
+            .Where(store => !mayLead || _overview.AllowsLeaderOn(_rule, store.Id))
             .Where(store => _overview.CanTake(store, _region) || _learners.Contains(store.Id))
             .OrderBy(store => _overview.CountInZone(store.Id, others))
             .ThenBy(store => _learners.Contains(store.Id))
@@ -220,9 +222,10 @@ internal sealed class MemberPlan
     private string? FindRejection(StoreLoad store, bool isVoter, bool mayLead) =>
         _overview.IsSilent(store) ? $"{store.Store.Name} does not answer"
         : FindProblem(_overview, _rule, store.Id, isVoter) is { } problem ? problem
-        : mayLead && !_rule.AllowsLeaderIn(store.Store.Report.Zone) ? $"{store.Store.Name} is in another zone"
-        : !store.HasSpaceFor(_region.Bytes, _overview.Options.FreePercent)
-            ? $"{store.Store.Name} has too little free space"
+        : mayLead && _overview.IsQueue && !_overview.HasKafkaAddress(store.Id)
+            ? $"{store.Store.Name} has no listen-kafka-address"
+        : mayLead && !_overview.AllowsLeaderOn(_rule, store.Id) ? $"{store.Store.Name} is in another zone"
+        : !_overview.HasSpaceFor(store, _region) ? $"{store.Store.Name} has too little free space"
         : null;
 
     private static string Count(int count, bool isVoter) =>

@@ -70,41 +70,42 @@ public static class MemberScheduler
         }
 
         urgency += 100 * Math.Max(0, MemberPlan.CountWantedVoters(rule, region) - region.Voters.Length);
-        if (region.Keys is null)
+        if (!region.HasContents)
         {
             return urgency;
         }
 
         urgency += region.Voters.Length > rule.Voters || region.Learners.Length != rule.Learners ? 10 : 0;
         urgency += overview.CanSpread(region) ? 1 : 0;
-        return urgency + (rule.AllowsLeaderIn(overview.ZoneOf(region.Leader)) ? 0 : 1);
+        return urgency + (overview.AllowsLeaderOn(rule, region.Leader) ? 0 : 1);
     }
 
     private static Decide? FindLeader(ClusterOverview overview, ReportedRegion region)
     {
         var rule = overview.Rules.Find(region);
         var isDraining = overview.Find(region.Leader)?.Store.IsAvailable != true;
-        var isInZone = rule.AllowsLeaderIn(overview.ZoneOf(region.Leader));
-        if (!isDraining && isInZone)
+        var isAllowed = overview.AllowsLeaderOn(rule, region.Leader);
+        if (!isDraining && isAllowed)
         {
             return null;
         }
 
         var next = region.Voters.Select(overview.Find).OfType<StoreLoad>()
             .Where(store => overview.IsAvailable(store) && store.Id != region.Leader)
-            .OrderByDescending(store => rule.AllowsLeaderIn(store.Store.Report.Zone))
+            .Where(store => !overview.IsQueue || overview.HasKafkaAddress(store.Id))
+            .OrderByDescending(store => overview.AllowsLeaderOn(rule, store.Id))
             .ThenBy(store => store.Requests)
             .ThenBy(store => store.Led)
             .FirstOrDefault();
-        if (next is null || !(isDraining || rule.AllowsLeaderIn(next.Store.Report.Zone)))
+        if (next is null || !(isDraining || overview.AllowsLeaderOn(rule, next.Id)))
         {
             return null;
         }
 
         var name = overview.State.NameOf(region.Leader);
-        return Decide.For(
-            region,
-            Goal.OfLeader(next.Id),
-            isDraining ? $"{name} leads it and is draining" : $"its leader shall be in the zone {rule.LeaderZone}");
+        var reason = isDraining ? $"{name} leads it and is draining"
+            : overview.IsQueue && !overview.HasKafkaAddress(region.Leader) ? $"{name} has no listen-kafka-address"
+            : $"its leader shall be in the zone {rule.LeaderZone}";
+        return Decide.For(region, Goal.OfLeader(next.Id), reason);
     }
 }

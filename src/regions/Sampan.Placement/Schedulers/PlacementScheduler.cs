@@ -21,4 +21,20 @@ public static class PlacementScheduler
         next?.LastKnown = overview.State.LastDecision;
         return next;
     }
+
+    /// <summary>The same for both kinds of regions. The repairs of both come before all other decisions.</summary>
+    /// <param name="keys">The overview of the regions of keys.</param>
+    /// <param name="queue">The overview of the queue regions; null if the cluster has none.</param>
+    internal static Decide? FindNext(ClusterOverview keys, ClusterOverview? queue)
+    {
+        if (queue is null)
+        {
+            return FindNext(keys);
+        }
+
+        var next = MemberScheduler.FindNext(queue) ?? FindNext(keys)
+            ?? (queue.State.PausedUntil > queue.Time ? null : BalanceScheduler.FindNext(queue));
+        next?.LastKnown = queue.State.LastDecision;
+        return next;
+    }
 }

@@ -13,7 +13,7 @@ public static class PlacementWarnings
     /// <summary>Lists up to a number of warnings, as sentences: by region, and then the repairs that wait.</summary>
     public static IReadOnlyList<string> Find(ClusterOverview overview, int count = 100) =>
     [
-        .. overview.State.Regions.Values.Select(region => Of(overview, region.Report)).OfType<string>()
+        .. overview.Regions.Select(region => Of(overview, region.Report)).OfType<string>()
             .Concat(FindObstacles(overview))
             .Take(count),
     ];
@@ -26,8 +26,9 @@ public static class PlacementWarnings
     private static IEnumerable<string> FindObstacles(ClusterOverview overview) => MemberScheduler
         .FindObstacles(overview)
         .GroupBy(found => found.Obstacle, found => found.Region, StringComparer.Ordinal)
-        .Select(same => $"region {same.Min()}{(same.Count() > 1 ? $" (and {same.Count() - 1} more)" : string.Empty)} "
-            + $"cannot be repaired: {same.Key}");
+        .Select(same => $"region {RegionNumber.NameOf(same.Min())}"
+            + (same.Count() > 1 ? $" (and {same.Count() - 1} more)" : string.Empty)
+            + $" cannot be repaired: {same.Key}");
 
     private static string? Of(ClusterOverview overview, ReportedRegion? region)
     {
@@ -39,14 +40,15 @@ public static class PlacementWarnings
         if (FindMissing(overview, region) is { } missing)
         {
             // An empty region that stays without a majority cannot leave a store that drains.
-            var isLost = region.Voters.Count(voter => overview.Find(voter) is not null) <= region.Voters.Length / 2;
-            var consequence = MayHaveKeys(overview.State, region)
+            var isLost = overview.State.IsLost(region);
+            var consequence = region.IsQueue ? "its messages are unavailable"
+                : MayHaveKeys(overview.State, region)
                 ? isLost ? "`sampan region rescue` gives its keys to others" : "its keys are unavailable"
                 : isLost ? "it has no keys, and `sampan region rescue` removes it" : null;
             if (consequence is not null)
             {
-                return $"region {region.Region} has no majority without {overview.State.NamesOf(missing)}; "
-                    + consequence;
+                return $"region {RegionNumber.NameOf(region.Region)} has no majority without "
+                    + $"{overview.State.NamesOf(missing)}; {consequence}";
             }
         }
 

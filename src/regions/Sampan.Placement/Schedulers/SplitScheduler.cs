@@ -17,7 +17,7 @@ public static class SplitScheduler
     /// </summary>
     public static Decide? FindAbandoned(ClusterOverview overview)
     {
-        foreach (var region in overview.State.Regions.Values)
+        foreach (var region in overview.Regions)
         {
             if (region is { Report: { } report, Goal: { Kind: GoalKind.Split } goal }
                 && overview.State.Regions.TryGetValue(goal.Target, out var target) && target.Creator != 0

@@ -23,13 +23,16 @@ internal sealed class StoreLoad(KnownStore store, int zone, TimeSpan silence)
     /// <summary>The size of the replicas that it will get. They are part of <see cref="Bytes"/>.</summary>
     public long ComingBytes { get; set; }
 
+    /// <summary>The size of the replicas that it will get of the other kind of regions: keys or messages.</summary>
+    public long OtherComingBytes { get; set; }
+
     /// <summary>The size of the replicas that it will lose. They are not part of <see cref="Bytes"/>.</summary>
     public long LeavingBytes { get; set; }
 
     /// <summary>The load of the regions that it leads. Idle ones count as none.</summary>
     public long Requests { get; set; }
 
-    /// <summary>How many regions with keys it leads.</summary>
+    /// <summary>How many regions with contents it leads.</summary>
     public int Led { get; set; }
 
     /// <summary>How many regions get new members on it.</summary>
@@ -52,5 +55,6 @@ internal sealed class StoreLoad(KnownStore store, int zone, TimeSpan silence)
 
     /// <summary>Whether enough of the disk stays free after it has got more data.</summary>
     public bool HasSpaceFor(long bytes, int freePercent) =>
-        Store.Report.FreeBytes - ComingBytes - bytes >= Store.Report.TotalBytes / 100 * freePercent;
+        Store.Report.FreeBytes - ComingBytes - OtherComingBytes - bytes
+        >= Store.Report.TotalBytes / 100 * freePercent;
 }

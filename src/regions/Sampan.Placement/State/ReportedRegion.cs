@@ -13,10 +13,12 @@ public sealed class ReportedRegion
     /// <summary>The term of the leader. A report of an earlier term is late, and ignored.</summary>
     public required ulong Term { get; init; }
 
-    /// <summary>The version of the range. A report with an earlier one is late too.</summary>
+    /// <summary>
+    /// The version of the range; for a queue region, its recovery generation. A report with an earlier one is late too.
+    /// </summary>
     public required ulong Version { get; init; }
 
-    /// <summary>The range; null if the region is empty.</summary>
+    /// <summary>The range; null if the region is empty, or a queue region.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KeyBounds? Keys { get; init; }
 
@@ -29,7 +31,7 @@ public sealed class ReportedRegion
     /// <summary>The stores of the learners, by ascending ID.</summary>
     public required ulong[] Learners { get; init; }
 
-    /// <summary>The estimated size of its keys and values.</summary>
+    /// <summary>The estimated size of its keys and values, or of its messages.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Bytes { get; init; }
 
@@ -57,6 +59,17 @@ public sealed class ReportedRegion
     /// <summary>The target region of the open move; 0 if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ulong MoveTarget { get; init; }
+
+    /// <summary>Whether it stores partitions of the message queue instead of keys.</summary>
+    [JsonIgnore]
+    public bool IsQueue => RegionNumber.IsQueue(Region);
+
+    /// <summary>
+    /// Whether rules and balance apply to its members and its leader. A queue region always counts, because it can get
+    /// messages at any time without a decision.
+    /// </summary>
+    [JsonIgnore]
+    public bool HasContents => Keys is not null || IsQueue;
 
     /// <summary>
     /// Whether the placement group must know this at once: clients find the region by it, or decisions depend on it.

@@ -33,11 +33,18 @@ public sealed record ReportedStore
     public string Release { get; init; } = string.Empty;
 
     /// <summary>
-    /// Why it cannot have regions, and what to do; null if it can. Earlier releases drop this property, so no command
+    /// Why it cannot have regions of keys, and what to do; null if it can. Earlier releases drop this property, so no command
     /// may depend on it.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
+
+    /// <summary>
+    /// Whether Kafka's clients can connect to it; otherwise it leads no queue region. Null until the store has seen
+    /// <see cref="PlacementState.HasQueue"/>, so a state of format 1 never has this property.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasKafkaAddress { get; init; }
 
     /// <summary>
     /// Whether the placement group should know this: something changed, or the free space by a tenth. So an idle store

@@ -45,10 +45,10 @@ public static class GoalSteps
         }
 
         // The goal was set when the region was reported as empty, or it merges into a region that has lost a voter.
-        var wanted = KeyBounds.Of(region.Range) is { } keys ? new RuleTable(state.Rules).MostVotersOf(keys) : 0;
+        var wanted = new RuleTable(state.Rules).MostVotersOf(region.Region, KeyBounds.Of(region.Range));
         if (voters.Length < Math.Min(present.Voters.Length, wanted))
         {
-            return Impossible($"region {region.Region} would have only {voters.Length} voters");
+            return Impossible($"region {region.Name} would have only {voters.Length} voters");
         }
 
         if (voters.Contains(region.Store))
@@ -85,7 +85,7 @@ public static class GoalSteps
     private static RegionStep OfLeader(PlacementState state, PresentRegion region, ulong leader) =>
         region.Store == leader ? new RegionStep { Kind = StepKind.Reached }
         : MemberStores.Of(region.Members, state).Voters.Contains(leader) ? Transfer(region, leader)
-        : Impossible($"{state.NameOf(leader)} has no voter of region {region.Region}");
+        : Impossible($"{state.NameOf(leader)} has no voter of region {region.Name}");
 
     private static RegionStep Transfer(PresentRegion region, ulong store)
     {
@@ -97,7 +97,7 @@ public static class GoalSteps
             }
         }
 
-        return Impossible($"the store {new StoreId(store)} has no member of region {region.Region}");
+        return Impossible($"the store {new StoreId(store)} has no member of region {region.Name}");
     }
 
     private static RegionStep OfSplit(PlacementState state, PresentRegion region, Goal goal, PresentRegion? target)

@@ -30,4 +30,7 @@ public sealed class PresentRegion
 
     /// <summary>Whether it has an open move.</summary>
     public bool HasOpenMove { get; init; }
+
+    /// <summary>The name of the region for messages.</summary>
+    internal string Name => RegionNumber.NameOf(Region);
 }

@@ -64,7 +64,6 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         }
     }
 
-    // If the placement group exists, both were demanded.
     private async ValueTask EnsureAsync(CancellationToken cancellation)
     {
         if (host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true)
@@ -72,6 +71,14 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
             if (_store?.Replicas.ObjectionTo(group, placement.Status.Configuration.RecoveryGeneration) is { } objection)
             {
                 throw objection;
+            }
+
+            // The message queue demands the placement group alone.
+            if (_store is not null && !host.Groups.TryGet(group, out _)
+                && !RegionReplicas.HasKeys(_store.Replicas.State, host.Groups))
+            {
+                await host.EnsureGroupAsync(RegionNumber.ToGroup(RegionNumber.First), cancellation)
+                    .ConfigureAwait(false);
             }
         }
         else if (host.Groups is not null)

@@ -8,10 +8,23 @@ namespace Sampan.Regions;
 /// <summary>Which stores have replicas of a region, as this store knows it. Any thread.</summary>
 internal sealed class RegionReplicas
 {
-    // Guards the state, which never changes, and whether a store in it has a problem.
+    // Guards the fields below. The state itself never changes.
     private readonly Lock _gate = new();
     private PlacementState _state = new();
     private bool _hasProblem;
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when <see cref="State"/> is replaced. The caller takes it before it reads that.</summary>
+    public Task Changed
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _changed.Task;
+            }
+        }
+    }
 
     /// <summary>The state of the placement group, which must not change after it is set.</summary>
     public PlacementState State
@@ -28,6 +41,12 @@ internal sealed class RegionReplicas
         {
             lock (_gate)
             {
+                if (_state != value)
+                {
+                    _changed.SetResult();
+                    _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                }
+
                 _state = value;
                 _hasProblem = ProblemsOf(value, value.Stores.Keys).Length > 0;
             }
@@ -39,6 +58,12 @@ internal sealed class RegionReplicas
         State.Regions.GetValueOrDefault(RegionNumber.Of(region))?.Report is { } report
             ? [.. report.Voters.OrderBy(store => store != report.Leader).Select(store => new StoreId(store))]
             : [];
+
+    /// <summary>Whether the cluster uses the key-value store. The placement group may only serve the queue.</summary>
+    public static bool HasKeys(PlacementState state, IGroupDirectory? groups) =>
+        state.LostRegions.Count > 0
+        || (state.Regions.Keys.FirstOrDefault() is > 0 and var first && !RegionNumber.IsQueue(first))
+        || groups?.TryGet(RegionNumber.ToGroup(RegionNumber.First), out _) == true;
 
     /// <summary>Lists why these stores cannot have regions, each with its name.</summary>
     public static string[] ProblemsOf(PlacementState state, IEnumerable<ulong> stores) =>

@@ -46,11 +46,12 @@ internal sealed class RegionStore : IDisposable
         Problem = options.FindProblem();
         Machines = new DurableRegions(Database) { Problem = Problem };
         Ungrouped = new UngroupedWrites(Replicas);
+        Queue = new QueuePlacement(Replicas, Goals);
     }
 
     /// <summary>
-    /// Why this store cannot have regions, and what to do; null if it can. Its replicas are then stopped with their
-    /// data unchanged, and it refuses requests for keys. Its other groups run, also the placement group.
+    /// Why this store cannot have regions of keys, and what to do; null if it can. These replicas are then stopped with
+    /// their data unchanged, and it refuses requests for keys. Its other groups run, also placement and queue regions.
     /// </summary>
     public string? Problem { get; }
 
@@ -65,6 +66,9 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>Where the regions are.</summary>
     public RegionReplicas Replicas { get; } = new();
+
+    /// <summary>The placement of queue regions.</summary>
+    public QueuePlacement Queue { get; }
 
     /// <summary>Finds writes that a split would break.</summary>
     public UngroupedWrites Ungrouped { get; }
@@ -108,10 +112,11 @@ internal sealed class RegionStore : IDisposable
     public async Task DecideAsync(StoreHost host, CancellationToken stopping)
     {
         // The group may be created later.
-        using var timer = new PeriodicTimer(_checkInterval, host.Time);
-        while (host.Groups?.TryGet(RegionNumber.Placement, out _) != true)
+        for (var woken = Goals.Next; host.Groups?.TryGet(RegionNumber.Placement, out _) != true; woken = Goals.Next)
         {
-            await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false);
+            await woken.WaitAsync(_checkInterval, host.Time, stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopping.ThrowIfCancellationRequested();
         }
 
         await host.LeadAsync(

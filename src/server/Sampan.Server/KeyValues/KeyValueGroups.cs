@@ -85,7 +85,9 @@ internal static class KeyValueGroups
     /// used that store.
     /// </summary>
     public static string? ProblemOf(StoreHost? host) =>
-        host?.Groups?.TryGet(RegionNumber.Placement, out _) == true ? StoreOf(host)?.Problem : null;
+        host is not null && StoreOf(host) is { } store && RegionReplicas.HasKeys(store.Replicas.State, host.Groups)
+            ? store.Problem
+            : null;
 
     /// <summary>Returns the warnings about regions; null if they are not known yet.</summary>
     public static IReadOnlyList<string>? WarningsOf(StoreHost host) =>
@@ -95,5 +97,6 @@ internal static class KeyValueGroups
             : StoreOf(host)?.Replicas.State is { Stores.Count: > 0 } state ? state.Warnings : null;
 
     /// <summary>Whether a group belongs to the key-value store.</summary>
-    public static bool Has(GroupId group) => group.CompareTo(RegionNumber.Placement) >= 0;
+    public static bool Has(GroupId group) =>
+        group.CompareTo(RegionNumber.Placement) >= 0 && !RegionNumber.IsQueue(RegionNumber.Of(group));
 }

@@ -4,14 +4,15 @@ namespace Sampan.Regions.Agents;
 
 /// <summary>
 /// Tells the jobs of a store when a goal was set or has ended, so that they need not wait for their next check. Reports
-/// do not count: each move of keys causes one, and each check visits all regions. Any thread.
+/// do not count: each move of keys causes one, and each check visits all regions. Those that the message queue
+/// waits for do count: of the place of a queue region, and of Kafka's address. Any thread.
 /// </summary>
 internal sealed class GoalSignal
 {
     // Guards the fields below.
     private readonly Lock _gate = new();
     private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private (ulong LastDecision, int Goals) _seen;
+    private (ulong LastDecision, int Goals, ulong QueueVersion, int QueueStores) _seen;
 
     /// <summary>Completes with the next change. The caller takes it before it reads the state.</summary>
     public Task Next
@@ -28,15 +29,28 @@ internal sealed class GoalSignal
     /// <summary>Compares the state with the previous one, on the thread that applies commands.</summary>
     public void Notice(PlacementState state)
     {
-        var present = (state.LastDecision, state.Regions.Values.Count(region => region.Goal is not null));
+        var present = (
+            state.LastDecision,
+            state.Regions.Values.Count(region => region.Goal is not null),
+            QueueRegions.Of(state).Max(region => (ulong?)region.RoutingVersion) ?? 0,
+            state.HasQueue ? 1 + state.Stores.Values.Count(store => store.Report.HasKafkaAddress is not null) : 0);
         lock (_gate)
         {
             if (present != _seen)
             {
                 _seen = present;
-                _next.SetResult();
-                _next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                Wake();
             }
+        }
+    }
+
+    /// <summary>Makes the jobs check now: this store has created the placement group, for example.</summary>
+    public void Wake()
+    {
+        lock (_gate)
+        {
+            _next.SetResult();
+            _next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
 }

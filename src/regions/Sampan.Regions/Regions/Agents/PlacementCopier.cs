@@ -25,15 +25,15 @@ internal sealed class PlacementCopier(GoalSignal? goals = null) : IStateReader
     /// <inheritdoc/>
     public void Read(IStateMachine machine, LogId applied)
     {
+        var placement = (CommandStateMachine<PlacementState>)machine;
+        if (goals is not null)
+        {
+            placement.Observer = goals.Notice;
+        }
+
         if (applied != _applied)
         {
-            var placement = (CommandStateMachine<PlacementState>)machine;
-            if (goals is not null)
-            {
-                placement.Observer = goals.Notice;
-                goals.Notice(placement.State);
-            }
-
+            goals?.Notice(placement.State);
             _copy = new PlacementCopy(placement.State, _copy);
             _applied = applied;
         }

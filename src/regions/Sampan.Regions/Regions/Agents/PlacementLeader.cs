@@ -21,6 +21,7 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
 
     // A new leader measures the silence of stores from zero.
     private readonly Dictionary<ulong, long> _heard = [];
+    private readonly Dictionary<ulong, long> _heardForKeys = [];
     private string[] _obstacle = [];
 
     /// <summary>Decides until the term ends.</summary>
@@ -68,12 +69,19 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
 
     private async Task<bool> DecideAsync(IGroupDirectory groups, IRaftGroup placement, PlacementState state)
     {
-        var overview = new ClusterOverview(state, Measure(state), host.Time.GetUtcNow(), options);
+        var (time, hasKeys) = (host.Time.GetUtcNow(), RegionReplicas.HasKeys(state, groups));
+        var overview = new ClusterOverview(state, Measure(state, _heardForKeys, hasKeys), time, options);
+        var queue = state.HasQueue
+            ? new ClusterOverview(state, Measure(state, _heard, needsLibrary: false), time, options, isQueue: true)
+            : null;
         var isRescue = state.Rescue > 0
             || state.RecoveryGeneration != placement.Status.Configuration.RecoveryGeneration;
-        string[] warnings = isRescue
-            ? _obstacle
-            : [.. RegionReplicas.ProblemsOf(state, state.Stores.Keys), .. PlacementWarnings.Find(overview)];
+        string[] warnings = isRescue ? _obstacle :
+        [
+            .. hasKeys ? RegionReplicas.ProblemsOf(state, state.Stores.Keys) : [],
+            .. PlacementWarnings.Find(overview),
+            .. queue is null ? [] : PlacementWarnings.Find(queue),
+        ];
         var down = PlacementWarnings.FindDown(overview);
         if (!warnings.SequenceEqual(state.Warnings)
             || state.Stores.Any(pair => pair.Value.IsDown != down.Contains(pair.Key)))
@@ -91,9 +99,14 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
         {
             await new RegionRescue(host, groups, placement, _client, term).RunAsync().ConfigureAwait(false);
         }
-        else if (PlacementScheduler.FindNext(overview) is { } decision)
+        else if (PlacementScheduler.FindNext(overview, queue) is { } decision)
         {
             await _client.ProposeAsync(decision, term.Token, term.Ended).ConfigureAwait(false);
+        }
+        else if (queue is not null && HaveReported(state, placement.Status)
+            && QueueScheduler.FindNext(queue) is { } added)
+        {
+            await _client.ProposeAsync(added, term.Token, term.Ended).ConfigureAwait(false);
         }
         else
         {
@@ -102,6 +115,11 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
 
         return true;
     }
+
+    // Otherwise a new queue region would count as complete with fewer voters than the cluster can give it.
+    private static bool HaveReported(PlacementState state, GroupStatus status) => status.Configuration.Members.ToArray()
+        .Where(member => status.Configuration.IsVoter(member.Replica))
+        .All(member => state.Stores.ContainsKey(member.Store.Value));
 
     // The members of the placement group are the stores of the cluster. A store reports only after it has joined.
     private static ulong? FindRemoved(PlacementState state, GroupStatus status)
@@ -121,7 +139,7 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
             store => !store.IsRemoved && !members.Contains(store.Report.Store))?.Report.Store;
     }
 
-    private Dictionary<ulong, TimeSpan> Measure(PlacementState state)
+    private Dictionary<ulong, TimeSpan> Measure(PlacementState state, Dictionary<ulong, long> heard, bool needsLibrary)
     {
         var silence = new Dictionary<ulong, TimeSpan>();
         foreach (var store in state.Stores.Keys)
@@ -130,11 +148,11 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
                 || host.Transport?.IsConnected(new StoreId(store)) == true;
 
             // A store whose replicas are stopped is of no more use than one that does not answer.
-            var isWorking = isConnected && state.Stores[store].Report.Problem is null;
-            if (isWorking || !_heard.TryGetValue(store, out var since))
+            var isWorking = isConnected && (!needsLibrary || state.Stores[store].Report.Problem is null);
+            if (isWorking || !heard.TryGetValue(store, out var since))
             {
                 since = host.Time.GetTimestamp();
-                _heard[store] = since;
+                heard[store] = since;
             }
 
             silence[store] = host.Time.GetElapsedTime(since);

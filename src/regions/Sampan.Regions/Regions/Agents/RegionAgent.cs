@@ -107,7 +107,7 @@ internal sealed class RegionAgent
         var isRegular = _reporter.MaybeMeasure();
         await ReportAsync(state, led, isRegular, stopping).ConfigureAwait(false);
         var generation = placement.Status.Configuration.RecoveryGeneration;
-        var hasCreated = await CreateAndDeleteAsync(state, generation, stopping).ConfigureAwait(false);
+        var isCreating = await CreateAndDeleteAsync(state, generation, led, stopping).ConfigureAwait(false);
 
         // After a recovery, the regions are at different points in time. No keys move until that is repaired.
         foreach (var region in generation == state.RecoveryGeneration ? led : [])
@@ -132,7 +132,7 @@ internal sealed class RegionAgent
 
         var hasGoals = state.Rescue > 0
             || state.Regions.Values.Any(region => region.Goal is not null || region.Creator != 0);
-        return hasCreated ? _creationInterval : hasGoals ? _interval : _idleInterval;
+        return isCreating ? _creationInterval : hasGoals ? _interval : _idleInterval;
     }
 
     private List<ulong> FindLed() =>
@@ -151,30 +151,30 @@ internal sealed class RegionAgent
         }
     }
 
-    // A new region begins with this store as its only voter, which leads after one sync. Returns whether one began.
-    private async Task<bool> CreateAndDeleteAsync(PlacementState state, ulong generation, CancellationToken stopping)
+    // A new region begins with this store as its only voter, which leads after one sync. Returns whether one is about
+    // to lead.
+    private async Task<bool> CreateAndDeleteAsync(
+        PlacementState state, ulong generation, List<ulong> led, CancellationToken stopping)
     {
         if (_host is not { Store.Identity: { } self, Groups: { } groups })
         {
             return false;
         }
 
-        var hasCreated = false;
-        foreach (var region in state.FindRegionsToCreate(self.Store.Value, self.Incarnation.ToString()))
-        {
-            hasCreated |= !groups.TryGet(RegionNumber.ToGroup(region), out _);
-            var alone = StoreHost.VotersOn([self.Store.Value]);
-            var first = new Configuration(
-                [.. alone.Voters], [], [], [], autoLeave: false, [.. alone.Members], generation);
-            await groups.CreateAsync(RegionNumber.ToGroup(region), first, stopping).ConfigureAwait(false);
-        }
+        var alone = StoreHost.VotersOn([self.Store.Value]);
+        var first = new Configuration([.. alone.Voters], [], [], [], autoLeave: false, [.. alone.Members], generation);
+        var created = state.FindRegionsToCreate(self.Store.Value, self.Incarnation.ToString()).Except(led)
+            .Select(RegionNumber.ToGroup).ToArray();
+        await Task.WhenAll(created.Select(group => groups.CreateAsync(group, first, stopping).AsTask()))
+            .ConfigureAwait(false);
 
         foreach (var lost in state.LostRegions.Select(RegionNumber.ToGroup).Where(group => groups.TryGet(group, out _)))
         {
             await groups.AbandonAsync(lost, stopping).ConfigureAwait(false);
         }
 
-        return hasCreated;
+        return created.Any(group => groups.TryGet(group, out var found)
+            && found.Status is { Failure: null, Configuration.Voters.Length: 1 });
     }
 
     private async Task WorkAsync(ulong region, PlacementState state, CancellationToken stopping)
@@ -252,7 +252,7 @@ internal sealed class RegionAgent
 
                 return true;
             case StepKind.Reached:
-                if (goal?.Kind == GoalKind.Leader)
+                if (goal?.Kind == GoalKind.Leader && !RegionNumber.IsQueue(region))
                 {
                     // This waits until the log is applied. An earlier report can have an old version, and be ignored.
                     await _mover.EndAsync(group, stopping).ConfigureAwait(false);

@@ -70,8 +70,24 @@ internal sealed class RegionReporter
     public PresentRegion? Find(ulong region, byte[]? middleKey = null)
     {
         var group = RegionNumber.ToGroup(region);
-        return _host.Groups?.TryGet(group, out var found) == true && _regions.Machines.Find(group) is { } machine
-            && machine.Report is var report
+        if (_host.Groups?.TryGet(group, out var found) != true || found is null)
+        {
+            return null;
+        }
+
+        if (RegionNumber.IsQueue(region))
+        {
+            return new PresentRegion
+            {
+                Region = region,
+                Store = Store.Value,
+                Members = found.Status.Configuration,
+                Range = null,
+                Bytes = _regions.Queue.SizeOf(group),
+            };
+        }
+
+        return _regions.Machines.Find(group) is { } machine && machine.Report is var report
             ? new PresentRegion
             {
                 Region = region,
@@ -98,7 +114,7 @@ internal sealed class RegionReporter
     /// <param name="isRegular">Whether the report may contain changed measurements.</param>
     public Report? Next(PlacementState state, IReadOnlyCollection<ulong> led, bool isRegular)
     {
-        var store = DescribeStore();
+        var store = DescribeStore(state);
         var known = state.Stores.GetValueOrDefault(store.Store)?.Report;
         var changed = new List<ReportedRegion>();
         foreach (var region in led)
@@ -112,7 +128,8 @@ internal sealed class RegionReporter
         }
 
         var isNew = known is null || !string.Equals(known.Incarnation, store.Incarnation, StringComparison.Ordinal)
-            || !string.Equals(known.Problem, store.Problem, StringComparison.Ordinal);
+            || !string.Equals(known.Problem, store.Problem, StringComparison.Ordinal)
+            || known.HasKafkaAddress != store.HasKafkaAddress;
         return changed.Count > 0 || isNew || (isRegular && store.IsWorthReporting(known))
             ? new Report { Store = store, Regions = [.. changed] }
             : null;
@@ -123,10 +140,14 @@ internal sealed class RegionReporter
     private ReportedRegion? Describe(ulong region, PlacementState state, bool isMeasured)
     {
         var group = RegionNumber.ToGroup(region);
-        if (_host.Groups is not { } groups || !groups.TryGet(group, out var found)
-            || _regions.Machines.Find(group) is not { } machine)
+        if (_host.Groups is not { } groups || !groups.TryGet(group, out var found))
         {
             return null;
+        }
+
+        if (_regions.Machines.Find(group) is not { } machine)
+        {
+            return RegionNumber.IsQueue(region) ? DescribeQueueRegion(found, state) : null;
         }
 
         var (status, report) = (found.Status, machine.Report);
@@ -150,6 +171,28 @@ internal sealed class RegionReporter
         };
     }
 
+    private ReportedRegion? DescribeQueueRegion(IRaftGroup group, PlacementState state)
+    {
+        // The voters of a configuration that is joint or not committed could let the region get partitions too early.
+        var status = group.Status;
+        if (status.Configuration.IsJoint || !status.IsConfigurationCommitted)
+        {
+            return null;
+        }
+
+        var members = MemberStores.Of(status.Configuration, state);
+        return new ReportedRegion
+        {
+            Region = RegionNumber.Of(group.Id),
+            Term = status.Term,
+            Version = status.Configuration.RecoveryGeneration,
+            Leader = Store.Value,
+            Voters = members.Voters,
+            Learners = members.Learners,
+            Bytes = _regions.Queue.SizeOf(group.Id),
+        };
+    }
+
     // An import also writes ascending keys, but may do so before the end. A split there would not relieve the region.
     private bool IsNearEnd(GroupId group, KeyRange? range, byte[]? key) =>
         key is not null && range is { } keys && keys.Contains(key)
@@ -160,7 +203,7 @@ internal sealed class RegionReporter
     private long SizeOf(GroupId group, KeyRange? range) =>
         range is { } keys ? _regions.Database.EstimateBytes(new RegionKeys(group).Range(keys)) : 0;
 
-    private ReportedStore DescribeStore()
+    private ReportedStore DescribeStore(PlacementState state)
     {
         var disk = DiskUsage.Read(_regions.Database.DataPath);
         return new ReportedStore
@@ -170,6 +213,7 @@ internal sealed class RegionReporter
             Name = _options.StoreName,
             Zone = _options.Zone,
             Problem = _regions.Problem,
+            HasKafkaAddress = state.HasQueue ? _regions.Queue.HasKafkaAddress : null,
             TotalBytes = disk.TotalBytes,
             FreeBytes = disk.FreeBytes,
             Release = typeof(RegionReporter).Assembly.GetName().Version?.ToString(3) ?? string.Empty,

@@ -17,7 +17,7 @@ namespace Sampan.Regions.Agents;
 
 /// <summary>
 /// Executes <see cref="RescueSteps"/> on the placement leader. After a <see cref="RaftException"/>, the caller begins
-/// again with a new object.
+/// again with a new object. It neither reads nor changes queue regions.
 /// </summary>
 internal sealed class RegionRescue(
     StoreHost host, IGroupDirectory groups, IRaftGroup placement, CommandClient<PlacementState> client, LeaderTerm term)
@@ -54,7 +54,11 @@ internal sealed class RegionRescue(
 
         var claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
         var recovered = isRecovery ? ++_version : 0;
-        while (RescueSteps.FindNext(claims, recovered) is var step && (step is not null || !AreReported(claims)))
+
+        // A cluster that only uses the message queue gets no region of keys.
+        var hasKeys = claims.Count > 0 || RegionReplicas.HasKeys(_state, groups);
+        while (hasKeys
+            && RescueSteps.FindNext(claims, recovered) is var step && (step is not null || !AreReported(claims)))
         {
             await (step switch
             {
@@ -65,7 +69,7 @@ internal sealed class RegionRescue(
             claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
         }
 
-        ulong[] lost = [.. _found.Where(found => found.Value?.IsLost != false).Select(found => found.Key)];
+        ulong[] lost = [.. _found.Where(found => hasKeys && found.Value?.IsLost != false).Select(one => one.Key)];
         await ProposeAsync(new EndRescue(lost, _cluster.RecoveryGeneration, recovered)).ConfigureAwait(false);
     }
 
@@ -108,7 +112,8 @@ internal sealed class RegionRescue(
     private async Task FindReplicasAsync(StoreId[] stores)
     {
         var all = _state.Regions.Keys.Union(groups.List().Select(group => RegionNumber.Of(group.Id)))
-            .Append(RegionNumber.First).Except([0UL, .. _state.LostRegions, .. _found.Keys]).ToArray();
+            .Append(RegionNumber.First).Except([0UL, .. _state.LostRegions, .. _found.Keys])
+            .Where(region => !RegionNumber.IsQueue(region)).ToArray();
         foreach (var region in all)
         {
             var known = _state.Regions.GetValueOrDefault(region);
@@ -172,7 +177,7 @@ internal sealed class RegionRescue(
     private async Task CopyAsync(RescueStep.Copy step)
     {
         // A region that is being created, or that moves keys, cannot get any yet.
-        if (step.Region is null ? _state.Regions.Values.Any(region => region.Creator == Self.Value)
+        if (step.Region is null ? _state.Regions.Values.Any(IsCreatedHere)
             : step.Region.Report.Move is not null)
         {
             await Task.Delay(_interval, host.Time, term.Ended).ConfigureAwait(false);
@@ -199,6 +204,9 @@ internal sealed class RegionRescue(
             rest = result.Outcome is { IsMoved: true } end && end.Move == copy.Version ? keys.Without(chunk) : null;
         }
     }
+
+    private bool IsCreatedHere(KnownRegion region) =>
+        region.Creator == Self.Value && !RegionNumber.IsQueue(region.Region);
 
     private RaftException Unreadable(StoreId store) => new(
         RaftErrorCode.ReadFailed, RequestOutcome.NotApplied, $"{_state.NameOf(store.Value)} runs another release");
