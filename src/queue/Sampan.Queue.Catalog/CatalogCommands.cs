@@ -15,5 +15,10 @@ internal static class CatalogCommands
         .Command<AddPartitions>("add-partitions")
         .Command<ChangeSettings>("change-settings")
         .Command<DeleteTopic>("delete-topic")
-        .Query<ListTopics>("list-topics");
+        .Command<SaveMembership>("save-membership")
+        .Command<CommitOffsets>("commit-offsets")
+        .Command<DeleteOffsets>("delete-offsets")
+        .Command<DeleteConsumerGroup>("delete-consumer-group")
+        .Query<ListTopics>("list-topics")
+        .Query<ListConsumerGroups>("list-consumer-groups");
 }

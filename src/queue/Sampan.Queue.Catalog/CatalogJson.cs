@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Catalog.Queries;
 
 namespace Sampan.Queue.Catalog;
@@ -16,4 +17,13 @@ namespace Sampan.Queue.Catalog;
 [JsonSerializable(typeof(TopicResult))]
 [JsonSerializable(typeof(ListTopics))]
 [JsonSerializable(typeof(Topic[]))]
+[JsonSerializable(typeof(SaveMembership))]
+[JsonSerializable(typeof(CommitOffsets))]
+[JsonSerializable(typeof(ConsumerError[]))]
+[JsonSerializable(typeof(DeleteOffsets))]
+[JsonSerializable(typeof(OffsetDeletion))]
+[JsonSerializable(typeof(DeleteConsumerGroup))]
+[JsonSerializable(typeof(GroupDeletion))]
+[JsonSerializable(typeof(ListConsumerGroups))]
+[JsonSerializable(typeof(ConsumerGroupSummary[]))]
 internal sealed partial class CatalogJson : JsonSerializerContext;

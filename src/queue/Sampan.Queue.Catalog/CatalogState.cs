@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Sampan.Queue.Catalog.Consumers;
 
 namespace Sampan.Queue.Catalog;
 
@@ -32,6 +33,9 @@ internal sealed class CatalogState
     /// <summary>The topics, by name.</summary>
     [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
     public SortedDictionary<string, Topic> Topics { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The consumer groups with their offsets.</summary>
+    public ConsumerGroupTable Consumers { get; set; } = new();
 
     /// <summary>Rises whenever a member or a topic changes.</summary>
     public long Version { get; set; }

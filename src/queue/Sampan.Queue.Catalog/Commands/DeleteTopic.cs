@@ -17,6 +17,7 @@ internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogS
         }
 
         state.Topics.Remove(Name);
+        state.Consumers.RemoveTopic(Name);
         state.Version++;
         return TopicResult.Done(topic);
     }

@@ -1,0 +1,151 @@
+using System.Globalization;
+using Sampan.Base;
+using Sampan.Queue.Catalog.Commands;
+
+namespace Sampan.Queue.Catalog.Consumers;
+
+/// <summary>
+/// Coordinates all consumer groups during one term of the catalog's leader. Requests and instants go in; answers and
+/// commands come out in <see cref="Output"/>. Sessions and unfinished rebalances exist only here. One caller at a time.
+/// </summary>
+internal sealed class ConsumerCoordinator
+{
+    private const int IdPrefixLengthMax = 48;
+
+    // Empty groups stay until the catalog has deleted them, so that their generations and revisions continue.
+    private readonly SortedDictionary<string, LiveGroup> _groups = new(StringComparer.Ordinal);
+    private readonly ulong _run;
+    private long _lastId;
+    private long _bytes;
+
+    /// <summary>Continues with the memberships that the catalog has stored.</summary>
+    /// <param name="stored">The result of <see cref="CopyMemberships"/>, after all commands of earlier terms.</param>
+    /// <param name="run">A number that no other coordinator has had. It is a part of each new member ID.</param>
+    /// <param name="now">The present instant.</param>
+    public ConsumerCoordinator(IEnumerable<KeyValuePair<string, Membership>> stored, ulong run, Instant now)
+    {
+        _run = run;
+        foreach (var (name, membership) in stored)
+        {
+            _groups.Add(name, new LiveGroup(name, membership, Output, now));
+        }
+
+        _bytes = _groups.Values.Sum(group => group.Bytes);
+    }
+
+    /// <summary>What the host has to do.</summary>
+    public CoordinatorOutput Output { get; } = new();
+
+    private long FreeBytes => ConsumerLimits.AllGroupsBytesMax - _bytes;
+
+    /// <summary>Copies what a new coordinator needs, on the thread that applies commands.</summary>
+    public static KeyValuePair<string, Membership>[] CopyMemberships(CatalogState state) =>
+        [.. state.Consumers.Groups.Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Membership))];
+
+    /// <summary>Handles JoinGroup. The answer comes when all members have joined, or the rebalance times out.</summary>
+    public void Join(long ticket, JoinRequest request, Instant now)
+    {
+        if (CheckJoin(request) is var error and not ConsumerError.None)
+        {
+            Output.Answers.Add(new ConsumerAnswer(ticket, error) { MemberId = request.Consumer.Id });
+            return;
+        }
+
+        _groups.TryAdd(request.Group, new LiveGroup(request.Group, Membership.None, Output, now));
+        var client = string.Concat(request.Consumer.ClientId
+            .Where(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '.' or '_')
+            .Take(IdPrefixLengthMax));
+        var id = string.Create(CultureInfo.InvariantCulture, $"{client}-{_run:x}-{++_lastId}");
+        Change(request.Group, ticket, group => group.Join(ticket, request, id, FreeBytes, now));
+    }
+
+    /// <summary>Handles SyncGroup. The answer comes when the catalog has stored the assignments.</summary>
+    public void Sync(long ticket, SyncRequest request, Instant now) =>
+        Change(request.Member.Group, ticket, group => group.Sync(ticket, request, FreeBytes, now));
+
+    /// <summary>Handles LeaveGroup for one member, of any generation.</summary>
+    public void Leave(long ticket, MemberClaim member, Instant now) =>
+        Change(member.Group, ticket, group => group.Leave(ticket, member, now));
+
+    /// <summary>Handles Heartbeat.</summary>
+    public ConsumerError Heartbeat(MemberClaim member, Instant now) =>
+        _groups.GetValueOrDefault(member.Group)?.Heartbeat(member, now) ?? ConsumerError.UnknownMemberId;
+
+    /// <summary>Decides whether the host may propose <see cref="CommitOffsets"/> for a caller.</summary>
+    public ConsumerError CheckCommit(MemberClaim member, Instant now) =>
+        _groups.GetValueOrDefault(member.Group)?.CheckCommit(member, now)
+        ?? (member.Generation < 0 ? ConsumerError.None : ConsumerError.UnknownMemberId);
+
+    /// <summary>Returns the phase of a consumer group. An unknown group is empty.</summary>
+    public GroupPhase GetPhase(string name) => _groups.GetValueOrDefault(name)?.Phase ?? GroupPhase.Empty;
+
+    /// <summary>Returns the present members of a consumer group, or null if it is empty or unknown.</summary>
+    public Membership? FindMembers(string name) =>
+        GetPhase(name) == GroupPhase.Empty ? null : _groups[name].ToMembership();
+
+    /// <summary>Returns the names of the consumer groups that are not empty.</summary>
+    public string[] ListActive() =>
+        [.. _groups.Where(pair => pair.Value.Phase != GroupPhase.Empty).Select(pair => pair.Key)];
+
+    /// <summary>Lets sessions and rebalances time out. The host calls it several times a second.</summary>
+    public void Tick(Instant now)
+    {
+        foreach (var (name, group) in _groups.Where(pair => !pair.Value.IsIdle).ToArray())
+        {
+            Change(name, group, live => live.Tick(now));
+        }
+    }
+
+    /// <summary>Whether a command whose proposal failed must be proposed again, because none has replaced it.</summary>
+    public bool IsLatest(SaveMembership save) =>
+        _groups.GetValueOrDefault(save.Group)?.Revision == save.Membership.Revision;
+
+    /// <summary>Reports that a command of <see cref="CoordinatorOutput.Saves"/> was applied.</summary>
+    public void Saved(SaveMembership save, Instant now) =>
+        _groups.GetValueOrDefault(save.Group)?.Saved(save.Membership.Revision, now);
+
+    /// <summary>Forgets a consumer group that the catalog deleted, unless it was used again since.</summary>
+    public void Forget(string name, long revision)
+    {
+        if (_groups.GetValueOrDefault(name) is { IsIdle: true } group && group.Revision == revision)
+        {
+            _groups.Remove(name);
+        }
+    }
+
+    private ConsumerError CheckJoin(JoinRequest request) => request.Consumer switch
+    {
+        _ when !ConsumerLimits.IsValidName(request.Group) => ConsumerError.InvalidGroupId,
+        { SessionTimeoutMs: < ConsumerLimits.SessionTimeoutMsMin or > ConsumerLimits.SessionTimeoutMsMax } =>
+            ConsumerError.InvalidSessionTimeout,
+        { Protocols: var protocols } when protocols.Length > ConsumerLimits.ProtocolsMax
+            || !ConsumerLimits.IsValidName(request.ProtocolType)
+            || !protocols.All(protocol => ConsumerLimits.IsValidName(protocol.Name)) =>
+            ConsumerError.InconsistentGroupProtocol,
+        _ when _groups.Count >= ConsumerLimits.GroupsMax && !_groups.ContainsKey(request.Group) =>
+            ConsumerError.GroupMaxSizeReached,
+        _ => ConsumerError.None,
+    };
+
+    private void Change(string name, long ticket, Action<LiveGroup> change)
+    {
+        if (_groups.TryGetValue(name, out var group))
+        {
+            Change(name, group, change);
+        }
+        else
+        {
+            Output.Answers.Add(new ConsumerAnswer(ticket, ConsumerError.UnknownMemberId));
+        }
+    }
+
+    private void Change(string name, LiveGroup group, Action<LiveGroup> change)
+    {
+        var before = group.Bytes;
+        change(group);
+        _bytes += group.Bytes - before;
+
+        // A group that never had a member is not in the catalog, so no deletion would remove it here.
+        Forget(name, revision: 0);
+    }
+}
