@@ -28,9 +28,15 @@ namespace Sampan.MultiRaft.Abstractions;
 public interface IAttachedFiles
 {
     /// <summary>
+    /// Whether the snapshots of a group can have attached files. The other methods are called only for such groups,
+    /// and a receiver keeps the own files of their snapshots in memory during the transfer.
+    /// </summary>
+    bool HasAttached(GroupId group) => true;
+
+    /// <summary>
     /// On the sender, before a snapshot is offered: keeps its attached files from being deleted until the result is
-    /// disposed. Returns null if the group has no attached files. Throws <see cref="StorageDamagedException"/> if one
-    /// of them was deleted after the snapshot was taken.
+    /// disposed. Returns null if it has none. Throws <see cref="StorageDamagedException"/> if one of them
+    /// was deleted after the snapshot was taken.
     /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="snapshot">The snapshot's own files. Valid only during the call.</param>
@@ -38,7 +44,7 @@ public interface IAttachedFiles
 
     /// <summary>
     /// On the receiver, when the snapshot's own files have arrived: starts to complete its attached files. Returns null
-    /// if the group has none.
+    /// if it has none.
     /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="snapshot">The snapshot's own files. Valid only during the call.</param>

@@ -21,6 +21,7 @@ public sealed class StoreMessage
     public uint ProtocolMin => Kind switch
     {
         StoreMessageKind.Query or StoreMessageKind.QueryAnswer => Handshake.QueryProtocol,
+        _ when Snapshot is { Kind: SnapshotFrameKind.Request } => Handshake.AttachedProtocol,
         StoreMessageKind.Heartbeat => Handshake.HeartbeatProtocol,
         _ when Raft is { IsHibernation: true } => Handshake.HeartbeatProtocol,
         StoreMessageKind.Control or StoreMessageKind.ControlAnswer => Handshake.AddressProtocol,

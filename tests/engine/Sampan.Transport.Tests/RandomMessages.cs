@@ -108,7 +108,7 @@ internal static class RandomMessages
 
     private static SnapshotFrame Snapshot(Prng prng)
     {
-        var kind = (SnapshotFrameKind)(1 + prng.NextBelow(5));
+        var kind = (SnapshotFrameKind)(1 + prng.NextBelow(6));
         return new SnapshotFrame
         {
             Kind = kind,
@@ -120,6 +120,9 @@ internal static class RandomMessages
             OffsetBytes = kind == SnapshotFrameKind.Chunk ? prng.NextBelow(int.MaxValue) : 0,
             Bytes = kind == SnapshotFrameKind.Chunk ? Bytes(prng) : default,
             CreditBytes = kind == SnapshotFrameKind.Credit ? prng.NextBelow(int.MaxValue) : 0,
+            Range = kind == SnapshotFrameKind.Request
+                ? new AttachedRange("7-0-64", prng.NextBelow(int.MaxValue), prng.NextBelow(int.MaxValue))
+                : default,
             Reason = kind == SnapshotFrameKind.Abort ? "für später" : string.Empty,
         };
     }

@@ -150,6 +150,30 @@ public sealed class StoreMessageCodecTests
         Assert.Equal(["add", "é"], read.Introduction?.Commands[0].Names);
     }
 
+    /// <summary>The bytes of version 9, as docs/internals/wire-format.md describes them.</summary>
+    [Fact]
+    public void From_version_9_the_receiver_of_a_snapshot_requests_attached_files()
+    {
+        var range = new AttachedRange("7-0", 3, 4);
+        var request = StoreMessage.Of(new SnapshotFrame
+        {
+            Kind = SnapshotFrameKind.Request,
+            Group = new GroupId(1),
+            Transfer = 2,
+            Range = range,
+        });
+        var bytes = Convert.FromHexString(
+            "0406" + "0100000000000000" + "0200000000000000" + "0300000000000000" + "0400000000000000"
+            + "03000000372D30");
+        var writer = new WireWriter();
+        StoreMessageCodec.Write(writer, request, protocol: 9);
+        Assert.Equal(bytes, writer.Written.ToArray());
+        Assert.True(StoreMessageCodec.TryRead(bytes, kept: null, out var read, protocol: 9));
+        Assert.Equal(range, read.Snapshot?.Range);
+        Assert.Equal(9u, request.ProtocolMin);
+        Assert.False(StoreMessageCodec.TryRead(bytes, kept: null, out _, protocol: 8));
+    }
+
     [Fact]
     public void Random_bytes_are_refused_without_an_exception() =>
         Prop.ForAll(ArbMap.Default.ArbFor<byte[]>(), bytes =>

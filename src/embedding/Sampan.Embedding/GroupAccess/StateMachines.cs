@@ -4,7 +4,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.GroupAccess;
 
 /// <summary>Creates the state machine of each group as the program declared it.</summary>
-internal sealed class StateMachines(SampanGroups groups) : IStateMachineFactory, ICommandCatalog
+internal sealed class StateMachines(SampanGroups groups) : IStateMachineFactory, ICommandCatalog, IAttachedFiles
 {
     /// <inheritdoc/>
     public IReadOnlyList<CommandNames> Known => [.. groups.Ranges.SelectMany(range => range.Known)];
@@ -20,4 +20,17 @@ internal sealed class StateMachines(SampanGroups groups) : IStateMachineFactory,
 
     /// <inheritdoc/>
     public void Delete(GroupId group) => groups.Find(group)?.Machines.Delete(group);
+
+    /// <inheritdoc/>
+    public bool HasAttached(GroupId group) => AttachedOf(group)?.HasAttached(group) == true;
+
+    /// <inheritdoc/>
+    public IAttachedSource? OpenAttached(GroupId group, ISnapshotSource snapshot) =>
+        AttachedOf(group)?.OpenAttached(group, snapshot);
+
+    /// <inheritdoc/>
+    public IAttachedSink? ReceiveAttached(GroupId group, ISnapshotSource snapshot) =>
+        AttachedOf(group)?.ReceiveAttached(group, snapshot);
+
+    private IAttachedFiles? AttachedOf(GroupId group) => groups.Find(group)?.Machines as IAttachedFiles;
 }

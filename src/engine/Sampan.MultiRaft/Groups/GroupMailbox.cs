@@ -259,7 +259,8 @@ internal sealed class GroupMailbox
     private static bool IsAnswer(StoreMessage message) => message.Forward is { IsAnswer: true }
         || message.Snapshot is
         {
-            Kind: SnapshotFrameKind.Credit or SnapshotFrameKind.Done or SnapshotFrameKind.Abort,
+            Kind: SnapshotFrameKind.Credit or SnapshotFrameKind.Done or SnapshotFrameKind.Abort
+                or SnapshotFrameKind.Request,
         };
 
     private void Defer(IWorkerHandle handle, StoreRecord record) => handle.Deliver(() => Put(record));

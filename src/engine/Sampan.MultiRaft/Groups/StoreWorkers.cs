@@ -27,8 +27,7 @@ internal sealed class StoreWorkers
         ProposalStages = new ProposalClock(dependencies.Observer, Clock);
         LogWriter = new LogWriter(options, dependencies.Log, dependencies.Transport, Clock);
         LogReader = new LogReader(dependencies.Log);
-        SnapshotWorker = new SnapshotWorker(
-            options, dependencies.Snapshots, dependencies.Transport, dependencies.Completions, LogWriter, Clock);
+        SnapshotWorker = new SnapshotWorker(options, dependencies, LogWriter, Clock);
         ApplyWorker Make(string name, TimeSpan delay = default) =>
             new(name, options, dependencies, Clock, ProposalStages, SnapshotWorker, threads.ApplySlice)
             {

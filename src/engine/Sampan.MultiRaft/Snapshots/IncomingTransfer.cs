@@ -41,4 +41,19 @@ internal sealed class IncomingTransfer
 
     /// <summary>Received bytes of that file.</summary>
     public long OffsetBytes { get; set; }
+
+    /// <summary>The snapshot's own files while they arrive, if it can have attached files; otherwise null.</summary>
+    public ReceivedFiles? Own { get; set; }
+
+    /// <summary>Where its attached files are written; null until its own files are complete.</summary>
+    public IAttachedSink? Attached { get; set; }
+
+    /// <summary>The part of the requested range that has not arrived. Empty while none is requested.</summary>
+    public AttachedRange Missing { get; set; }
+
+    /// <summary>Whether the next missing range must be found.</summary>
+    public bool IsChecking => Attached is not null && Missing.LengthBytes == 0;
+
+    /// <summary>When the sender is told next that the transfer goes on, while files are checked.</summary>
+    public Instant ReportDue { get; set; }
 }

@@ -31,6 +31,12 @@ internal sealed class OutgoingTransfer
     /// <summary>The snapshot; null before it was offered, and after its end.</summary>
     public ISnapshotSource? Source { get; set; }
 
+    /// <summary>Its attached files, while <see cref="Source"/> is open; null if it has none.</summary>
+    public IAttachedSource? Attached { get; set; }
+
+    /// <summary>The part of the requested range of an attached file that was not sent yet.</summary>
+    public AttachedRange Requested { get; set; }
+
     /// <summary>The connection by which the receiver answered; null before its first answer.</summary>
     public StoreConnection? Over { get; set; }
 
@@ -43,7 +49,7 @@ internal sealed class OutgoingTransfer
     /// <summary>Whether it ended because its snapshot is unreadable.</summary>
     public bool IsUnreadable { get; set; }
 
-    /// <summary>The file that is being sent.</summary>
+    /// <summary>The file that is being sent; the number of own files when all of them are sent.</summary>
     public int File { get; set; }
 
     /// <summary>Sent bytes of that file.</summary>
@@ -53,5 +59,6 @@ internal sealed class OutgoingTransfer
     public int WindowBytes { get; set; }
 
     /// <summary>Whether bytes remain and may be sent now.</summary>
-    public bool MaySend => Source is not null && File < Source.Files.Count && WindowBytes > 0;
+    public bool MaySend =>
+        Source is not null && (File < Source.Files.Count || Requested.LengthBytes > 0) && WindowBytes > 0;
 }

@@ -7,9 +7,14 @@ namespace Sampan.MultiRaft.Snapshots;
 
 /// <summary>
 /// Receives snapshots: one at a time per group, where a newer offer replaces an older one, and a limited number per
-/// store. The transfers from one store share its window equally. An incomplete transfer leaves no files. Snapshot
-/// worker only.
+/// store. The transfers from one store share its window equally. An incomplete transfer leaves no snapshot.
+/// Snapshot worker only.
 /// </summary>
+/// <remarks>
+/// Attached files (I-97): 1. The snapshot's own files arrive. 2. The factory names one missing range after the other,
+/// and writes what the sender returns. 3. When the factory has checked and synced all files, the snapshot is committed.
+/// 4. Only then does the core see it, and the sender gets the acknowledgment.
+/// </remarks>
 internal sealed class SnapshotReceiver
 {
     // Complete snapshots that wait for the state machine. Beyond this, the group accepts no further ones.
@@ -17,6 +22,7 @@ internal sealed class SnapshotReceiver
 
     private readonly StoreOptions _options;
     private readonly ISnapshotStorage _storage;
+    private readonly IAttachedFiles? _attached;
     private readonly TransferFrames _frames;
     private readonly MonotonicClock _clock;
     private readonly SnapshotRegister _register;
@@ -27,12 +33,14 @@ internal sealed class SnapshotReceiver
     public SnapshotReceiver(
         StoreOptions options,
         ISnapshotStorage storage,
+        IAttachedFiles? attached,
         TransferFrames frames,
         MonotonicClock clock,
         SnapshotRegister register)
     {
         _options = options;
         _storage = storage;
+        _attached = attached;
         _frames = frames;
         _clock = clock;
         _register = register;
@@ -106,16 +114,29 @@ internal sealed class SnapshotReceiver
         }
     }
 
-    /// <summary>Ends transfers that timed out.</summary>
-    public void Run()
+    /// <summary>
+    /// Ends transfers that timed out, and continues the checks of attached files; returns whether more can be checked at
+    /// once. Throws <see cref="StorageFullException"/> as <see cref="Take"/> does.
+    /// </summary>
+    public bool Run()
     {
         // The waiting frames were processed before, so a pause of this process does not count as silence of the
         // senders.
         var now = _clock.Now;
-        foreach (var transfer in _transfers.Values.Where(transfer => transfer.Due <= now).ToArray())
+        foreach (var transfer in _transfers.Values.Where(transfer => transfer.IsChecking || transfer.Due <= now)
+            .ToArray())
         {
-            GiveUp(transfer, "its sender sent nothing for too long");
+            if (transfer.IsChecking)
+            {
+                TakePart(transfer, () => RequestNext(transfer));
+            }
+            else
+            {
+                GiveUp(transfer, "its sender sent nothing for too long");
+            }
         }
+
+        return _transfers.Values.Any(static transfer => transfer.IsChecking);
     }
 
     /// <summary>When the next transfer times out.</summary>
@@ -138,6 +159,7 @@ internal sealed class SnapshotReceiver
     {
         foreach (var transfer in _transfers.Values)
         {
+            held.Release(transfer.Attached);
             held.Release(transfer.Sink);
         }
 
@@ -163,11 +185,13 @@ internal sealed class SnapshotReceiver
             GiveUp(older, "a newer offer replaced it");
         }
 
-        if (_register.IsHere(frame.Group, meta.Last) && _storage.HasState(frame.Group, meta.Last))
+        // Attached files are checked again, because one of them may have been damaged.
+        if (_register.IsHere(frame.Group, meta.Last) && _storage.HasState(frame.Group, meta.Last)
+            && !HasAttached(frame.Group))
         {
             // The snapshot is already complete here. It stays until the core has decided about it again.
             Complete(host, frame.Message);
-            _frames.Done(from.Store, frame);
+            _frames.Done(from.Store, frame.Group, frame.Transfer);
         }
         else if (ReasonAgainst(from, frame) is { } reason)
         {
@@ -178,6 +202,8 @@ internal sealed class SnapshotReceiver
             Begin(from, host, frame, frame.Message, meta);
         }
     }
+
+    private bool HasAttached(GroupId group) => _attached?.HasAttached(group) == true;
 
     private string? ReasonAgainst(StoreConnection from, SnapshotFrame frame)
     {
@@ -214,6 +240,9 @@ internal sealed class SnapshotReceiver
         var transfer = new IncomingTransfer(frame.Transfer, from, host, message, sink)
         {
             Due = _clock.Now.After(_timeLimit),
+            Own = HasAttached(frame.Group)
+                ? new ReceivedFiles(sink.Meta, frame.Manifest.ToArray(), sink.ExpectedFiles)
+                : null,
         };
         _transfers.Add(frame.Group, transfer);
         if (!IsSame(sink.Meta, meta))
@@ -226,27 +255,91 @@ internal sealed class SnapshotReceiver
         }
         else if (sink.ExpectedFiles.Count == 0)
         {
-            // There are no files, so the snapshot is complete.
-            TakePart(transfer, () => Finish(transfer, frame));
+            // There are no files, so all of them have arrived.
+            TakePart(transfer, () => EndOwnFiles(transfer, _options.SnapshotShareBytes));
         }
         else
         {
-            _frames.Acknowledge(from.Store, frame, _options.SnapshotShareBytes);
+            _frames.Acknowledge(transfer, _options.SnapshotShareBytes);
         }
     }
 
     private void TakeChunk(IncomingTransfer transfer, SnapshotFrame frame) => TakePart(transfer, () =>
     {
         transfer.Due = _clock.Now.After(_timeLimit);
-        if (WriteBytes(transfer, frame))
+        if (transfer.Attached is not null)
         {
-            Finish(transfer, frame);
+            WriteAttached(transfer, transfer.Attached, frame);
+            _frames.Acknowledge(transfer, frame.Bytes.Length);
+        }
+        else if (WriteBytes(transfer, frame))
+        {
+            EndOwnFiles(transfer, frame.Bytes.Length);
         }
         else
         {
-            _frames.Acknowledge(transfer.From.Store, frame, frame.Bytes.Length);
+            _frames.Acknowledge(transfer, frame.Bytes.Length);
         }
     });
+
+    private void EndOwnFiles(IncomingTransfer transfer, int creditBytes)
+    {
+        if (transfer.Own is { } own)
+        {
+            own.Validate();
+            transfer.Own = null;
+            transfer.Attached = _attached?.ReceiveAttached(transfer.Host.Group, own);
+        }
+
+        if (transfer.Attached is null)
+        {
+            Finish(transfer);
+        }
+        else
+        {
+            // Run finds the first missing range.
+            _frames.Acknowledge(transfer, creditBytes);
+        }
+    }
+
+    private void RequestNext(IncomingTransfer transfer)
+    {
+        Invariant.Holds(transfer.Attached is not null);
+        if (transfer.Attached.NextMissing() is not { } range)
+        {
+            Finish(transfer);
+            return;
+        }
+
+        var now = _clock.Now;
+        transfer.Due = now.After(_timeLimit);
+        if (range.LengthBytes > 0)
+        {
+            transfer.Missing = range;
+            _frames.Request(transfer, range);
+        }
+        else if (transfer.ReportDue <= now)
+        {
+            transfer.ReportDue = now.After(_options.ElectionTimeout / 2);
+            _frames.Acknowledge(transfer, 0);
+        }
+    }
+
+    private static void WriteAttached(IncomingTransfer transfer, IAttachedSink sink, SnapshotFrame frame)
+    {
+        var missing = transfer.Missing;
+        var count = frame.Bytes.Length;
+        if (frame.File != transfer.Sink.ExpectedFiles.Count || frame.OffsetBytes != missing.OffsetBytes
+            || count == 0 || count > missing.LengthBytes)
+        {
+            throw new StorageDamagedException(
+                $"a chunk of {count} bytes of file {frame.File} at {frame.OffsetBytes} arrived, but "
+                + $"{missing.LengthBytes} bytes of an attached file at {missing.OffsetBytes} are next");
+        }
+
+        sink.Write(missing.File, missing.OffsetBytes, frame.Bytes.Span);
+        transfer.Missing = new AttachedRange(missing.File, missing.OffsetBytes + count, missing.LengthBytes - count);
+    }
 
     // An error ends the transfer.
     private void TakePart(IncomingTransfer transfer, Action take)
@@ -288,16 +381,17 @@ internal sealed class SnapshotReceiver
         }
 
         transfer.Sink.Write(frame.Bytes.Span);
+        transfer.Own?.Append(transfer.File, frame.Bytes.Span);
         transfer.OffsetBytes += frame.Bytes.Length;
         return transfer.File == files.Count - 1 && transfer.OffsetBytes == files[^1].LengthBytes;
     }
 
-    private void Finish(IncomingTransfer transfer, SnapshotFrame frame)
+    private void Finish(IncomingTransfer transfer)
     {
         transfer.Sink.Commit();
         Drop(transfer);
         Complete(transfer.Host, transfer.Message);
-        _frames.Done(transfer.From.Store, frame);
+        _frames.Done(transfer.From.Store, transfer.Host.Group, transfer.Number);
     }
 
     /// <summary>The files of the snapshot are complete and durable, so the core's message can be processed.</summary>
@@ -317,6 +411,7 @@ internal sealed class SnapshotReceiver
     private void Drop(IncomingTransfer transfer)
     {
         _transfers.Remove(transfer.Host.Group);
+        transfer.Attached?.Dispose();
         transfer.Sink.Dispose();
     }
 

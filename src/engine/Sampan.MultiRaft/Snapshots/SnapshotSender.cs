@@ -7,8 +7,8 @@ namespace Sampan.MultiRaft.Snapshots;
 
 /// <summary>
 /// Sends snapshots to other stores: an offer, then chunks within the receiver's window. The number of transfers is
-/// limited per store and in total; transfers to one store share its window, and others wait in order. Snapshot worker
-/// only.
+/// limited per store and in total; transfers to one store share its window, and others wait in order. After the
+/// snapshot's own files, it sends the ranges of attached files that the receiver requests. Snapshot worker only.
 /// </summary>
 /// <remarks>
 /// Why no core waits forever (I-32): 1. A waiting transfer is offered when one before it ends. 2. An offered transfer
@@ -24,6 +24,7 @@ internal sealed class SnapshotSender
 
     private readonly StoreOptions _options;
     private readonly ISnapshotStorage _storage;
+    private readonly IAttachedFiles? _attached;
     private readonly TransferFrames _frames;
     private readonly MonotonicClock _clock;
     private readonly TimeSpan _timeLimit;
@@ -36,10 +37,16 @@ internal sealed class SnapshotSender
     private ulong _lastNumber;
 
     /// <summary>Creates a sender.</summary>
-    public SnapshotSender(StoreOptions options, ISnapshotStorage storage, TransferFrames frames, MonotonicClock clock)
+    public SnapshotSender(
+        StoreOptions options,
+        ISnapshotStorage storage,
+        IAttachedFiles? attached,
+        TransferFrames frames,
+        MonotonicClock clock)
     {
         _options = options;
         _storage = storage;
+        _attached = attached;
         _frames = frames;
         _clock = clock;
         _timeLimit = options.ElectionTimeout * options.SnapshotStallElectionTimeouts;
@@ -70,7 +77,7 @@ internal sealed class SnapshotSender
     /// <summary>Ends the transfers of a deleted group.</summary>
     public void EndGroup(GroupId group) => GiveUp(transfer => transfer.Host.Group == group);
 
-    /// <summary>Processes an answer of a receiver: more window, success or abort.</summary>
+    /// <summary>Processes an answer of a receiver: more window, a request, success or abort.</summary>
     public void Take(StoreConnection from, SnapshotFrame frame)
     {
         if (!_running.TryGetValue(frame.Transfer, out var transfer) || transfer.To != from.Store
@@ -89,6 +96,14 @@ internal sealed class SnapshotSender
                 var granted = Math.Clamp(frame.CreditBytes, 0, _windowBytesMax);
                 transfer.WindowBytes = Math.Min(transfer.WindowBytes + granted, _windowBytesMax);
                 ReportProgress(transfer);
+                break;
+            case SnapshotFrameKind.Request when MayRequest(transfer, frame.Range):
+                transfer.Requested = frame.Range;
+                transfer.OffsetBytes = frame.Range.OffsetBytes;
+                break;
+            case SnapshotFrameKind.Request:
+                Abort(transfer, "the receiver's request for an attached file is invalid");
+                Refuse(transfer);
                 break;
             case SnapshotFrameKind.Done:
                 End(transfer);
@@ -135,13 +150,21 @@ internal sealed class SnapshotSender
         OfferNext();
         _waiting.ForEach(ReportProgress);
         var more = false;
+        var unreadable = false;
         foreach (var transfer in _running.Values)
         {
             if (transfer.MaySend)
             {
                 SendPart(transfer);
                 more |= transfer.MaySend;
+                unreadable |= transfer.IsUnreadable;
             }
+        }
+
+        foreach (var transfer in unreadable ? _running.Values.Where(sent => sent.IsUnreadable).ToArray() : [])
+        {
+            Abort(transfer, "the sender cannot read an attached file");
+            Refuse(transfer);
         }
 
         return more;
@@ -167,6 +190,7 @@ internal sealed class SnapshotSender
     {
         foreach (var transfer in _running.Values)
         {
+            held.Release(transfer.Attached);
             held.Release(transfer.Source);
         }
 
@@ -196,11 +220,16 @@ internal sealed class SnapshotSender
         try
         {
             transfer.Source = _storage.Open(transfer.Host.Group, transfer.Message.Snapshot?.Last ?? default);
+            if (_attached?.HasAttached(transfer.Host.Group) == true)
+            {
+                transfer.Attached = _attached.OpenAttached(transfer.Host.Group, transfer.Source);
+            }
         }
         catch (StorageDamagedException)
         {
             // The snapshot was replaced while the transfer waited, and the core will request the newest one; or its
-            // files are damaged, and another one must be taken first.
+            // files are damaged or deleted, and another one must be taken first.
+            End(transfer);
             transfer.IsUnreadable = true;
             Refuse(transfer);
             return;
@@ -215,6 +244,12 @@ internal sealed class SnapshotSender
     private void SendPart(OutgoingTransfer transfer)
     {
         Invariant.Holds(transfer.Source is not null);
+        if (transfer.File == transfer.Source.Files.Count)
+        {
+            SendAttachedPart(transfer);
+            return;
+        }
+
         var file = transfer.Source.Files[transfer.File];
         var capacity = Math.Min(ChunkBytesMax, transfer.WindowBytes);
         var bytes = new byte[Math.Min(capacity, file.LengthBytes - transfer.OffsetBytes)];
@@ -228,6 +263,32 @@ internal sealed class SnapshotSender
             transfer.OffsetBytes = 0;
         }
     }
+
+    private void SendAttachedPart(OutgoingTransfer transfer)
+    {
+        Invariant.Holds(transfer.Attached is not null);
+        var range = transfer.Requested;
+        var bytes = new byte[Math.Min(Math.Min(ChunkBytesMax, transfer.WindowBytes), range.LengthBytes)];
+        try
+        {
+            transfer.Attached.Read(range.File, range.OffsetBytes, bytes);
+        }
+        catch (StorageDamagedException)
+        {
+            transfer.IsUnreadable = true;
+            return;
+        }
+
+        _frames.Chunk(transfer, bytes);
+        transfer.OffsetBytes += bytes.Length;
+        transfer.WindowBytes -= bytes.Length;
+        transfer.Requested = new AttachedRange(range.File, transfer.OffsetBytes, range.LengthBytes - bytes.Length);
+    }
+
+    // A receiver requests one range at a time, after it has the snapshot's own files.
+    private static bool MayRequest(OutgoingTransfer transfer, AttachedRange range) =>
+        transfer is { Attached: not null, Requested.LengthBytes: 0 } && transfer.File == transfer.Source?.Files.Count
+        && range is { OffsetBytes: >= 0, LengthBytes: > 0 } && range.LengthBytes <= long.MaxValue - range.OffsetBytes;
 
     // Aborts running transfers and reports it to their cores.
     private void Fail(Predicate<OutgoingTransfer> isMeant)
@@ -250,10 +311,10 @@ internal sealed class SnapshotSender
         }
     }
 
-    private void Abort(OutgoingTransfer transfer)
+    private void Abort(OutgoingTransfer transfer, string reason = Aborted)
     {
         End(transfer);
-        _frames.Abort(transfer.To, transfer.Host.Group, transfer.Number, Aborted);
+        _frames.Abort(transfer.To, transfer.Host.Group, transfer.Number, reason);
     }
 
     private void Refuse(OutgoingTransfer transfer)
@@ -265,6 +326,8 @@ internal sealed class SnapshotSender
     private void End(OutgoingTransfer transfer)
     {
         _running.Remove(transfer.Number);
+        transfer.Attached?.Dispose();
+        transfer.Attached = null;
         transfer.Source?.Dispose();
         transfer.Source = null;
     }

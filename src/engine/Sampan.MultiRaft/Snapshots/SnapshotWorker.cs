@@ -43,22 +43,19 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
 
     /// <summary>Creates a worker.</summary>
     public SnapshotWorker(
-        StoreOptions options,
-        ISnapshotStorage storage,
-        ITransport transport,
-        ICompletionQueue completions,
-        LogWriter logWriter,
-        MonotonicClock clock)
+        StoreOptions options, StoreDependencies dependencies, LogWriter logWriter, MonotonicClock clock)
     {
+        var storage = dependencies.Snapshots;
+        var attached = dependencies.Machines as IAttachedFiles;
         _clock = clock;
         _reportInterval = options.ElectionTimeout;
         _storage = storage;
-        _completions = completions;
+        _completions = dependencies.Completions;
         _logWriter = logWriter;
         _disk = new FullDisk(options.ElectionTimeout * 5);
-        var frames = new TransferFrames(transport);
-        _sender = new SnapshotSender(options, storage, frames, clock);
-        _receiver = new SnapshotReceiver(options, storage, frames, clock, _register);
+        var frames = new TransferFrames(dependencies.Transport);
+        _sender = new SnapshotSender(options, storage, attached, frames, clock);
+        _receiver = new SnapshotReceiver(options, storage, attached, frames, clock, _register);
         _copies = new StateCopies(storage, _register, _sender, options.ElectionTimeout);
     }
 
@@ -209,10 +206,10 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
             _applyWorkers?.Enqueue(new ApplyWork(check.Queue) { SnapshotEnd = SnapshotEnd.CheckWrites });
         }
 
-        _receiver.Run();
+        var receives = RunReceiver();
         var sends = _sender.Run();
         var checks = Instant.Min(_copies.NextDue, _writeChecks.TryPeek(out var next) ? next.Due : Instant.Never);
-        return _jobs.Count > 0 || sends
+        return _jobs.Count > 0 || sends || receives
             ? Instant.Zero
             : Instant.Min(Instant.Min(_disk.RetryAt, checks), Instant.Min(_sender.NextDue, _receiver.NextDue));
     }
@@ -385,7 +382,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
     private void TakeFrame(StoreConnection from, ReplicaHost host, SnapshotFrame frame)
     {
         // Number and store identify the transfer. The other side ignores the frame.
-        if (frame.Kind is SnapshotFrameKind.Credit or SnapshotFrameKind.Done or SnapshotFrameKind.Abort)
+        if (frame.Kind is not (SnapshotFrameKind.Offer or SnapshotFrameKind.Chunk))
         {
             _sender.Take(from, frame);
         }
@@ -404,6 +401,20 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         {
             // The sender got a refusal and tries again.
             _disk.Met(_clock.Now);
+        }
+    }
+
+    private bool RunReceiver()
+    {
+        try
+        {
+            return _receiver.Run();
+        }
+        catch (StorageFullException)
+        {
+            // One transfer has ended; the others continue in the next round.
+            _disk.Met(_clock.Now);
+            return true;
         }
     }
 

@@ -32,21 +32,30 @@ internal sealed class TransferFrames
         Bytes = bytes,
     });
 
-    /// <summary>Lets the sender of a frame send more bytes.</summary>
-    public void Acknowledge(StoreId to, SnapshotFrame frame, int bytes) => Send(to, new SnapshotFrame
+    /// <summary>Lets the sender send more bytes. With 0 bytes, it only learns that the transfer goes on.</summary>
+    public void Acknowledge(IncomingTransfer transfer, int bytes) => Send(transfer.From.Store, new SnapshotFrame
     {
         Kind = SnapshotFrameKind.Credit,
-        Group = frame.Group,
-        Transfer = frame.Transfer,
+        Group = transfer.Host.Group,
+        Transfer = transfer.Number,
         CreditBytes = bytes,
     });
 
-    /// <summary>Tells the sender of a frame that the snapshot is complete and durable.</summary>
-    public void Done(StoreId to, SnapshotFrame frame) => Send(to, new SnapshotFrame
+    /// <summary>Requests a range of an attached file.</summary>
+    public void Request(IncomingTransfer transfer, AttachedRange range) => Send(transfer.From.Store, new SnapshotFrame
+    {
+        Kind = SnapshotFrameKind.Request,
+        Group = transfer.Host.Group,
+        Transfer = transfer.Number,
+        Range = range,
+    });
+
+    /// <summary>Tells the sender that the snapshot is complete and durable.</summary>
+    public void Done(StoreId to, GroupId group, ulong transfer) => Send(to, new SnapshotFrame
     {
         Kind = SnapshotFrameKind.Done,
-        Group = frame.Group,
-        Transfer = frame.Transfer,
+        Group = group,
+        Transfer = transfer,
     });
 
     /// <summary>Tells the other side that a transfer was aborted.</summary>

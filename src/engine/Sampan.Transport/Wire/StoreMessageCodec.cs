@@ -74,6 +74,11 @@ internal static class StoreMessageCodec
                 message = StoreMessage.Of(ReadForward(ref reader, kind, protocol >= Handshake.AddressProtocol));
                 break;
             case StoreMessageKind.Snapshot when TryReadSnapshot(ref reader, out var snapshot):
+                if (snapshot.Kind == SnapshotFrameKind.Request && protocol < Handshake.AttachedProtocol)
+                {
+                    return false;
+                }
+
                 message = StoreMessage.Of(snapshot);
                 break;
             case StoreMessageKind.Introduction:
@@ -189,6 +194,11 @@ internal static class StoreMessageCodec
                 writer.Int64(frame.OffsetBytes);
                 writer.Bytes(frame.Bytes.Span);
                 break;
+            case SnapshotFrameKind.Request:
+                writer.Int64(frame.Range.OffsetBytes);
+                writer.Int64(frame.Range.LengthBytes);
+                writer.Bytes(Encoding.UTF8.GetBytes(frame.Range.File));
+                break;
             case SnapshotFrameKind.Abort:
                 writer.Bytes(Encoding.UTF8.GetBytes(frame.Reason));
                 break;
@@ -230,6 +240,13 @@ internal static class StoreMessageCodec
                 OffsetBytes = reader.Natural(),
                 Bytes = reader.Data(),
             },
+            SnapshotFrameKind.Request => new SnapshotFrame
+            {
+                Kind = kind,
+                Group = group,
+                Transfer = transfer,
+                Range = ReadRange(ref reader),
+            },
             SnapshotFrameKind.Abort => new SnapshotFrame
             {
                 Kind = kind,
@@ -241,6 +258,12 @@ internal static class StoreMessageCodec
             _ => null,
         };
         return frame is not null && !reader.HasFailed;
+    }
+
+    private static AttachedRange ReadRange(ref WireReader reader)
+    {
+        var (offsetBytes, lengthBytes) = (reader.Natural(), reader.Natural());
+        return new AttachedRange(WireText.Read(reader.Bytes().Span), offsetBytes, lengthBytes);
     }
 
     private static int ReadCount(ref WireReader reader)

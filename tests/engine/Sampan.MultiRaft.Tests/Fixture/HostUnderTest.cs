@@ -9,7 +9,7 @@ using Sampan.Storage.Recovery;
 namespace Sampan.MultiRaft.Tests.Fixture;
 
 /// <summary>A store that can be stopped and restarted with its log and snapshots.</summary>
-internal sealed class HostUnderTest : IStateMachineFactory, ICommandCatalog, IStoreEvents
+internal sealed class HostUnderTest : IStateMachineFactory, ICommandCatalog, IStoreEvents, IAttachedFiles
 {
     private readonly HostCluster _cluster;
     private readonly Func<StoreOptions, StoreOptions> _configure;
@@ -68,6 +68,9 @@ internal sealed class HostUnderTest : IStateMachineFactory, ICommandCatalog, ISt
 
     /// <summary>Exceptions for creating or deleting a group's state machine.</summary>
     public Dictionary<GroupId, Exception> MachineFaults { get; } = [];
+
+    /// <summary>The attached files of its snapshots; null if they have none.</summary>
+    public IAttachedFiles? Attached { get; set; }
 
     /// <summary>The time that its state machines take for a command.</summary>
     public TimeSpan ApplyCost { get; set; }
@@ -194,6 +197,17 @@ internal sealed class HostUnderTest : IStateMachineFactory, ICommandCatalog, ISt
 
     /// <inheritdoc/>
     public void Delete(GroupId group) => _cluster.Delete(this, group);
+
+    /// <inheritdoc/>
+    public bool HasAttached(GroupId group) => Attached is not null;
+
+    /// <inheritdoc/>
+    public IAttachedSource? OpenAttached(GroupId group, ISnapshotSource snapshot) =>
+        Attached?.OpenAttached(group, snapshot);
+
+    /// <inheritdoc/>
+    public IAttachedSink? ReceiveAttached(GroupId group, ISnapshotSource snapshot) =>
+        Attached?.ReceiveAttached(group, snapshot);
 
     /// <inheritdoc/>
     public void OnRaftEvent(GroupId group, RaftEvent happened) => Events.Add(happened);

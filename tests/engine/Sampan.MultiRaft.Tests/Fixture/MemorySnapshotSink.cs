@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
@@ -53,7 +54,8 @@ internal sealed class MemorySnapshotSink : ISnapshotSink
     public void Commit()
     {
         var contents = _files.ToDictionary(file => file.Name, file => file.Bytes.ToArray(), StringComparer.Ordinal);
-        SnapshotFile[] files = [.. _files.Select(file => new SnapshotFile(file.Name, file.Bytes.Length, 0))];
+        SnapshotFile[] files =
+            [.. _files.Select(file => new SnapshotFile(file.Name, file.Bytes.Length, Crc32C.Of(contents[file.Name])))];
         _commit(new MemorySnapshot(Meta, files, contents));
     }
 
