@@ -1,0 +1,256 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using Sampan.Io;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Machine.State;
+
+namespace Sampan.Queue.Machine.Files;
+
+/// <summary>
+/// Reads batches on any thread, while commands are applied. A read finds and reserves its file under the lock of the
+/// state, and uses the disk without it. It reads only bytes that the state names, and those never change.
+/// </summary>
+internal sealed class BatchReader
+{
+    private const int WindowBytes = 4096;
+
+    private readonly QueueState _state;
+    private readonly RegionFolder _folder;
+    private bool _isClosed;
+
+    /// <summary>Creates a reader of this state's files.</summary>
+    public BatchReader(QueueState state, RegionFolder folder) => (_state, _folder) = (state, folder);
+
+    /// <summary>Refuses further reads, before the files are closed or deleted.</summary>
+    public void Close()
+    {
+        lock (_state.Gate)
+        {
+            _isClosed = true;
+        }
+    }
+
+    /// <summary>See <see cref="QueueMachine.ReadBatches"/>.</summary>
+    public BatchRead Read(
+        PartitionId id, long offset, int maxBytes, bool atLeastOne, ref ReadCursor cursor, IBufferWriter<byte> into)
+    {
+        BatchRead read;
+        FileView view;
+        lock (_state.Gate)
+        {
+            var partition = _state.Partitions.GetValueOrDefault(id);
+            var (start, end) = (partition?.StartOffset ?? 0, partition?.EndOffset ?? 0);
+            var outcome = _isClosed ? QueueOutcome.Closed
+                : partition is null && _state.DroppedTopics.Contains(id.Topic) ? QueueOutcome.TopicDropped
+                : offset < start || offset > end ? QueueOutcome.OffsetOutOfRange
+                : QueueOutcome.Done;
+            read = new BatchRead(outcome, 0, offset, start, end);
+            if (outcome != QueueOutcome.Done || partition is null || offset == end
+                || (maxBytes < RecordBatch.HeaderBytes && !atLeastOne))
+            {
+                return read;
+            }
+
+            var file = partition.Files[partition.FindFile(offset)];
+            Place? known = offset == file.BaseOffset ? new Place(offset, 0)
+                : cursor.Partition == id && cursor.Offset == offset && cursor.FileOffset == file.BaseOffset
+                    ? new Place(offset, cursor.PositionBytes)
+                    : null;
+            view = ViewOf(file, known, offset, long.MinValue);
+        }
+
+        try
+        {
+            var first = Seek(view, offset, long.MinValue) ?? throw Damaged(view, $"it lacks offset {offset}");
+            var next = Copy(view, first, maxBytes, atLeastOne, into);
+            cursor = new ReadCursor(id, next.Offset, view.BaseOffset, next.PositionBytes);
+            var lengthBytes = next.PositionBytes - first.PositionBytes;
+            return read with { LengthBytes = lengthBytes, NextOffset = Math.Max(next.Offset, offset) };
+        }
+        catch (Exception thrown) when (thrown is FileSystemException or StorageDamagedException && IsClosed())
+        {
+            return read with { Outcome = QueueOutcome.Closed };
+        }
+        finally
+        {
+            view.Entry.Dispose();
+        }
+    }
+
+    /// <summary>See <see cref="QueueMachine.FindTimestamp"/>.</summary>
+    public long FindTimestamp(PartitionId id, long timestamp, long fromOffset)
+    {
+        while (true)
+        {
+            FileView view;
+            lock (_state.Gate)
+            {
+                if (_isClosed || !_state.Partitions.TryGetValue(id, out var partition))
+                {
+                    return -1;
+                }
+
+                fromOffset = Math.Max(fromOffset, partition.StartOffset);
+                var files = partition.Files.Skip(partition.FindFile(fromOffset));
+                if (files.FirstOrDefault(file => file.MaxTimestamp >= timestamp) is not { } found)
+                {
+                    return -1;
+                }
+
+                view = ViewOf(found, known: null, fromOffset, timestamp);
+            }
+
+            using (view.Entry)
+            {
+                if (Seek(view, fromOffset, timestamp) is { } place)
+                {
+                    return Math.Max(place.Offset, fromOffset);
+                }
+            }
+
+            // The file's highest timestamp is that of a batch before the offset.
+            fromOffset = view.EndOffset;
+        }
+    }
+
+    private FileView ViewOf(PartitionFile file, Place? known, long offset, long timestamp)
+    {
+        var start = known ?? (file.Index is { } index ? PlaceOf(FileIndex.Find(index, offset, timestamp)) : null);
+        return new FileView(
+            _folder.Reserve(file.Name), file.BaseOffset, file.EndOffset, file.BatchBytes, file.LengthBytes)
+        {
+            Start = start,
+            IsAtStart = known is not null,
+        };
+    }
+
+    private static Place PlaceOf(IndexEntry entry) => new(entry.Offset, entry.PositionBytes);
+
+    // Returns the first batch that ends above the offset and has at least the timestamp.
+    private Place? Seek(in FileView view, long offset, long timestamp) => view.IsAtStart
+        ? view.Start
+        : Scan(view, view.Start ?? PlaceOf(FileIndex.Find(ReadIndex(view), offset, timestamp)), offset, timestamp);
+
+    private Place? Scan(in FileView view, Place place, long offset, long timestamp)
+    {
+        Span<byte> window = stackalloc byte[WindowBytes];
+        scoped Span<byte> rest = default;
+        while (place.PositionBytes < view.BatchBytes)
+        {
+            if (rest.Length < RecordBatch.HeaderBytes)
+            {
+                rest = window[..Math.Min(WindowBytes, view.BatchBytes - place.PositionBytes)];
+                Fill(view, place.PositionBytes, rest);
+            }
+
+            var next = After(view, place, rest);
+            if (next.Offset > offset && RecordBatch.MaxTimestamp(rest) >= timestamp)
+            {
+                return place;
+            }
+
+            rest = rest[Math.Min(next.PositionBytes - place.PositionBytes, rest.Length)..];
+            place = next;
+        }
+
+        return null;
+    }
+
+    private List<IndexEntry> ReadIndex(in FileView view)
+    {
+        var trailer = new byte[view.LengthBytes - view.BatchBytes];
+        Fill(view, view.BatchBytes, trailer);
+        return FileIndex.DecodeTrailer(trailer) ?? throw Damaged(view, "its index has a wrong CRC");
+    }
+
+    // Copies whole batches, and returns the place after them.
+    private Place Copy(in FileView view, Place first, int maxBytes, bool atLeastOne, IBufferWriter<byte> into)
+    {
+        var length = Math.Min(Math.Max(maxBytes, RecordBatch.HeaderBytes), view.BatchBytes - first.PositionBytes);
+        var rest = into.GetSpan(length)[..length];
+        Fill(view, first.PositionBytes, rest);
+        var firstBytes = After(view, first, rest).PositionBytes - first.PositionBytes;
+        if (firstBytes > length && atLeastOne)
+        {
+            rest = into.GetSpan(firstBytes)[..firstBytes];
+            Fill(view, first.PositionBytes, rest);
+        }
+
+        var place = first;
+        while (rest.Length >= RecordBatch.HeaderBytes)
+        {
+            var next = After(view, place, rest);
+            var sizeBytes = next.PositionBytes - place.PositionBytes;
+            if (sizeBytes > rest.Length)
+            {
+                break;
+            }
+
+            if (!RecordBatch.HasValidCrc(rest[..sizeBytes]))
+            {
+                throw Damaged(view, $"the batch at byte {place.PositionBytes} has a wrong CRC");
+            }
+
+            rest = rest[sizeBytes..];
+            place = next;
+        }
+
+        into.Advance(place.PositionBytes - first.PositionBytes);
+        return place;
+    }
+
+    // Checks the fields of a header that its CRC does not cover, and returns the place of the next batch.
+    private Place After(in FileView view, Place place, ReadOnlySpan<byte> header)
+    {
+        if (header.Length < RecordBatch.HeaderBytes || RecordBatch.BaseOffset(header) != place.Offset
+            || RecordBatch.SizeBytes(header) is < RecordBatch.HeaderBytes or > RecordBatch.SizeBytesMax
+            || RecordBatch.SizeBytes(header) > view.BatchBytes - place.PositionBytes
+            || BinaryPrimitives.ReadInt32BigEndian(header[12..]) != -1 || header[16] != 2)
+        {
+            throw Damaged(view, $"the batch at byte {place.PositionBytes} has a wrong header");
+        }
+
+        return new Place(
+            place.Offset + RecordBatch.Count(header), place.PositionBytes + (int)RecordBatch.SizeBytes(header));
+    }
+
+    private void Fill(in FileView view, int positionBytes, Span<byte> into)
+    {
+        try
+        {
+            if (view.Entry.Find()?.Read(positionBytes, into) != into.Length)
+            {
+                throw Damaged(view, "it is missing or too short");
+            }
+        }
+        catch (FileSystemException thrown) when (thrown.Failure == FileFailure.Device && !IsClosed())
+        {
+            _folder.ReportFailure(thrown);
+            throw;
+        }
+    }
+
+    // The files of a closed region may be gone, which is not damage.
+    private StorageDamagedException Damaged(in FileView view, string problem) => IsClosed()
+        ? new StorageDamagedException("the queue region was closed during the read")
+        : _folder.ReportDamage(view.Entry.Name, problem);
+
+    private bool IsClosed()
+    {
+        lock (_state.Gate)
+        {
+            return _isClosed;
+        }
+    }
+
+    private readonly record struct Place(long Offset, int PositionBytes);
+
+    // A reserved file, as it was when the read began. Start is null if the search needs the index of a closed file.
+    private readonly record struct FileView(
+        FileCache.Entry Entry, long BaseOffset, long EndOffset, int BatchBytes, int LengthBytes)
+    {
+        public Place? Start { get; init; }
+
+        public bool IsAtStart { get; init; }
+    }
+}

@@ -1,0 +1,196 @@
+using Sampan.Base;
+using Sampan.Io;
+using Sampan.Queue.Machine.State;
+
+namespace Sampan.Queue.Machine.Files;
+
+/// <summary>
+/// Decides when a region needs a checkpoint, and writes it. The order of a checkpoint is:
+/// <list type="number">
+/// <item>The changed files are synced, so the stored state never names bytes that a power failure can lose.</item>
+/// <item>The state is replaced durably.</item>
+/// <item>The durable index rises, and the engine may compact the log.</item>
+/// <item>Obsolete files are deleted. Before that, a restart could have returned to a state that names them.</item>
+/// </list>
+/// </summary>
+internal sealed class Checkpoints
+{
+    private readonly RegionFolder _folder;
+    private readonly QueueOptions _options;
+
+    // Guards the whole writing of a checkpoint, so that Close can wait for it. It is taken before _gate.
+    private readonly Lock _writeGate = new();
+
+    // Guards the following fields. No call of the file system happens under it.
+    private readonly Lock _gate = new();
+    private List<string> _obsolete = [];
+    private ulong _appliedIndex;
+    private ulong _durableIndex;
+    private long _changedBytes;
+    private int _changedPartitions;
+    private Instant _due = Instant.Never;
+    private bool _isUnderWay;
+    private bool _isClosed;
+
+    /// <summary>Begins with a stored state that has this index.</summary>
+    public Checkpoints(RegionFolder folder, QueueOptions options, ulong index) =>
+        (_folder, _options, _appliedIndex, _durableIndex) = (folder, options, index, index);
+
+    /// <summary>The index of the stored state.</summary>
+    public ulong DurableIndex
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _durableIndex;
+            }
+        }
+    }
+
+    private bool IsPossible => !_isUnderWay && !_isClosed && !_folder.HasFailed
+        && (_appliedIndex > _durableIndex || _obsolete.Count > 0);
+
+    /// <summary>Counts applied commands.</summary>
+    public void AddApplied(ulong index, long sizeBytes)
+    {
+        lock (_gate)
+        {
+            _appliedIndex = index;
+            _changedBytes += sizeBytes;
+        }
+    }
+
+    /// <summary>Counts a partition's first change since the last checkpoint began.</summary>
+    public void AddPartition()
+    {
+        lock (_gate)
+        {
+            _changedPartitions++;
+        }
+    }
+
+    /// <summary>Adds files that the next checkpoint deletes.</summary>
+    public void AddObsolete(List<PartitionFile> files)
+    {
+        lock (_gate)
+        {
+            _obsolete.AddRange(files.Select(file => file.Name));
+            _changedBytes += files.Sum(file => (long)file.LengthBytes);
+        }
+    }
+
+    /// <summary>Begins with a state that was read or installed. What it changes on disk is due at once.</summary>
+    public void Reset(QueueState state)
+    {
+        var obsolete = _folder.List().Where(state.IsObsolete).ToList();
+        lock (_gate)
+        {
+            (_appliedIndex, _obsolete) = (state.AppliedIndex, obsolete);
+            _due = _appliedIndex > _durableIndex || obsolete.Count > 0 ? Instant.Zero : Instant.Never;
+        }
+    }
+
+    /// <summary>See <see cref="QueueMachine.IsCheckpointDue"/>.</summary>
+    public bool IsDue(Instant now)
+    {
+        lock (_gate)
+        {
+            if (!IsPossible)
+            {
+                return false;
+            }
+
+            _due = Instant.Min(_due, now.After(_options.CheckpointInterval));
+            return now >= _due
+                || _changedBytes >= _options.CheckpointBytes + (_changedPartitions * _options.CheckpointPartitionBytes);
+        }
+    }
+
+    /// <summary>Freezes the state for a checkpoint. No command is applied during the call.</summary>
+    public QueueCheckpoint? Prepare(QueueState state)
+    {
+        List<string> obsolete;
+        lock (_gate)
+        {
+            if (!IsPossible)
+            {
+                return null;
+            }
+
+            (obsolete, _obsolete) = (_obsolete, []);
+            (_isUnderWay, _changedBytes, _changedPartitions, _due) = (true, 0, 0, Instant.Never);
+        }
+
+        foreach (var partition in state.Partitions.Values)
+        {
+            partition.IsChanged = false;
+        }
+
+        return new QueueCheckpoint(this, state.Freeze(), obsolete);
+    }
+
+    /// <summary>See <see cref="QueueCheckpoint.Write"/>.</summary>
+    public bool Write(FrozenState state, List<string> obsolete)
+    {
+        lock (_writeGate)
+        {
+            try
+            {
+                return !_isClosed && !_folder.HasFailed && Store(state, obsolete);
+            }
+            catch (FileSystemException thrown)
+            {
+                if (thrown.Failure is not (FileFailure.NoSpace or FileFailure.TooManyOpen or FileFailure.InUse))
+                {
+                    _folder.ReportFailure(thrown);
+                }
+
+                return false;
+            }
+            finally
+            {
+                lock (_gate)
+                {
+                    _obsolete.AddRange(obsolete);
+                    _isUnderWay = false;
+                }
+            }
+        }
+    }
+
+    /// <summary>Waits for a checkpoint that is being written, and refuses further ones.</summary>
+    public void Close()
+    {
+        lock (_writeGate)
+        {
+            lock (_gate)
+            {
+                _isClosed = true;
+            }
+        }
+    }
+
+    private bool Store(FrozenState state, List<string> obsolete)
+    {
+        foreach (var (file, lengthBytes) in state.Unsynced)
+        {
+            if (!_folder.TrySync(file.Name))
+            {
+                _folder.ReportDamage(file.Name, "it is missing");
+                return false;
+            }
+
+            file.SyncedBytes = lengthBytes;
+        }
+
+        _folder.WriteState(QueueState.Join(state.Parts));
+        lock (_gate)
+        {
+            _durableIndex = state.AppliedIndex;
+        }
+
+        obsolete.RemoveAll(_folder.TryDelete);
+        return true;
+    }
+}

@@ -1,0 +1,259 @@
+using System.Buffers;
+using Sampan.Base;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Machine.Format;
+using Sampan.Queue.Machine.State;
+
+namespace Sampan.Queue.Machine.Files;
+
+/// <summary>
+/// Applies commands to the state and the files. Bytes are written before the state names them, so a concurrent read
+/// never sees a part of a batch. Nothing is synced here.
+/// </summary>
+internal sealed class CommandApplier
+{
+    // From this size on, a second system call costs less than a copy of the batch.
+    private const int CopiedBytesMax = 64 * 1024;
+
+    // From this size on, joining two CRCs costs less than a second pass over the batch.
+    private const int JoinedBytesMin = 4096;
+
+    private readonly QueueState _state;
+    private readonly RegionFolder _folder;
+    private readonly QueueOptions _options;
+    private readonly Checkpoints _checkpoints;
+
+    /// <summary>Creates the applier of a region.</summary>
+    public CommandApplier(QueueState state, RegionFolder folder, QueueOptions options, Checkpoints checkpoints) =>
+        (_state, _folder, _options, _checkpoints) = (state, folder, options, checkpoints);
+
+    /// <summary>The partitions that commands have changed, possibly with repetitions. The caller clears it.</summary>
+    public List<PartitionId> Changed { get; } = [];
+
+    /// <summary>Applies a command. One that is not well formed changes no partition and has an empty result.</summary>
+    public byte[] Apply(in Command command, bool isResultWanted)
+    {
+        ExpireProducers(command.TimeTicks);
+        var payload = command.Payload.Span;
+        var kind = QueueCommands.KindOf(payload);
+        var reader = new FieldReader(payload.IsEmpty ? payload : payload[1..]);
+        if (CountParts(kind, reader) is not { } count)
+        {
+            return [];
+        }
+
+        if (kind == QueueCommandKind.Drop)
+        {
+            Drop(reader.Int64());
+            return [];
+        }
+
+        var results = isResultWanted ? new byte[count * QueueCommands.ResultBytes] : [];
+        var writer = new FieldWriter(results);
+        while (reader.HasMore)
+        {
+            var id = reader.Partition();
+            var result = kind == QueueCommandKind.Append
+                ? Append(id, reader.Bytes(reader.Int32()), command.TimeTicks)
+                : Trim(id, reader.Int64(), reader.Flag());
+            if (isResultWanted)
+            {
+                writer.Byte((byte)result.Outcome);
+                writer.Int64(result.Offset);
+                writer.Int64(result.StartOffset);
+            }
+        }
+
+        return results;
+    }
+
+    private static int? CountParts(QueueCommandKind kind, FieldReader reader)
+    {
+        if (kind is not (QueueCommandKind.Append or QueueCommandKind.Trim or QueueCommandKind.Drop))
+        {
+            // Skipping the command would make this replica differ from those of a later release.
+            throw new InvalidDataException($"this release does not know the command {(int)kind} of a queue region");
+        }
+
+        var count = 0;
+        for (; reader.HasMore; count++)
+        {
+            reader.Bytes(kind == QueueCommandKind.Drop ? 8 : 12);
+            reader.Bytes(kind == QueueCommandKind.Append ? reader.Int32() : kind == QueueCommandKind.Trim ? 9 : 0);
+        }
+
+        return reader.IsDamaged || (kind == QueueCommandKind.Drop && count != 1) ? null : count;
+    }
+
+    private PartitionResult Append(PartitionId id, ReadOnlySpan<byte> batch, long timeTicks)
+    {
+        // Any client of the service Groups can propose a command. A wrong CRC would later count as damage everywhere.
+        if (!id.IsValid || RecordBatch.CheckHeaderAndCrc(batch) != BatchProblem.None)
+        {
+            return new PartitionResult(QueueOutcome.Invalid, -1, -1);
+        }
+
+        if (!_state.Partitions.TryGetValue(id, out var partition) && _state.DroppedTopics.Contains(id.Topic))
+        {
+            return new PartitionResult(QueueOutcome.TopicDropped, -1, -1);
+        }
+
+        partition ??= new Partition(id);
+        var outcome = partition.Producers.Check(batch, out var offset);
+        if (outcome == QueueOutcome.Done)
+        {
+            offset = partition.EndOffset;
+            Store(partition, batch, timeTicks);
+            partition.Producers.Add(batch, offset, timeTicks, _options.ProducersMax);
+        }
+
+        return new PartitionResult(outcome, offset, partition.StartOffset);
+    }
+
+    private void Store(Partition partition, ReadOnlySpan<byte> batch, long timeTicks)
+    {
+        var offset = partition.EndOffset;
+        var file = partition.OpenFile ?? new PartitionFile(partition.Id, offset, timeTicks);
+        var crc = Write(file, batch, offset);
+        lock (_state.Gate)
+        {
+            if (file.LengthBytes == 0)
+            {
+                partition.Files.Add(file);
+                _state.Partitions[partition.Id] = partition;
+            }
+
+            file.Add(batch, offset, timeTicks, crc, _options.IndexIntervalBytes);
+            partition.EndOffset = file.EndOffset;
+        }
+
+        MarkChanged(partition);
+        if (file.BatchBytes >= _options.FileBytes)
+        {
+            Close(file);
+        }
+    }
+
+    // Writes a batch with its offset, and returns the file's new CRC. The log's bytes are shared, so they stay as is.
+    private uint Write(PartitionFile file, ReadOnlySpan<byte> batch, long offset)
+    {
+        var copiedBytes = batch.Length <= CopiedBytesMax ? batch.Length : RecordBatch.HeaderBytes;
+        var buffer = ArrayPool<byte>.Shared.Rent(copiedBytes);
+        var copy = buffer.AsSpan(0, copiedBytes);
+        batch[..copiedBytes].CopyTo(copy);
+        RecordBatch.Place(copy, offset);
+        using (var entry = _folder.Reserve(file.Name))
+        {
+            var target = entry.Ensure();
+            target.Write(file.LengthBytes, copy);
+            if (copiedBytes < batch.Length)
+            {
+                target.Write(file.LengthBytes + copiedBytes, batch[copiedBytes..]);
+            }
+        }
+
+        const int From = RecordBatch.CheckedFromBytes;
+        var crc = batch.Length < JoinedBytesMin
+            ? Crc32C.Append(file.Crc, copy)
+            : CrcJoin.Of(Crc32C.Append(file.Crc, copy[..From]), RecordBatch.Crc(batch), batch.Length - From);
+        ArrayPool<byte>.Shared.Return(buffer);
+        return crc;
+    }
+
+    private void Close(PartitionFile file)
+    {
+        Invariant.Holds(file.Index is not null);
+        var trailer = FileIndex.EncodeTrailer(file.Index);
+        using (var entry = _folder.Reserve(file.Name))
+        {
+            entry.Ensure().Write(file.LengthBytes, trailer);
+        }
+
+        lock (_state.Gate)
+        {
+            file.Close(trailer);
+        }
+    }
+
+    private PartitionResult Trim(PartitionId id, long offset, bool closesFile)
+    {
+        if (_state.DroppedTopics.Contains(id.Topic))
+        {
+            return new PartitionResult(QueueOutcome.TopicDropped, -1, -1);
+        }
+
+        var partition = _state.Partitions.GetValueOrDefault(id);
+        var end = partition?.EndOffset ?? 0;
+        if (offset < -1 || offset > end)
+        {
+            return new PartitionResult(QueueOutcome.OffsetOutOfRange, -1, partition?.StartOffset ?? 0);
+        }
+
+        if (partition is not null)
+        {
+            var start = offset < 0 ? end : Math.Max(partition.StartOffset, offset);
+            var obsolete = partition.Files.GetRange(0, partition.FindFile(start));
+            lock (_state.Gate)
+            {
+                partition.StartOffset = start;
+                partition.Files.RemoveRange(0, obsolete.Count);
+            }
+
+            _checkpoints.AddObsolete(obsolete);
+            MarkChanged(partition);
+            if (closesFile && partition.OpenFile is { } open)
+            {
+                Close(open);
+            }
+        }
+
+        return new PartitionResult(QueueOutcome.Done, -1, partition?.StartOffset ?? 0);
+    }
+
+    private void Drop(long topic)
+    {
+        var dropped = _state.Sorted().Where(partition => partition.Id.Topic == topic).ToList();
+        lock (_state.Gate)
+        {
+            _state.DroppedTopics.Add(topic);
+            dropped.ForEach(partition => _state.Partitions.Remove(partition.Id));
+        }
+
+        foreach (var partition in dropped)
+        {
+            _checkpoints.AddObsolete(partition.Files);
+            Changed.Add(partition.Id);
+        }
+    }
+
+    private void ExpireProducers(long timeTicks)
+    {
+        if (timeTicks < _state.NextExpiryTicks)
+        {
+            return;
+        }
+
+        _state.NextExpiryTicks = timeTicks + (_options.ProducerLifetime.Ticks / 24);
+        foreach (var partition in _state.Partitions.Values)
+        {
+            if (partition.Producers.MaybeExpire(timeTicks - _options.ProducerLifetime.Ticks))
+            {
+                MarkChanged(partition);
+            }
+        }
+    }
+
+    private void MarkChanged(Partition partition)
+    {
+        if (!partition.IsChanged)
+        {
+            _checkpoints.AddPartition();
+        }
+
+        partition.MarkChanged();
+        if (Changed is not [.., var last] || last != partition.Id)
+        {
+            Changed.Add(partition.Id);
+        }
+    }
+}

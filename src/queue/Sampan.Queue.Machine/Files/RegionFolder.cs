@@ -1,0 +1,231 @@
+using Sampan.Io;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Machine.State;
+
+namespace Sampan.Queue.Machine.Files;
+
+/// <summary>
+/// The folder of one queue region. It can exist before the state machine, because a transfer writes into it. Any thread
+/// can use it.
+/// </summary>
+internal sealed class RegionFolder
+{
+    /// <summary>While a file with this name exists, the replica starts without its state.</summary>
+    public const string DamageMarker = "damaged";
+
+    private const string NewState = "state.new";
+
+    private readonly IFileSystem _fileSystem;
+    private readonly FileCache _cache;
+    private readonly Action<Exception> _failed;
+
+    // Guards the number of transfers, the marker and the deletion of files.
+    private readonly Lock _gate = new();
+    private int _senders;
+
+    /// <summary>Describes a folder that need not exist.</summary>
+    public RegionFolder(IFileSystem fileSystem, FileCache cache, string path, Action<Exception> failed) =>
+        (_fileSystem, _cache, FolderPath, _failed) = (fileSystem, cache, path, failed);
+
+    /// <summary>The path.</summary>
+    public string FolderPath { get; }
+
+    /// <summary>Whether this process has found damage or a failure of the disk. It writes no checkpoint then.</summary>
+    public bool HasFailed { get; private set; }
+
+    /// <summary>The checked and durable parts that transfers have brought. Only the snapshot worker uses them.</summary>
+    public Dictionary<string, (int LengthBytes, uint Crc)> Received { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The file that last arrived with a wrong CRC. Only the snapshot worker uses it.</summary>
+    public string? WronglyReceived { get; set; }
+
+    /// <summary>
+    /// Creates the folder, and makes its names durable: an earlier process may have been killed before it did so.
+    /// </summary>
+    public void Ensure()
+    {
+        var queue = ParentOf(FolderPath);
+        _fileSystem.CreateDirectory(queue);
+        _fileSystem.CreateDirectory(FolderPath);
+        _fileSystem.SyncDirectory(ParentOf(queue));
+        _fileSystem.SyncDirectory(queue);
+        SyncNames();
+    }
+
+    /// <summary>Keeps a file from being closed or deleted until the result is disposed.</summary>
+    public FileCache.Entry Reserve(string name) => _cache.Reserve(FolderPath, name);
+
+    /// <summary>Returns the names in the folder.</summary>
+    public IReadOnlyList<string> List() => _fileSystem.List(FolderPath);
+
+    /// <summary>Makes the names in the folder durable.</summary>
+    public void SyncNames() => _fileSystem.SyncDirectory(FolderPath);
+
+    /// <summary>Makes the bytes of a file durable, and returns whether the file exists.</summary>
+    public bool TrySync(string name)
+    {
+        using var entry = Reserve(name);
+        var file = entry.Find();
+        file?.SyncData();
+        return file is not null;
+    }
+
+    /// <summary>Returns the length of a file on disk; -1 if it does not exist.</summary>
+    public long ReadLength(string name)
+    {
+        var path = PathOf(name);
+        using var file = _fileSystem.FileExists(path) ? _fileSystem.Open(path, FileOpenMode.Read) : null;
+        return file?.LengthBytes ?? -1;
+    }
+
+    /// <summary>Describes the first file of this state that is missing or too short; null if there is none.</summary>
+    public string? FindIncomplete(QueueState state) =>
+        state.Files.FirstOrDefault(file => ReadLength(file.Name) < file.LengthBytes) is { } found
+            ? $"{PathOf(found.Name)} is missing or has fewer than {found.LengthBytes} bytes"
+            : null;
+
+    /// <summary>Reads the last checkpoint. If it cannot be used, the state is empty, and the problem says why.</summary>
+    public QueueState ReadState(out string? problem)
+    {
+        problem = null;
+        var path = PathOf(QueueState.FileName);
+        if (_fileSystem.FileExists(PathOf(DamageMarker)))
+        {
+            problem = $"{PathOf(DamageMarker)} shows that a file of the region is damaged";
+        }
+        else if (_fileSystem.FileExists(path))
+        {
+            using var file = _fileSystem.Open(path, FileOpenMode.Read);
+            var bytes = new byte[file.LengthBytes];
+            var state = QueueState.Decode(bytes.AsSpan(0, file.Read(0, bytes)));
+            problem = state is null ? $"{path} is damaged" : FindIncomplete(state);
+            if (state is not null && problem is null)
+            {
+                return state;
+            }
+
+            // Otherwise the next start would trust a file that a broken transfer has left with the right length.
+            WriteMarker();
+        }
+
+        return new QueueState();
+    }
+
+    /// <summary>Replaces the checkpoint. The bytes of its files are durable already.</summary>
+    public void WriteState(ReadOnlySpan<byte> state)
+    {
+        _fileSystem.DeleteFile(PathOf(NewState));
+        using (var file = _fileSystem.Open(PathOf(NewState), FileOpenMode.CreateNew))
+        {
+            file.Write(0, state);
+            file.Sync();
+        }
+
+        // The names of new files must be durable before the rename can be.
+        SyncNames();
+        _fileSystem.Rename(PathOf(NewState), PathOf(QueueState.FileName));
+        SyncNames();
+        lock (_gate)
+        {
+            if (!HasFailed && _fileSystem.FileExists(PathOf(DamageMarker)))
+            {
+                _fileSystem.DeleteFile(PathOf(DamageMarker));
+                SyncNames();
+            }
+        }
+    }
+
+    /// <summary>Deletes an obsolete file, unless a read, a transfer or another program uses it.</summary>
+    public bool TryDelete(string name)
+    {
+        lock (_gate)
+        {
+            if (_senders > 0 || !_cache.TryClose(FolderPath, name))
+            {
+                return false;
+            }
+
+            try
+            {
+                _fileSystem.DeleteFile(PathOf(name));
+                return true;
+            }
+            catch (FileSystemException thrown) when (thrown.Failure is FileFailure.InUse or FileFailure.NoSpace)
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <summary>Counts a transfer to another store that begins (1) or ends (-1). No file is deleted during it.</summary>
+    public void CountSender(int change)
+    {
+        lock (_gate)
+        {
+            _senders += change;
+        }
+    }
+
+    /// <summary>Closes the open files, each after its last user.</summary>
+    public void CloseFiles() => _cache.CloseAll(FolderPath);
+
+    /// <summary>Deletes the folder durably. The checkpoint goes first, so a crash leaves none without files.</summary>
+    public void Delete()
+    {
+        CloseFiles();
+        if (_fileSystem.DirectoryExists(FolderPath))
+        {
+            _fileSystem.DeleteFile(PathOf(QueueState.FileName));
+            SyncNames();
+            _fileSystem.DeleteDirectory(FolderPath);
+            _fileSystem.SyncDirectory(ParentOf(FolderPath));
+        }
+    }
+
+    /// <summary>Marks the region as damaged, tells the store to stop, and returns the exception to throw.</summary>
+    public StorageDamagedException ReportDamage(string name, string problem)
+    {
+        var damage = new StorageDamagedException(
+            $"{PathOf(name)} is damaged: {problem}. After a restart, this member gets the file from another member.");
+        try
+        {
+            lock (_gate)
+            {
+                HasFailed = true;
+                WriteMarker();
+            }
+        }
+        catch (FileSystemException thrown)
+        {
+            damage = new StorageDamagedException($"{PathOf(name)} is damaged: {problem}", thrown);
+        }
+
+        _failed(damage);
+        return damage;
+    }
+
+    /// <summary>Tells the store to stop, because the disk has failed.</summary>
+    public void ReportFailure(FileSystemException failure)
+    {
+        lock (_gate)
+        {
+            HasFailed = true;
+        }
+
+        _failed(failure);
+    }
+
+    private static string ParentOf(string path) => Path.GetDirectoryName(path) is { Length: > 0 } parent ? parent : ".";
+
+    private string PathOf(string name) => Path.Combine(FolderPath, name);
+
+    private void WriteMarker()
+    {
+        if (!_fileSystem.FileExists(PathOf(DamageMarker)))
+        {
+            _fileSystem.Open(PathOf(DamageMarker), FileOpenMode.CreateNew).Dispose();
+        }
+
+        SyncNames();
+    }
+}

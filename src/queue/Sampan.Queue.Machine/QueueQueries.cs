@@ -1,0 +1,114 @@
+using System.Buffers;
+using Sampan.Base;
+using Sampan.Queue.Machine.Format;
+
+namespace Sampan.Queue.Machine;
+
+/// <summary>
+/// Encodes the queries that a queue region answers for other stores, and decodes the answers. An empty query has an
+/// empty answer. It only waits for the read's index.
+/// </summary>
+internal static class QueueQueries
+{
+    /// <summary>The highest limit of a query for batches.</summary>
+    public const int BatchBytesMax = 1 << 20;
+
+    private const byte PartitionsKind = 1;
+    private const byte BatchesKind = 2;
+    private const int StatusBytes = 44;
+    private const int ReadBytes = 25;
+
+    /// <summary>Asks for the partitions of a topic that have had a batch; with -1, for those of all topics.</summary>
+    public static byte[] Partitions(long topic)
+    {
+        var query = new byte[9];
+        var writer = new FieldWriter(query);
+        writer.Byte(PartitionsKind);
+        writer.Int64(topic);
+        return query;
+    }
+
+    /// <summary>Decodes the answer to <see cref="Partitions"/>.</summary>
+    public static PartitionStatus[] ParsePartitions(ReadOnlySpan<byte> answer)
+    {
+        var reader = new FieldReader(answer);
+        var statuses = new PartitionStatus[answer.Length / StatusBytes];
+        foreach (ref var status in statuses.AsSpan())
+        {
+            status = new(reader.Partition(), reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64());
+        }
+
+        return reader.IsComplete ? statuses : throw new InvalidDataException("the answer is no list of partitions");
+    }
+
+    /// <summary>Asks for batches as <see cref="QueueMachine.ReadBatches"/> does, and for at least one.</summary>
+    public static byte[] Batches(PartitionId partition, long offset, int maxBytes)
+    {
+        var query = new byte[25];
+        var writer = new FieldWriter(query);
+        writer.Byte(BatchesKind);
+        writer.Partition(partition);
+        writer.Int64(offset);
+        writer.Int32(maxBytes);
+        return query;
+    }
+
+    /// <summary>Decodes the answer to <see cref="Batches"/>.</summary>
+    public static BatchRead ParseBatches(ReadOnlyMemory<byte> answer, out ReadOnlyMemory<byte> batches)
+    {
+        if (answer.Length < ReadBytes)
+        {
+            throw new InvalidDataException("the answer is not that of a query for batches");
+        }
+
+        batches = answer[..^ReadBytes];
+        var reader = new FieldReader(answer.Span[^ReadBytes..]);
+        return new((QueueOutcome)reader.Byte(), batches.Length, reader.Int64(), reader.Int64(), reader.Int64());
+    }
+
+    /// <summary>Answers a query. Throws <see cref="InvalidDataException"/> if it is not valid.</summary>
+    public static ReadOnlyMemory<byte> Answer(QueueMachine machine, ReadOnlySpan<byte> query)
+    {
+        var reader = new FieldReader(query);
+        return (reader.Byte(), query.Length) switch
+        {
+            (_, 0) => ReadOnlyMemory<byte>.Empty,
+            (PartitionsKind, 9) => AnswerPartitions(machine, reader.Int64()),
+            (BatchesKind, 25) => AnswerBatches(machine, reader.Partition(), reader.Int64(), reader.Int32()),
+            _ => throw new InvalidDataException("a queue region does not know this query"),
+        };
+    }
+
+    private static byte[] AnswerPartitions(QueueMachine machine, long topic)
+    {
+        var statuses = Array.FindAll(machine.GetPartitions(), status => topic < 0 || status.Partition.Topic == topic);
+        var answer = new byte[statuses.Length * StatusBytes];
+        var writer = new FieldWriter(answer);
+        foreach (var status in statuses)
+        {
+            writer.Partition(status.Partition);
+            writer.Int64(status.StartOffset);
+            writer.Int64(status.EndOffset);
+            writer.Int64(status.SizeBytes);
+            writer.Int64(status.MaxTimestamp);
+        }
+
+        Invariant.Holds(writer.IsComplete);
+        return answer;
+    }
+
+    private static ReadOnlyMemory<byte> AnswerBatches(QueueMachine machine, PartitionId id, long offset, int maxBytes)
+    {
+        var answer = new ArrayBufferWriter<byte>();
+        var cursor = default(ReadCursor);
+        var read = machine.ReadBatches(
+            id, offset, Math.Min(maxBytes, BatchBytesMax), atLeastOne: true, ref cursor, answer);
+        var writer = new FieldWriter(answer.GetSpan(ReadBytes));
+        writer.Byte((byte)read.Outcome);
+        writer.Int64(read.NextOffset);
+        writer.Int64(read.StartOffset);
+        writer.Int64(read.EndOffset);
+        answer.Advance(ReadBytes);
+        return answer.WrittenMemory;
+    }
+}

@@ -1,0 +1,146 @@
+using Sampan.Base;
+using Sampan.Queue.Machine.Format;
+
+namespace Sampan.Queue.Machine.State;
+
+/// <summary>The state of a partition. <see cref="QueueState.Gate"/> guards changes of offsets and files.</summary>
+internal sealed class Partition
+{
+    // A checkpoint encodes only the partitions that have changed.
+    private byte[]? _encoded;
+
+    /// <summary>Creates an empty partition.</summary>
+    public Partition(PartitionId id) => Id = id;
+
+    /// <summary>The ID.</summary>
+    public PartitionId Id { get; }
+
+    /// <summary>The offset of the first message.</summary>
+    public long StartOffset { get; set; }
+
+    /// <summary>The offset that the next message gets.</summary>
+    public long EndOffset { get; set; }
+
+    /// <summary>
+    /// Invariant: the files cover the offsets from the start to the end without a gap. Each has a message at or after
+    /// the start, and only the last one can be open.
+    /// </summary>
+    public List<PartitionFile> Files { get; } = [];
+
+    /// <summary>The file that gets the next batch; null if that batch begins a new file.</summary>
+    public PartitionFile? OpenFile => Files is [.., { Index: not null } last] ? last : null;
+
+    /// <summary>The producers. Only commands use them.</summary>
+    public PartitionProducers Producers { get; } = new();
+
+    /// <summary>Whether the partition has changed since the last checkpoint began.</summary>
+    public bool IsChanged { get; set; }
+
+    /// <summary>Reads what <see cref="Encode"/> has returned; null if it is not valid.</summary>
+    public static Partition? Read(ref FieldReader reader)
+    {
+        var partition = new Partition(reader.Partition()) { StartOffset = reader.Int64(), EndOffset = reader.Int64() };
+        for (var left = reader.Count(); left > 0 && !reader.IsDamaged; left--)
+        {
+            partition.Files.Add(PartitionFile.Read(ref reader, partition.Id));
+        }
+
+        return partition.Producers.TryRead(ref reader) && partition.Validate() ? partition : null;
+    }
+
+    /// <summary>Must be called for each change.</summary>
+    public void MarkChanged()
+    {
+        _encoded = null;
+        IsChanged = true;
+    }
+
+    /// <summary>Returns the offsets and the size.</summary>
+    public PartitionStatus GetStatus()
+    {
+        var (sizeBytes, maxTimestamp) = (0L, -1L);
+        foreach (var file in Files)
+        {
+            sizeBytes += file.LengthBytes;
+            maxTimestamp = Math.Max(maxTimestamp, file.MaxTimestamp);
+        }
+
+        return new PartitionStatus(Id, StartOffset, EndOffset, sizeBytes, maxTimestamp);
+    }
+
+    /// <summary>Returns the position in <see cref="Files"/> of the first file that ends above this offset.</summary>
+    public int FindFile(long offset)
+    {
+        var (low, high) = (0, Files.Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = Files[middle].EndOffset > offset ? (low, middle) : (middle + 1, high);
+        }
+
+        return low;
+    }
+
+    /// <summary>Returns the trim that these limits require at this time, if any. It deletes whole files only.</summary>
+    public PartitionTrim? PlanRetention(RetentionLimits limits, long nowTicks)
+    {
+        bool IsOld(long timeTicks) => limits.AgeMilliseconds >= 0
+            && (nowTicks - timeTicks) / TimeSpan.TicksPerMillisecond > limits.AgeMilliseconds;
+
+        var (offset, restBytes) = (StartOffset, GetStatus().SizeBytes);
+        foreach (var file in Files)
+        {
+            // As in Kafka, a partition keeps at least the bytes of its limit.
+            restBytes -= file.LengthBytes;
+            if (!IsOld(file.LastTimeTicks) && (limits.SizeBytes < 0 || restBytes < limits.SizeBytes))
+            {
+                break;
+            }
+
+            offset = file.EndOffset;
+        }
+
+        var closesFile = OpenFile is { } open && offset < EndOffset && IsOld(open.FirstTimeTicks);
+        return offset > StartOffset || closesFile ? new PartitionTrim(Id, offset, closesFile) : null;
+    }
+
+    /// <summary>Returns the partition's part of the encoded state. The caller must not change it.</summary>
+    public byte[] Encode()
+    {
+        if (_encoded is null)
+        {
+            _encoded = new byte[32 + Files.Sum(file => file.EncodedBytes) + Producers.EncodedBytes];
+            var writer = new FieldWriter(_encoded);
+            writer.Partition(Id);
+            writer.Int64(StartOffset);
+            writer.Int64(EndOffset);
+            writer.Int32(Files.Count);
+            foreach (var file in Files)
+            {
+                file.Write(ref writer);
+            }
+
+            Producers.Write(ref writer);
+            Invariant.Holds(writer.IsComplete);
+        }
+
+        return _encoded;
+    }
+
+    private bool Validate()
+    {
+        var next = Files.Count > 0 ? Math.Min(Files[0].BaseOffset, StartOffset) : StartOffset;
+        foreach (var file in Files)
+        {
+            if (!file.Validate() || file.BaseOffset != next || file.EndOffset <= StartOffset
+                || (file.Index is not null && file != Files[^1]))
+            {
+                return false;
+            }
+
+            next = file.EndOffset;
+        }
+
+        return Id.IsValid && StartOffset >= 0 && next == EndOffset;
+    }
+}

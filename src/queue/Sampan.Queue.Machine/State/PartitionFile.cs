@@ -1,0 +1,129 @@
+using System.Globalization;
+using Sampan.Queue.Machine.Format;
+
+namespace Sampan.Queue.Machine.State;
+
+/// <summary>What the state knows about a file of batches. <see cref="QueueState.Gate"/> guards changes.</summary>
+internal sealed class PartitionFile
+{
+    /// <summary>Describes an empty file whose first batch gets this offset, at this time of the log.</summary>
+    public PartitionFile(PartitionId partition, long baseOffset, long timeTicks)
+    {
+        Name = string.Create(CultureInfo.InvariantCulture, $"{partition.Topic}-{partition.Number}-{baseOffset}");
+        BaseOffset = baseOffset;
+        FirstTimeTicks = timeTicks;
+    }
+
+    /// <summary>The name in the region's folder.</summary>
+    public string Name { get; }
+
+    /// <summary>The offset of the first message.</summary>
+    public long BaseOffset { get; }
+
+    /// <summary>The offset after the last message.</summary>
+    public long EndOffset { get; private set; }
+
+    /// <summary>The log's time of the first batch.</summary>
+    public long FirstTimeTicks { get; }
+
+    /// <summary>The log's time of the last batch.</summary>
+    public long LastTimeTicks { get; private set; }
+
+    /// <summary>The highest timestamp of the batches.</summary>
+    public long MaxTimestamp { get; private set; } = long.MinValue;
+
+    /// <summary>The size of the batches. In a closed file, the index follows them.</summary>
+    public int BatchBytes { get; private set; }
+
+    /// <summary>The valid length. After a crash, the file on disk can be longer.</summary>
+    public int LengthBytes { get; private set; }
+
+    /// <summary>The CRC-32C of the valid bytes.</summary>
+    public uint Crc { get; private set; }
+
+    /// <summary>The index of an open file; null if the file is closed.</summary>
+    public List<IndexEntry>? Index { get; private set; } = [];
+
+    /// <summary>The length that is durable on this store. It is not part of the replicated state.</summary>
+    public int SyncedBytes { get; set; }
+
+    /// <summary>The size in the encoded state.</summary>
+    public int EncodedBytes => 52 + (Index is null ? 0 : 4 + (Index.Count * FileIndex.EntryBytes));
+
+    /// <summary>Returns the partition and the base offset in a name; null if no file of batches has it.</summary>
+    public static (PartitionId Partition, long BaseOffset)? ParseName(string name) =>
+        name.Split('-') is [var first, var second, var third]
+        && long.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var topic)
+        && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        && long.TryParse(third, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+            ? (new PartitionId(topic, number), offset)
+            : null;
+
+    /// <summary>Reads what <see cref="Write"/> has written. A stored state only names durable bytes.</summary>
+    public static PartitionFile Read(ref FieldReader reader, PartitionId partition)
+    {
+        var file = new PartitionFile(partition, reader.Int64(), reader.Int64())
+        {
+            EndOffset = reader.Int64(),
+            LastTimeTicks = reader.Int64(),
+            MaxTimestamp = reader.Int64(),
+            BatchBytes = reader.Int32(),
+            LengthBytes = reader.Int32(),
+            Crc = reader.UInt32(),
+        };
+        file.Index = file.LengthBytes == file.BatchBytes ? FileIndex.Read(ref reader) : null;
+        file.SyncedBytes = file.LengthBytes;
+        return file;
+    }
+
+    /// <summary>Writes the replicated fields.</summary>
+    public void Write(ref FieldWriter writer)
+    {
+        writer.Int64(BaseOffset);
+        writer.Int64(FirstTimeTicks);
+        writer.Int64(EndOffset);
+        writer.Int64(LastTimeTicks);
+        writer.Int64(MaxTimestamp);
+        writer.Int32(BatchBytes);
+        writer.Int32(LengthBytes);
+        writer.UInt32(Crc);
+        if (Index is not null)
+        {
+            FileIndex.Write(ref writer, Index);
+        }
+    }
+
+    /// <summary>Records a batch that was written at the end of this open file.</summary>
+    public void Add(ReadOnlySpan<byte> batch, long offset, long timeTicks, uint fileCrc, int indexIntervalBytes)
+    {
+        Base.Invariant.Holds(Index is not null);
+        var timestamp = RecordBatch.MaxTimestamp(batch);
+        if (Index.Count == 0 || BatchBytes - Index[^1].PositionBytes >= indexIntervalBytes)
+        {
+            Index.Add(new IndexEntry(offset, BatchBytes, timestamp));
+        }
+        else if (timestamp > Index[^1].MaxTimestamp)
+        {
+            Index[^1] = Index[^1] with { MaxTimestamp = timestamp };
+        }
+
+        EndOffset = offset + RecordBatch.Count(batch);
+        LastTimeTicks = timeTicks;
+        MaxTimestamp = Math.Max(MaxTimestamp, timestamp);
+        BatchBytes += batch.Length;
+        LengthBytes = BatchBytes;
+        Crc = fileCrc;
+    }
+
+    /// <summary>Records that the index was written at the end.</summary>
+    public void Close(ReadOnlySpan<byte> trailer)
+    {
+        Index = null;
+        LengthBytes += trailer.Length;
+        Crc = Base.Crc32C.Append(Crc, trailer);
+    }
+
+    /// <summary>Whether the fields that were read agree with each other.</summary>
+    public bool Validate() => BaseOffset >= 0 && EndOffset > BaseOffset && BatchBytes >= RecordBatch.HeaderBytes
+        && LengthBytes >= BatchBytes && Index is not { Count: 0 };
+}

@@ -1,0 +1,174 @@
+using System.Buffers.Binary;
+using Sampan.Base;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Machine.Format;
+
+namespace Sampan.Queue.Machine.State;
+
+/// <summary>The replicated state of a queue region: everything except the batches themselves.</summary>
+internal sealed class QueueState
+{
+    /// <summary>The name of the encoded state, in the region's folder and in a snapshot.</summary>
+    public const string FileName = "state";
+
+    private const int Format = 1;
+
+    /// <summary>
+    /// Guards the partitions, their offsets and files, and the dropped topics. Only the holder of the state machine's
+    /// own lock changes them, so it reads them without this lock. No call of the file system happens under it.
+    /// </summary>
+    public Lock Gate { get; } = new();
+
+    /// <summary>The last applied index.</summary>
+    public ulong AppliedIndex { get; set; }
+
+    /// <summary>The log's time from which the next command expires producers.</summary>
+    public long NextExpiryTicks { get; set; }
+
+    /// <summary>The partitions that have had a batch.</summary>
+    public Dictionary<PartitionId, Partition> Partitions { get; private set; } = [];
+
+    /// <summary>The IDs of deleted topics.</summary>
+    public SortedSet<long> DroppedTopics { get; private set; } = [];
+
+    /// <summary>The files of all partitions, in a fixed order.</summary>
+    public IEnumerable<PartitionFile> Files => Sorted().SelectMany(partition => partition.Files);
+
+    private static ReadOnlySpan<byte> Magic => "SQST"u8;
+
+    /// <summary>
+    /// Decodes a state; null if it is damaged. Throws <see cref="InvalidDataException"/> for a later format.
+    /// </summary>
+    public static QueueState? Decode(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length < 12 || !bytes.StartsWith(Magic)
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) != Crc32C.Of(bytes[..^4]))
+        {
+            return null;
+        }
+
+        var reader = new FieldReader(bytes[4..^4]);
+        if (reader.Int32() is not Format and var format)
+        {
+            throw new InvalidDataException(
+                $"the state of the queue region has format {format}, and this release reads only format {Format}");
+        }
+
+        var state = new QueueState { AppliedIndex = reader.UInt64(), NextExpiryTicks = reader.Int64() };
+        for (var left = reader.Count(); left > 0; left--)
+        {
+            state.DroppedTopics.Add(reader.Int64());
+        }
+
+        for (var left = reader.Count(); left > 0; left--)
+        {
+            if (Partition.Read(ref reader) is not { } partition || !state.Partitions.TryAdd(partition.Id, partition))
+            {
+                return null;
+            }
+        }
+
+        return reader.IsComplete ? state : null;
+    }
+
+    /// <summary>Reads the state in a snapshot. Throws <see cref="StorageDamagedException"/> if there is none.</summary>
+    public static QueueState Read(ISnapshotSource snapshot)
+    {
+        if (snapshot.Files is not [{ Name: FileName, LengthBytes: <= int.MaxValue } file])
+        {
+            throw new StorageDamagedException("the snapshot is not that of a queue region");
+        }
+
+        var bytes = new byte[file.LengthBytes];
+        try
+        {
+            return Decode(bytes.AsSpan(0, snapshot.Read(FileName, 0, bytes)))
+                ?? throw new StorageDamagedException("the state in the snapshot of the queue region is damaged");
+        }
+        catch (InvalidDataException later)
+        {
+            throw new StorageDamagedException(later.Message, later);
+        }
+    }
+
+    /// <summary>Joins the result of <see cref="Freeze"/>, and appends the CRC.</summary>
+    public static byte[] Join(List<byte[]> parts)
+    {
+        var bytes = new byte[parts.Sum(part => part.Length) + 4];
+        var writer = new FieldWriter(bytes);
+        foreach (var part in parts)
+        {
+            writer.Bytes(part);
+        }
+
+        writer.UInt32(Crc32C.Of(bytes.AsSpan(..^4)));
+        return bytes;
+    }
+
+    /// <summary>Encodes the state in parts that later commands do not change.</summary>
+    public FrozenState Freeze()
+    {
+        var head = new byte[32 + (DroppedTopics.Count * 8)];
+        var writer = new FieldWriter(head);
+        writer.Bytes(Magic);
+        writer.Int32(Format);
+        writer.UInt64(AppliedIndex);
+        writer.Int64(NextExpiryTicks);
+        writer.Int32(DroppedTopics.Count);
+        foreach (var topic in DroppedTopics)
+        {
+            writer.Int64(topic);
+        }
+
+        writer.Int32(Partitions.Count);
+        var frozen = new FrozenState { AppliedIndex = AppliedIndex, Parts = [head] };
+        foreach (var partition in Sorted())
+        {
+            frozen.Parts.Add(partition.Encode());
+            foreach (var file in partition.Files)
+            {
+                if (file.SyncedBytes < file.LengthBytes)
+                {
+                    frozen.Unsynced.Add((file, file.LengthBytes));
+                }
+            }
+        }
+
+        return frozen;
+    }
+
+    /// <summary>Takes over the contents of another state.</summary>
+    public void Replace(QueueState other)
+    {
+        lock (Gate)
+        {
+            (AppliedIndex, NextExpiryTicks) = (other.AppliedIndex, other.NextExpiryTicks);
+            (Partitions, DroppedTopics) = (other.Partitions, other.DroppedTopics);
+        }
+    }
+
+    /// <summary>Returns the partitions, ordered by ID.</summary>
+    public IEnumerable<Partition> Sorted() => Partitions.Values.OrderBy(partition => partition.Id);
+
+    /// <summary>
+    /// Whether neither this state nor a later one needs the file. A file that only a later state can name must stay,
+    /// because a transfer may have brought it.
+    /// </summary>
+    public bool IsObsolete(string name) => PartitionFile.ParseName(name) is var (id, baseOffset)
+        && (DroppedTopics.Contains(id.Topic) || (Partitions.TryGetValue(id, out var partition)
+            && baseOffset < (partition.Files is [var first, ..] ? first.BaseOffset : partition.EndOffset)));
+
+    /// <summary>Returns the valid length and CRC of a file, and whether they are durable. Any thread.</summary>
+    public (int LengthBytes, uint Crc, bool IsSynced) GetValidPart(string name)
+    {
+        lock (Gate)
+        {
+            return PartitionFile.ParseName(name) is var (id, baseOffset)
+                && Partitions.TryGetValue(id, out var partition)
+                && partition.Files.ElementAtOrDefault(partition.FindFile(baseOffset)) is { } file
+                && file.BaseOffset == baseOffset
+                    ? (file.LengthBytes, file.Crc, file.SyncedBytes == file.LengthBytes)
+                    : default;
+        }
+    }
+}
