@@ -1,3 +1,5 @@
+using Sampan.Queue.Machine;
+
 namespace Sampan.Queue.Kafka;
 
 /// <summary>One request of a Kafka client, and its response. One caller at a time.</summary>
@@ -20,4 +22,19 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
 
     /// <summary>The IP address of the client.</summary>
     public string ClientHost { get; init; } = string.Empty;
+
+    /// <summary>Where the connection's last fetch of each partition ended.</summary>
+    public Dictionary<PartitionId, ReadCursor> Cursors { get; init; } = [];
+
+    /// <summary>Completed by Produce when it has proposed its batches. The next Produce can then begin.</summary>
+    public TaskCompletionSource? Proposed { get; init; }
+
+    /// <summary>Whether the client expects no response.</summary>
+    public bool IsOneWay { get; set; }
+
+    /// <summary>If set, the connection is closed for this reason, after the response.</summary>
+    public string? CloseReason { get; set; }
+
+    /// <summary>Memory to which the response refers. The connection disposes it after the response.</summary>
+    public IDisposable? Lease { get; set; }
 }

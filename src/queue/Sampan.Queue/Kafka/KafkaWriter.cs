@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text;
 using Sampan.Base;
 
@@ -131,6 +132,10 @@ internal sealed class KafkaWriter(bool isFlexible)
             Next(1)[0] = 0;
         }
     }
+
+    /// <summary>Replaces the first field, an <c>int32</c>, with the number of bytes that follow it.</summary>
+    public void EndFrame() =>
+        BinaryPrimitives.WriteInt32BigEndian(MemoryMarshal.AsMemory(_fields.WrittenMemory).Span, Length - 4);
 
     /// <summary>Returns the written bytes, in their order.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> GetParts()
