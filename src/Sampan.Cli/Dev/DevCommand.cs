@@ -25,6 +25,7 @@ internal static class DevCommand
     // for outgoing connections.
     private static readonly int[] _defaultOffsets = [0, 20_000, 30_000, 10_000, 15_000];
     private static readonly int[] _portOffsets = [0, 2, 4, 6, 8];
+    private static readonly int[] _kafkaPorts = [KafkaSettings.DefaultPort, 19_092, 29_092, 14_092, 24_092];
     private static readonly int _portMax = ushort.MaxValue - _portOffsets[^1] - 1;
 
     /// <summary>Creates the command.</summary>
@@ -39,6 +40,12 @@ internal static class DevCommand
             (1, _portMax));
         var nodes = Numbers.Option("--members", "The number of members.", Nodes, (1, _portOffsets.Length));
         nodes.Aliases.Add("--nodes");
+        var kafka = Numbers.Option(
+            "--kafka-port",
+            "The port of the first member for Kafka clients; the others use the following ports. With 0, the members "
+            + "use 9092, 19092 and 29092 if --port is 2379 and these ports are free, and otherwise any free ports.",
+            0,
+            (0, _portMax));
         var data = new Option<string>("--data-dir")
         {
             Description = "The data directory of the members. It is kept between runs.",
@@ -64,10 +71,10 @@ internal static class DevCommand
               sampan dev --port 12379 --data-dir ./try
             """)
         {
-            port, nodes, data, alarms, verbose,
+            port, kafka, nodes, data, alarms, verbose,
         };
         command.SetAction((parsed, stop) => RunAsync(
-            (parsed.GetValue(port), parsed.GetValue(nodes)),
+            (parsed.GetValue(port), parsed.GetValue(kafka), parsed.GetValue(nodes)),
             parsed.GetValue(data) ?? Token,
             parsed.GetValue(verbose) ? LogLevel.Information : LogLevel.None,
             parsed.GetValue(alarms) ?? string.Empty,
@@ -76,8 +83,8 @@ internal static class DevCommand
         return command;
     }
 
-    /// <summary>Returns the options of one of the stores.</summary>
-    public static ServerOptions OptionsOf(int store, int port, string dataPath, int nodes = Nodes)
+    /// <summary>Returns the options of one of the stores. With a Kafka port of 0, it has none.</summary>
+    public static ServerOptions OptionsOf(int store, int port, string dataPath, int nodes = Nodes, int kafkaPort = 0)
     {
         var offsets = port == DefaultPort ? _defaultOffsets : _portOffsets;
         var flags = new Dictionary<string, string>(StringComparer.Ordinal)
@@ -91,6 +98,7 @@ internal static class DevCommand
                 .Select(other => $"{NameOf(other)}={Url(port + offsets[other] + 1)}")),
             ["initial-cluster-token"] = Token,
             ["enable-ui"] = "true",
+            [KafkaSettings.Listen] = kafkaPort == 0 ? string.Empty : KafkaSettings.Loopback(kafkaPort),
         };
         var options = ServerOptions.From(
             Settings.Gather(flags, new Dictionary<string, string>(StringComparer.Ordinal), filePath: null));
@@ -106,8 +114,13 @@ internal static class DevCommand
         return options with { Members = members, Self = members[store], SegmentBytes = SegmentBytes };
     }
 
+    /// <summary>Returns the ports of the stores for Kafka clients, for the options of the command.</summary>
+    public static int[] KafkaPortsOf(int port, int kafkaPort, int nodes) => kafkaPort > 0
+        ? [.. Enumerable.Range(kafkaPort, nodes)]
+        : KafkaSettings.FindFreePorts(port == DefaultPort ? _kafkaPorts[..nodes] : new int[nodes]);
+
     private static async Task<int> RunAsync(
-        (int Port, int Nodes) cluster,
+        (int Port, int KafkaPort, int Nodes) given,
         string dataPath,
         LogLevel level,
         string alarmFile,
@@ -120,7 +133,17 @@ internal static class DevCommand
                 .ConfigureAwait(false);
         }
 
-        var (port, nodes) = cluster;
+        var (port, nodes) = (given.Port, given.Nodes);
+        var cluster = (port, nodes);
+        var kafka = KafkaPortsOf(port, given.KafkaPort, nodes);
+        var offsets = (port == DefaultPort ? _defaultOffsets : _portOffsets)[..nodes];
+        if (kafka.FirstOrDefault(used => offsets.Any(offset => used - port - offset is 0 or 1)) is > 0 and var twice)
+        {
+            return await Running.FailAsync(
+                console, $"Port {twice} is a client or peer port of a member; choose another --kafka-port.")
+                .ConfigureAwait(false);
+        }
+
         var program = Environment.ProcessPath ?? string.Empty;
         var command = ProgramText.CommandOf(program, AppContext.BaseDirectory);
         var text = ProgramText.Of(program, AppContext.BaseDirectory, Environment.CurrentDirectory);
@@ -130,9 +153,13 @@ internal static class DevCommand
         var stores = new DevCluster(
             [
                 .. Enumerable.Range(0, nodes)
-                    .Select(i => new DevStore { Number = i, Options = OptionsOf(i, port, dataPath, nodes) }),
+                    .Select(i => new DevStore { Number = i, Options = OptionsOf(i, port, dataPath, nodes, kafka[i]) }),
             ],
-            store => [.. command, .. DevStoreCommand.ArgumentsOf(store.Number, cluster, dataPath, level, alarmFile)],
+            store =>
+            [
+                .. command,
+                .. DevStoreCommand.ArgumentsOf(store.Number, cluster, kafka[store.Number], dataPath, level, alarmFile),
+            ],
             new DevText(console, Path.GetFullPath(dataPath), line => $"{text} {line}{endpoints}"),
             new BootTimeProvider());
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);

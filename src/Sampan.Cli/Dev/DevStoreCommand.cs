@@ -31,15 +31,17 @@ internal static class DevStoreCommand
         var data = new Argument<string>("DIR");
         var level = new Argument<LogLevel>("LEVEL");
         var nodes = new Argument<int>("NODES");
+        var kafka = new Argument<int>("KAFKA");
         var alarms = new Argument<string>("ALARMS") { DefaultValueFactory = _ => string.Empty };
-        var command = new Command(Name) { store, port, data, level, nodes, alarms };
+        var command = new Command(Name) { store, port, data, level, nodes, kafka, alarms };
         command.Hidden = true;
         command.SetAction((parsed, stop) => RunAsync(
             DevCommand.OptionsOf(
                 parsed.GetValue(store),
                 parsed.GetValue(port),
                 parsed.GetValue(data) ?? string.Empty,
-                parsed.GetValue(nodes)) with { AlarmFilePath = parsed.GetValue(alarms) ?? string.Empty },
+                parsed.GetValue(nodes),
+                parsed.GetValue(kafka)) with { AlarmFilePath = parsed.GetValue(alarms) ?? string.Empty },
             parsed.GetValue(level),
             parsed.InvocationConfiguration,
             stop));
@@ -48,10 +50,11 @@ internal static class DevStoreCommand
 
     /// <summary>Returns the arguments that run a store.</summary>
     public static IReadOnlyList<string> ArgumentsOf(
-        int store, (int Port, int Nodes) cluster, string dataPath, LogLevel level, string alarmFile) =>
+        int store, (int Port, int Nodes) cluster, int kafkaPort, string dataPath, LogLevel level, string alarmFile) =>
     [
         Name, "--", store.ToString(CultureInfo.InvariantCulture), cluster.Port.ToString(CultureInfo.InvariantCulture),
         dataPath, $"{level}", cluster.Nodes.ToString(CultureInfo.InvariantCulture),
+        kafkaPort.ToString(CultureInfo.InvariantCulture),
         .. alarmFile.Length > 0 ? [alarmFile] : Array.Empty<string>(),
     ];
 

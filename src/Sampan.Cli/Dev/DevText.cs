@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net;
 using Sampan.Cli.Output;
 using Spectre.Console;
 
@@ -55,10 +56,13 @@ internal sealed class DevText
         }
 
         var endpoints = string.Join(',', stores.Where(store => store.IsWell).Select(store => store.Endpoint));
+        var kafka = stores.Where(store => store.IsWell).Select(store => store.Options.KafkaEndpoint)
+            .OfType<IPEndPoint>().ToArray();
         string[] lines =
         [
             $"Data: {_dataPath} (kept when they stop)",
             .. stores.Where(store => store.IsWell).Take(1).Select(store => $"Web page: http://{store.Endpoint}/ui/"),
+            .. kafka.Length > 0 ? [$"Kafka clients: {string.Join<IPEndPoint>(',', kafka)}"] : Array.Empty<string>(),
             .. stores.Where(store => !store.IsWell).Select(ComplaintOf),
             string.Empty,
             "To try them, use another terminal "

@@ -48,6 +48,9 @@ internal sealed class EtcdMachine : IStateMachine
     /// <summary>Receives the alarms that requests activate, if any observer needs them.</summary>
     public IAlarmObserver? Alarms { get; init; }
 
+    /// <inheritdoc cref="EtcdMachineFactory.Records"/>
+    public IRecordObserver? Records { get; init; }
+
     /// <inheritdoc/>
     public ulong AppliedIndex => 0;
 
@@ -206,6 +209,7 @@ internal sealed class EtcdMachine : IStateMachine
                 return Result(error, new CompactionResponse(), term);
             case EtcdCommandKind.PublishMember when RequestParsers.TryParse(Member.Parser, message, out var member):
                 _state.Members[member.ID] = member;
+                Records?.OnRecord();
                 return Result(EtcdError.None, new MemberListResponse(), term);
             case EtcdCommandKind.AuthChange:
                 return ChangeUsers(command.Payload[1..], term);

@@ -43,6 +43,9 @@ public sealed class EtcdMachineFactory : IStateMachineFactory, ICommandCatalog
     /// <summary>The further groups that this store can host.</summary>
     public IReadOnlyList<GroupId> MoreGroups { get; init; } = [];
 
+    /// <summary>Learns of new records of members and groups, if any observer needs them.</summary>
+    public IRecordObserver? Records { get; init; }
+
     /// <inheritdoc/>
     public IReadOnlyList<CommandNames> Known =>
     [
@@ -63,7 +66,12 @@ public sealed class EtcdMachineFactory : IStateMachineFactory, ICommandCatalog
     /// <inheritdoc/>
     public IStateMachine Create(GroupId group)
     {
-        var machine = new EtcdMachine(_options, _observer, _leases, _users) { Hashes = _hashes, Alarms = _alarms };
+        var machine = new EtcdMachine(_options, _observer, _leases, _users)
+        {
+            Hashes = _hashes,
+            Alarms = _alarms,
+            Records = Records,
+        };
         machine.Reset();
         return machine;
     }

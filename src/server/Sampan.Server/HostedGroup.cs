@@ -72,6 +72,9 @@ public sealed record HostedGroup
     /// </summary>
     internal string? Problem { get; init; }
 
+    /// <summary>Called when this store has created its replica as one of the first voters.</summary>
+    internal Action? Created { get; init; }
+
     /// <summary>Runs from the start of the store until it is canceled, before the store stops.</summary>
     internal Func<StoreHost, CancellationToken, Task>? StoreJob { get; init; }
 }

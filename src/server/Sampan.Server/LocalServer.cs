@@ -30,9 +30,10 @@ public sealed class LocalServer : IAsyncDisposable
     private readonly ILoggerFactory _logs;
     private readonly string? _temporaryFolder;
 
-    private LocalServer(int port, string dataPath, ILoggerFactory logs, string? temporaryFolder = null)
+    private LocalServer(int port, int kafkaPort, string dataPath, ILoggerFactory logs, string? temporaryFolder = null)
     {
         Endpoint = $"http://127.0.0.1:{port.ToString(CultureInfo.InvariantCulture)}";
+        KafkaAddress = KafkaSettings.Loopback(kafkaPort);
         _logs = logs;
         _temporaryFolder = temporaryFolder;
         var flags = new Dictionary<string, string>(StringComparer.Ordinal)
@@ -40,6 +41,7 @@ public sealed class LocalServer : IAsyncDisposable
             ["name"] = "local",
             ["data-dir"] = dataPath,
             ["listen-client-urls"] = Endpoint,
+            [KafkaSettings.Listen] = KafkaAddress,
             // Without other members, no vote can be late, so the cluster can begin sooner.
             ["heartbeat-interval"] = "20",
             ["election-timeout"] = "100",
@@ -59,7 +61,12 @@ public sealed class LocalServer : IAsyncDisposable
     public string Endpoint { get; }
 
     /// <summary>
-    /// Starts a cluster for a test, at a free port. <see cref="DisposeAsync"/> deletes its data.
+    /// The address for Kafka clients, such as <c>127.0.0.1:9092</c>: the value of their <c>BootstrapServers</c>.
+    /// </summary>
+    public string KafkaAddress { get; }
+
+    /// <summary>
+    /// Starts a cluster for a test, at free ports. <see cref="DisposeAsync"/> deletes its data.
     /// </summary>
     /// <exception cref="ServerFailedException">The cluster cannot start.</exception>
     public static async Task<LocalServer> StartAsync(CancellationToken cancellation = default)
@@ -67,7 +74,8 @@ public sealed class LocalServer : IAsyncDisposable
         while (true)
         {
             var folder = Directory.CreateTempSubdirectory("sampan-test-").FullName;
-            var server = new LocalServer(FreePort(), folder, NullLoggerFactory.Instance, folder);
+            var ports = KafkaSettings.FindFreePorts(0, 0);
+            var server = new LocalServer(ports[0], ports[1], folder, NullLoggerFactory.Instance, folder);
             if (await server.TryStartAsync(cancellation).ConfigureAwait(false))
             {
                 return server;
@@ -78,7 +86,8 @@ public sealed class LocalServer : IAsyncDisposable
     /// <summary>
     /// Starts a cluster for a program in development, where <c>AddSampanServices</c> looks for one: at the address in
     /// the setting <c>SampanServices:Endpoints</c>, by default <c>http://127.0.0.1:2379</c>. Returns null if that is
-    /// on another computer, or if another program listens there, such as <c>sampan dev</c>.
+    /// on another computer, or if another program listens there, such as <c>sampan dev</c>. With the default address,
+    /// Kafka clients use port 9092 if it is free; see <see cref="KafkaAddress"/>.
     /// </summary>
     /// <param name="configuration">The configuration of the program.</param>
     /// <param name="dataPath">The data directory, which is kept.</param>
@@ -98,7 +107,8 @@ public sealed class LocalServer : IAsyncDisposable
         const string Category = "Sampan.LocalServer";
         var logs = LoggerFactory.Create(
             log => log.AddConsole().SetMinimumLevel(LogLevel.Error).AddFilter(Category, LogLevel.Information));
-        var server = new LocalServer(port, dataPath, logs);
+        var kafkaPort = KafkaSettings.FindFreePorts(port == DefaultPort ? KafkaSettings.DefaultPort : 0)[0];
+        var server = new LocalServer(port, kafkaPort, dataPath, logs);
         if (!await server.TryStartAsync(cancellation).ConfigureAwait(false))
         {
             return null;
@@ -156,12 +166,5 @@ public sealed class LocalServer : IAsyncDisposable
                 && url.IsLoopback && url.Scheme is "http" => url.Port,
             _ => null,
         };
-    }
-
-    private static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint?)socket.LocalEndPoint)?.Port ?? 0;
     }
 }

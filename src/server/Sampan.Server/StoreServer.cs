@@ -469,10 +469,10 @@ public sealed class StoreServer : IAsyncDisposable
 
     private void StartGroupJobs(IGroupDirectory directory)
     {
-        var founding = new GroupFounding(_host, [.. _groups.Skip(1)], _time);
+        var founding = new GroupFounding(_host, [.. _groups.Skip(1)], _etcd.Records, _time);
         _ = _jobs.Start(
             "decide on groups", stopping => _host.LeadAsync(EtcdGroup.Id, founding.DecideAsync, stopping));
-        _jobs.StartPeriodic("create groups", GroupFounding.Interval, founding.CreateAsync);
+        _ = _jobs.Start("create groups", founding.CreateAsync);
         var copy = new MemberCopy(
             [.. _groups.Where(group => group.Id != EtcdGroup.Id && group.CopiesMembers).Select(group => group.Id)],
             directory);

@@ -42,7 +42,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
     /// <summary>The state, for reads on the thread that applies commands.</summary>
     public TState State { get; private set; } = new();
 
-    /// <summary>Gets the state after commands were applied, on that thread, which also sets it.</summary>
+    /// <summary>Gets the state after commands or a snapshot, on the thread that applies them and sets this.</summary>
     public Action<TState>? Observer { get; set; }
 
     /// <summary>Whether a member of the state is this collection, which commands can change.</summary>
@@ -110,6 +110,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
         State = ReadState(ReadFile(snapshot, StateFile))
             ?? throw new InvalidDataException("The state in the snapshot is null.");
         _sessions.Decode(ReadFile(snapshot, SessionFile));
+        Observer?.Invoke(State);
     }
 
     private TState? ReadState(byte[] json)

@@ -5,9 +5,10 @@ using Sampan.Sessions;
 
 namespace Sampan.GroupAccess;
 
-/// <summary>Groups with a typed state.</summary>
-internal sealed class TypedRange<TState>(ulong first, ulong last, CommandSet<TState> commands, bool isDynamic)
-    : GroupRange(first, last, new Factory(commands), isDynamic)
+/// <summary>Groups with a typed state. The observer gets it after each change, on the thread that applies.</summary>
+internal sealed class TypedRange<TState>(
+    ulong first, ulong last, CommandSet<TState> commands, bool isDynamic, Action<TState>? observer = null)
+    : GroupRange(first, last, new Factory(commands, observer), isDynamic)
     where TState : class, new()
 {
     /// <summary>Their commands and queries.</summary>
@@ -25,9 +26,9 @@ internal sealed class TypedRange<TState>(ulong first, ulong last, CommandSet<TSt
     public override string? NameOf(GroupId group, ReadOnlyMemory<byte> command) =>
         RequestCheck.NameOf(Commands, command.Span);
 
-    private sealed class Factory(CommandSet<TState> commands) : IStateMachineFactory
+    private sealed class Factory(CommandSet<TState> commands, Action<TState>? observer) : IStateMachineFactory
     {
-        public IStateMachine Create(GroupId group) => new CommandStateMachine<TState>(commands);
+        public IStateMachine Create(GroupId group) => new CommandStateMachine<TState>(commands) { Observer = observer };
 
         public void Delete(GroupId group)
         {

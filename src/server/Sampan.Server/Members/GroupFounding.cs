@@ -16,23 +16,26 @@ namespace Sampan.Server.Members;
 internal sealed class GroupFounding
 {
     /// <summary>
-    /// The interval between two checks whether a group was decided on. It is shorter than most election timeouts, so
-    /// all first voters have a replica before one leads. One that the leader creates cannot vote without the log.
+    /// The interval between two checks whether a group was decided on; a new record causes one at once. It is shorter
+    /// than most election timeouts, so all first voters have a replica before one leads. One that the leader creates
+    /// cannot vote without the log.
     /// </summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private readonly StoreHost _host;
     private readonly IReadOnlyList<HostedGroup> _groups;
+    private readonly ChangeSignal _records;
     private readonly TimeProvider _time;
 
     // The applied index of etcd's group at which no replica was missing; 0 if none is known.
     private ulong _idleIndex;
 
-    /// <summary>Creates it for these groups.</summary>
-    public GroupFounding(StoreHost host, IReadOnlyList<HostedGroup> groups, TimeProvider time)
+    /// <summary>Creates it for these groups. The signal reports new records of etcd's group.</summary>
+    public GroupFounding(StoreHost host, IReadOnlyList<HostedGroup> groups, ChangeSignal records, TimeProvider time)
     {
         _host = host;
         _groups = groups;
+        _records = records;
         _time = time;
     }
 
@@ -87,7 +90,7 @@ internal sealed class GroupFounding
         var idleIndex = 0UL;
         while (open.Count > 0 && _host.Groups?.TryGet(EtcdGroup.Id, out var etcd) == true)
         {
-            var status = etcd.Status;
+            var (recorded, status) = (_records.Next, etcd.Status);
             if (status.AppliedIndex != idleIndex)
             {
                 var records = await ReadRecordsAsync(etcd.ReadAsync, term.Ended).ConfigureAwait(false);
@@ -100,12 +103,25 @@ internal sealed class GroupFounding
                 }
             }
 
-            await Task.Delay(Interval, _time, term.Ended).ConfigureAwait(false);
+            await ChangeSignal.WaitAsync(recorded, Interval, _time, term.Ended).ConfigureAwait(false);
+            // The status gets its applied index only after the signal.
+            idleIndex = recorded.IsCompleted ? 0 : idleIndex;
         }
     }
 
-    /// <summary>Creates the replicas of this store that were decided on and are missing.</summary>
+    /// <summary>Creates the replicas of this store when they are decided on, until it is canceled.</summary>
     public async Task CreateAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var recorded = _records.Next;
+            await CreateMissingAsync(stopping).ConfigureAwait(false);
+            await ChangeSignal.WaitAsync(recorded, Interval, _time, stopping).ConfigureAwait(false);
+            _idleIndex = recorded.IsCompleted ? 0 : _idleIndex;
+        }
+    }
+
+    private async Task CreateMissingAsync(CancellationToken stopping)
     {
         var missing = _host.FindMissing().Intersect(_groups.Select(group => group.Id)).ToArray();
         if (missing.Length == 0 || _host is not { Store: { } store, Groups: { } groups }
@@ -129,6 +145,7 @@ internal sealed class GroupFounding
                 && self.Incarnation == store.Identity.Incarnation)
             {
                 await CreateAsync(groups, group, founders, self, stopping).ConfigureAwait(false);
+                _groups.First(hosted => hosted.Id == group).Created?.Invoke();
             }
         }
     }

@@ -61,6 +61,15 @@ public sealed record ServerOptions
     /// <summary>The address at which the server answers clients of Consul; null: none.</summary>
     public IPEndPoint? ConsulEndpoint { get; init; }
 
+    /// <summary>The address at which the server listens for Kafka clients; null: none.</summary>
+    public IPEndPoint? KafkaEndpoint { get; init; }
+
+    /// <summary>The address at which Kafka clients reach this member; null: it follows from the other options.</summary>
+    public DnsEndPoint? KafkaAdvertised { get; init; }
+
+    /// <summary>The partitions of a topic that is created on first use; 0: no topic is created that way.</summary>
+    public int KafkaDefaultPartitions { get; init; } = 3;
+
     /// <summary>The URLs that the member list shows to clients.</summary>
     public required IReadOnlyList<string> ClientUrls { get; init; }
 
@@ -195,6 +204,9 @@ public sealed record ServerOptions
             TlsMetricsEndpoints = metrics.Tls,
             DnsEndpoint = DnsAddress.Read(settings),
             ConsulEndpoint = ConsulAddress.Read(settings, clientUrls),
+            KafkaEndpoint = KafkaSettings.ReadEndpoint(settings, [.. peers, .. clients, .. metrics.All]),
+            KafkaAdvertised = KafkaSettings.ReadAdvertised(settings),
+            KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
             ClientTls = tls.Clients(clientUrls),
             AreCertificatesUsers = reader.Switch("client-cert-auth"),
             PeerTls = tls.Peers(reader.Urls("listen-peer-urls"), members, self),
@@ -273,6 +285,11 @@ public sealed record ServerOptions
             $"{RequestBytesMax}",
             $"from 1 to {RequestBytesLimit}");
         Require(TxnOperationsMax >= 1, nameof(TxnOperationsMax), $"{TxnOperationsMax}", "at least 1");
+        Require(
+            KafkaDefaultPartitions is >= 0 and <= KafkaSettings.PartitionsMax,
+            nameof(KafkaDefaultPartitions),
+            $"{KafkaDefaultPartitions}",
+            $"from 0 to {KafkaSettings.PartitionsMax}");
         Require(QuotaBytes >= 1, nameof(QuotaBytes), $"{QuotaBytes}", "at least 1");
         Require(
             SegmentBytes / 4 >= RequestBytesMax + EntryOverheadBytes,

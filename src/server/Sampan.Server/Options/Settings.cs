@@ -66,6 +66,21 @@ public sealed class Settings
         },
         new()
         {
+            Name = KafkaSettings.Listen, Default = "",
+            Help = "Address for Kafka clients of the message queue, such as 127.0.0.1:9092; none by default.",
+        },
+        new()
+        {
+            Name = KafkaSettings.Advertise, Default = "",
+            Help = "Host and port at which Kafka clients reach this member; by default, the listen address.",
+        },
+        new()
+        {
+            Name = KafkaSettings.Partitions, Default = "3",
+            Help = "Partitions of a topic that is created on first use; 0: clients must create topics explicitly.",
+        },
+        new()
+        {
             Name = "listen-peer-urls", Default = "http://localhost:2380",
             Help = "URLs to listen on for other members, separated by commas.",
         },

@@ -15,7 +15,7 @@ namespace Sampan.Server.Stores;
 /// <summary>
 /// The group that stores etcd's keys, its services, and what this store knows of its leases, watchers and users.
 /// </summary>
-internal sealed class EtcdHosting
+internal sealed class EtcdHosting : IRecordObserver
 {
     /// <summary>
     /// Creates the group of a store, whose data is compared with that of the others at this interval, if any. The
@@ -49,7 +49,7 @@ internal sealed class EtcdHosting
                 observers.Users,
                 observers.Hashes,
                 observers.Alarms)
-            { MoreGroups = options.MoreGroups },
+            { MoreGroups = options.MoreGroups, Records = this },
             BuildServices = groups => EtcdServices.Build(options, groups, observers, audit, time),
             LeaderJob = new VoterPromotion(time).RunAsync,
         };
@@ -66,6 +66,12 @@ internal sealed class EtcdHosting
 
     /// <summary>Ends expired leases.</summary>
     public LeaseExpiry Expiry { get; }
+
+    /// <summary>Reports each new record of a member or a group.</summary>
+    public ChangeSignal Records { get; } = new();
+
+    /// <inheritdoc/>
+    public void OnRecord() => Records.Raise();
 
     /// <summary>Returns the options of etcd's services.</summary>
     public static EtcdServiceOptions ServiceOptionsOf(ServerOptions options) => new()

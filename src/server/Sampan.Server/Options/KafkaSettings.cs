@@ -1,0 +1,110 @@
+using System.ComponentModel;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Sampan.Discovery.Server;
+
+namespace Sampan.Server.Options;
+
+/// <summary>Reads the settings of the message queue.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class KafkaSettings
+{
+    /// <summary>The setting with the address at which the member listens.</summary>
+    public const string Listen = "listen-kafka-address";
+
+    /// <summary>The setting with the address to which clients connect.</summary>
+    public const string Advertise = "advertise-kafka-address";
+
+    /// <summary>The setting with the number of partitions of a topic that a client creates by using it.</summary>
+    public const string Partitions = "kafka-default-partitions";
+
+    /// <summary>The port at which Kafka clients look for a server.</summary>
+    public const int DefaultPort = 9092;
+
+    /// <summary>The highest value of <see cref="Partitions"/>.</summary>
+    public const int PartitionsMax = 1000;
+
+    /// <summary>Returns the address at which the member listens; null if it is not given.</summary>
+    internal static IPEndPoint? ReadEndpoint(Settings settings, IEnumerable<IPEndPoint> others) =>
+        settings[Listen].Length == 0 ? null
+        : !ListenAddress.TryParse(settings[Listen], out var endpoint) ? throw settings.Wrong(
+            Listen, "an IP address of this machine or localhost, and a port, as in 127.0.0.1:9092")
+        : others.Any(other => SettingReader.AreSame(other, endpoint)) ? throw settings.Wrong(
+            Listen, "an address with a different port than the client, peer and metrics URLs")
+        : endpoint;
+
+    /// <summary>Returns the address to which clients connect; null if it is not given.</summary>
+    internal static DnsEndPoint? ReadAdvertised(Settings settings)
+    {
+        var text = settings[Advertise];
+        if (text.Length == 0)
+        {
+            return null;
+        }
+
+        if (settings[Listen].Length == 0)
+        {
+            throw settings.Wrong(Advertise, $"given only together with --{Listen}");
+        }
+
+        return Uri.TryCreate($"kafka://{text}", UriKind.Absolute, out var url) && url.Port > 0
+            && text.AsSpan().IndexOfAny("/@?# ") < 0 && !SettingReader.IsWildcard(url)
+            ? new DnsEndPoint(url.IdnHost, url.Port)
+            : throw settings.Wrong(Advertise, "a host that clients can reach and a port, as in sampan1.example:9092");
+    }
+
+    /// <summary>
+    /// Returns the address that the cluster gives to clients; null if the member has no port for them. A member that
+    /// listens on all its addresses has the host of its first client URL.
+    /// </summary>
+    internal static DnsEndPoint? AddressOf(ServerOptions options) => options.KafkaEndpoint is not { } listen
+        ? null
+        : options.KafkaAdvertised ?? new DnsEndPoint(
+            listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any)
+                ? new Uri(options.ClientUrls[0]).IdnHost
+                : listen.Address.ToString(),
+            listen.Port);
+
+    /// <summary>Returns the loopback address with a port, as a setting.</summary>
+    public static string Loopback(int port) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
+
+    /// <summary>
+    /// Returns different ports of the loopback address that are free now: each preferred one if possible, otherwise, or
+    /// for 0, one that the system chooses. Kafka itself often runs on the computer of a developer.
+    /// </summary>
+    public static int[] FindFreePorts(params IReadOnlyList<int> preferred)
+    {
+        var listeners = new List<Socket>();
+        try
+        {
+            foreach (var port in preferred)
+            {
+                listeners.Add(TryListen(port) ?? TryListen(0)
+                    ?? throw new ServerFailedException("No port of this computer is free for Kafka clients."));
+            }
+
+            return [.. listeners.Select(socket => ((IPEndPoint?)socket.LocalEndPoint)?.Port ?? 0)];
+        }
+        finally
+        {
+            listeners.ForEach(socket => socket.Dispose());
+        }
+    }
+
+    private static Socket? TryListen(int port)
+    {
+        Socket? socket = null;
+        try
+        {
+            socket = Transport.ListenSocket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            socket.Listen();
+            return socket;
+        }
+        catch (SocketException)
+        {
+            socket?.Dispose();
+            return null;
+        }
+    }
+}
