@@ -12,7 +12,7 @@ namespace Sampan.Cli.Tests;
 /// <summary>Purpose: the further groups of a server are saved and restored like those of programs.</summary>
 public sealed class HostedGroupBackupTests : IDisposable
 {
-    private static readonly GroupId _id = new(2);
+    private static readonly GroupId _id = new(3);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-hosted-").FullName;
 
@@ -28,7 +28,7 @@ public sealed class HostedGroupBackupTests : IDisposable
         {
             await store.PutAsync("key", "value");
             var url = options.ClientUrls[0];
-            var saved = await CommandRun.OfAsync("group", "2", "save", notes, "--endpoint", url);
+            var saved = await CommandRun.OfAsync("group", "3", "save", notes, "--endpoint", url);
             Assert.Equal((0, string.Empty), (saved.Code, saved.Error));
             var etcds = await CommandRun.OfAsync("group", "1", "save", notes, "--endpoint", url);
             Assert.Contains("use `sampan snapshot save`", etcds.Error, StringComparison.Ordinal);
@@ -82,7 +82,7 @@ public sealed class HostedGroupBackupTests : IDisposable
         }
 
         async Task<string> SaveAsync(string[] header) => (await CommandRun.OfAsync(
-            ["group", "2", "save", Path.Combine(_folder, "x"), "--endpoint", options.ClientUrls[0], .. header])).Error;
+            ["group", "3", "save", Path.Combine(_folder, "x"), "--endpoint", options.ClientUrls[0], .. header])).Error;
     }
 
     // Starts a server whose further group is used when it has a leader.

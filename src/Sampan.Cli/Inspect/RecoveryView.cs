@@ -2,6 +2,7 @@ using System.Globalization;
 using Sampan.Cli.Output;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Queue.Hosting;
 using Sampan.Storage.Recovery;
 using Spectre.Console;
 
@@ -80,6 +81,13 @@ internal static class RecoveryView
             console.WriteLine(
                 "Lost: the keys of regions without a replica on this member. After the start, `sampan region history` "
                 + "names them.");
+        }
+
+        if (plan.Groups.Any(group => group.Found.Group == CatalogAccess.Id))
+        {
+            console.WriteLine(
+                "Lost: the messages of queue regions without a replica on this member. New messages can get the offsets "
+                + "of lost ones, so consumers can skip them.");
         }
 
         if (plan.Groups.Any(one => one.Outcome == RecoveryOutcome.LeftOut && RegionNumber.Of(one.Found.Group) == 0))

@@ -5,6 +5,7 @@ using Sampan.Cli.Connections;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Queue.Hosting;
 using Command = System.CommandLine.Command;
 
 namespace Sampan.Cli.Snapshots;
@@ -90,19 +91,33 @@ internal static class SnapshotSaveCommand
     // Otherwise an administrator would learn this only when the backup is needed.
     private static async Task<int> WarnAsync(SampanClient client, InvocationConfiguration console)
     {
-        try
+        // The message queue also uses the placement group.
+        var warning = await ExistsAsync(client, CatalogAccess.Id.Value).ConfigureAwait(false)
+            ? "The snapshot does not contain the message queue, which has no backup. If you use the key-value store, "
+                + "back it up with `sampan kv export`."
+            : await ExistsAsync(client, RegionNumber.Placement.Value).ConfigureAwait(false)
+            ? "The snapshot does not contain the key-value store. Back it up with `sampan kv export`."
+            : null;
+        if (warning is not null)
         {
-            await client.Group(RegionNumber.Placement.Value).ReadStatusAsync().ConfigureAwait(false);
-            await console.Error.WriteLineAsync(
-                "The snapshot does not contain the key-value store. Back it up with `sampan kv export`.")
-                .ConfigureAwait(false);
-        }
-        catch (RaftException)
-        {
-            // The server is etcd, or its key-value store was never used.
+            await console.Error.WriteLineAsync(warning).ConfigureAwait(false);
         }
 
         return 0;
+    }
+
+    private static async Task<bool> ExistsAsync(SampanClient client, ulong group)
+    {
+        try
+        {
+            await client.Group(group).ReadStatusAsync().ConfigureAwait(false);
+            return true;
+        }
+        catch (RaftException)
+        {
+            // The server is etcd, or the group was never used.
+            return false;
+        }
     }
 
     private static string Explain(RpcException exception) => GrpcClient.ReasonOf(exception) switch

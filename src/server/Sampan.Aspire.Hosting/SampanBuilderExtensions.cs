@@ -109,8 +109,26 @@ public static class SampanBuilderExtensions
     }
 
     /// <summary>
+    /// Creates a topic of the message queue when the cluster starts, unless it exists. The cluster is healthy only
+    /// afterward, so a project that waits for the cluster finds the topic. It has no effect on a published application.
+    /// </summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="name">The name of the topic.</param>
+    /// <param name="partitions">The number of its partitions.</param>
+    /// <exception cref="ArgumentException">The name or the number is wrong, or the topic was added before.</exception>
+    public static IResourceBuilder<SampanResource> WithTopic(
+        this IResourceBuilder<SampanResource> cluster, string name, int partitions = 3)
+    {
+        ArgumentNullException.ThrowIfNull(cluster);
+        ArgumentNullException.ThrowIfNull(name);
+        cluster.Resource.Topics.Add(name, partitions);
+        return cluster;
+    }
+
+    /// <summary>
     /// Tells a project where the cluster is: <c>AddSampanServices</c> finds it without settings, and other clients of
-    /// etcd by the connection string, which lists the URLs of all members.
+    /// etcd by the connection string, which lists the URLs of all members. While the AppHost runs, the setting
+    /// <c>SampanServices:Kafka</c> has the addresses for Kafka clients.
     /// </summary>
     /// <param name="builder">The project, or another resource.</param>
     /// <param name="cluster">The cluster.</param>
@@ -121,8 +139,11 @@ public static class SampanBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(cluster);
         IResourceBuilder<IResourceWithConnectionString> source = cluster;
-        return builder.WithReference(source, connectionName)
+        builder.WithReference(source, connectionName)
             .WithEnvironment("SampanServices__Endpoints", cluster.Resource.ConnectionStringExpression);
+        return cluster.Resource.Published is null
+            ? builder.WithEnvironment("SampanServices__Kafka", cluster.Resource.KafkaAddresses)
+            : builder;
     }
 
     private static SampanMemberResource AddMember(IResourceBuilder<SampanResource> cluster, int number)
@@ -134,6 +155,8 @@ public static class SampanBuilderExtensions
         builder.AddResource(member)
             .WithEndpoint(SampanMemberResource.ClientEndpointName, Configure)
             .WithEndpoint(SampanMemberResource.PeerEndpointName, Configure)
+            .WithEndpoint(SampanMemberResource.KafkaEndpointName, endpoint =>
+                (endpoint.UriScheme, endpoint.TargetHost, endpoint.IsProxied) = ("tcp", Host, false))
             .WithUrls(context => ShowPage(context, member))
             .WithArgs(context => MemberArguments.Add(context.Args, cluster.Resource, member))
             .WithHttpHealthCheck("/health")

@@ -72,8 +72,8 @@ public sealed record HostedGroup
     /// </summary>
     internal string? Problem { get; init; }
 
-    /// <summary>Called when this store has created its replica as one of the first voters.</summary>
-    internal Action? Created { get; init; }
+    /// <summary>Called when this store has got its replica, so that jobs need no timer to wait for it.</summary>
+    internal Action? Appeared { get; init; }
 
     /// <summary>Runs from the start of the store until it is canceled, before the store stops.</summary>
     internal Func<StoreHost, CancellationToken, Task>? StoreJob { get; init; }

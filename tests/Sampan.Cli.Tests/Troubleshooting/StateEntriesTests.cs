@@ -135,12 +135,12 @@ public sealed class StateEntriesTests : IDisposable
     public async Task A_server_with_a_state_machine_that_failed_is_restarted()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
-        var group = new HostedGroup { Id = new GroupId(2), Machines = new FailingMachines() };
+        var group = new HostedGroup { Id = new GroupId(3), Machines = new FailingMachines() };
         await using (var store = await new TestStore(options, moreGroups: [group]).StartAsync())
         {
             TroubleshootingPage.Explains(
                 "is stopped on this store", "restart it", await store.Lines.WhenAsync("is stopped on"));
-            Assert.Contains("group 2 failed", await store.Server.Failure, StringComparison.Ordinal);
+            Assert.Contains("group 3 failed", await store.Server.Failure, StringComparison.Ordinal);
         }
 
         await ServerRuns.AssertServesAsync(options);

@@ -88,7 +88,7 @@ public sealed class HostedGroupCreationTests : IDisposable
         await Task.WhenAll(first.Server.Published, last.Server.Published);
         var refused = await Assert.ThrowsAsync<RaftException>(() => CounterGroup.EnsureAsync(first));
         Assert.Equal(RequestOutcome.NotApplied, refused.Outcome);
-        Assert.StartsWith("group 2 cannot be created before all members are updated: ", refused.Message);
+        Assert.StartsWith("group 3 cannot be created before all members are updated: ", refused.Message);
         Assert.Contains("(store1) does not know the command", refused.Message);
         Assert.Null(counter.Replica);
     }

@@ -21,6 +21,25 @@ public sealed class SampanResource : Resource, IResourceWithConnectionString
     /// </summary>
     internal ParameterResource? Published { get; set; }
 
+    /// <summary>The topics that must exist before the cluster is healthy.</summary>
+    internal ClusterTopics Topics { get; } = new();
+
+    /// <summary>The addresses of the members for Kafka clients, separated by commas.</summary>
+    internal ReferenceExpression KafkaAddresses
+    {
+        get
+        {
+            var addresses = new ReferenceExpressionBuilder();
+            foreach (var member in Members)
+            {
+                addresses.AppendLiteral(addresses.IsEmpty ? string.Empty : ",");
+                addresses.Append($"{member.KafkaEndpoint.Property(EndpointProperty.HostAndPort)}");
+            }
+
+            return addresses.Build();
+        }
+    }
+
     /// <summary>The folder with the data.</summary>
     internal ClusterFolder Folder { get; } = new();
 

@@ -4,7 +4,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Aspire.Hosting.Clusters;
 
 /// <summary>
-/// Healthy if a member answers that the cluster accepts writes: it has a leader, a majority and free space.
+/// Healthy if a member answers that the cluster accepts writes: it has a leader, a majority and free space. The
+/// first such check also creates the topics.
 /// </summary>
 internal sealed class ClusterHealth(SampanResource cluster, IHttpClientFactory clients) : IHealthCheck
 {
@@ -15,9 +16,11 @@ internal sealed class ClusterHealth(SampanResource cluster, IHttpClientFactory c
         using var client = clients.CreateClient(context.Registration.Name);
         var answers = await Task.WhenAll(cluster.Members.Select(member => AskAsync(client, member, cancellationToken)))
             .ConfigureAwait(false);
-        return answers.Contains(null)
-            ? HealthCheckResult.Healthy()
-            : HealthCheckResult.Unhealthy(string.Join("; ", answers));
+        var problem = Array.IndexOf(answers, null) is >= 0 and var healthy
+            ? await cluster.Topics.CreateAsync(cluster.Members[healthy].KafkaEndpoint.Port, cancellationToken)
+                .ConfigureAwait(false)
+            : string.Join("; ", answers);
+        return problem is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(problem);
     }
 
     // Returns null, or why the member does not accept writes.

@@ -25,6 +25,7 @@ internal static class MemberArguments
             "--name", member.Name,
             "--data-dir", Path.Combine(folder, member.Name),
             "--listen-client-urls", member.ClientEndpoint.Url,
+            "--listen-kafka-address", FormattableString.Invariant($"127.0.0.1:{member.KafkaEndpoint.Port}"),
             "--listen-peer-urls", member.PeerEndpoint.Url,
             "--initial-advertise-peer-urls", member.PeerEndpoint.Url,
             "--initial-cluster", string.Join(',', members),

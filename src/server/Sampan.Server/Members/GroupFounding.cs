@@ -112,18 +112,28 @@ internal sealed class GroupFounding
     /// <summary>Creates the replicas of this store when they are decided on, until it is canceled.</summary>
     public async Task CreateAsync(CancellationToken stopping)
     {
+        var isWoken = false;
+        var absent = _groups.Where(group => group.Appeared is not null).ToList();
         while (true)
         {
             var recorded = _records.Next;
-            await CreateMissingAsync(stopping).ConfigureAwait(false);
+            await CreateMissingAsync(isWoken, stopping).ConfigureAwait(false);
+            while (absent.Find(group => _host.Groups?.TryGet(group.Id, out _) == true) is { } present)
+            {
+                absent.Remove(present);
+                present.Appeared?.Invoke();
+            }
+
             await ChangeSignal.WaitAsync(recorded, Interval, _time, stopping).ConfigureAwait(false);
-            _idleIndex = recorded.IsCompleted ? 0 : _idleIndex;
+            isWoken = recorded.IsCompleted;
         }
     }
 
-    private async Task CreateMissingAsync(CancellationToken stopping)
+    private async Task CreateMissingAsync(bool isWoken, CancellationToken stopping)
     {
-        var missing = _host.FindMissing().Intersect(_groups.Select(group => group.Id)).ToArray();
+        // Only a group on demand has a request that waits for it.
+        var checks = _groups.Where(group => group.IsOnDemand || !isWoken).Select(group => group.Id);
+        var missing = _host.FindMissing().Intersect(checks).ToArray();
         if (missing.Length == 0 || _host is not { Store: { } store, Groups: { } groups }
             || !groups.TryGet(EtcdGroup.Id, out var etcd))
         {
@@ -131,13 +141,13 @@ internal sealed class GroupFounding
         }
 
         var applied = etcd.Status.AppliedIndex;
-        if (applied == _idleIndex)
+        if (applied == _idleIndex && !isWoken)
         {
             return;
         }
 
         var records = await ReadRecordsAsync(etcd.ReadAsync, stopping).ConfigureAwait(false);
-        _idleIndex = missing.Any(group => records.ContainsKey(group.Value)) ? 0 : applied;
+        _idleIndex = isWoken || missing.Any(group => records.ContainsKey(group.Value)) ? 0 : applied;
         foreach (var group in missing)
         {
             if (records.TryGetValue(group.Value, out var record) && GroupRecord.FoundersIn(record) is { } founders
@@ -145,7 +155,6 @@ internal sealed class GroupFounding
                 && self.Incarnation == store.Identity.Incarnation)
             {
                 await CreateAsync(groups, group, founders, self, stopping).ConfigureAwait(false);
-                _groups.First(hosted => hosted.Id == group).Created?.Invoke();
             }
         }
     }

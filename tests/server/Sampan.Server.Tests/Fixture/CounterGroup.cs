@@ -15,7 +15,7 @@ namespace Sampan.Server.Tests.Fixture;
 /// <summary>A hosted group of one store. Its state is a sum, to which its service adds numbers.</summary>
 internal sealed class CounterGroup
 {
-    private static readonly GroupId _id = new(2);
+    private static readonly GroupId _id = new(3);
 
     // A request waits until the group exists and has a leader, also on a busy machine.
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromHours(1);

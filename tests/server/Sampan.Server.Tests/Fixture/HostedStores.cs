@@ -25,11 +25,13 @@ internal static class HostedStores
         ServerOptions options,
         CounterGroup? counter,
         bool isLearner = false,
-        TimeProvider? time = null)
+        TimeProvider? time = null,
+        TestStore? other = null)
     {
         // A member counts as started when the cluster knows its name.
         await at.Server.Published;
-        var joining = options with { IsNewCluster = false, Members = [at.Options.Self, options.Self] };
+        ClusterMember[] others = other is null ? [] : [other.Options.Self];
+        var joining = options with { IsNewCluster = false, Members = [at.Options.Self, .. others, options.Self] };
         await at.CallAsync<MemberAddRequest, MemberAddResponse>(
             new MemberAddRequest { PeerURLs = { ClusterMember.Text(joining.Self.PeerUrl) }, IsLearner = isLearner });
         var fitted = await new JoiningMember(joining, new OsFileSystem(), new BootTimeProvider(), NullLogger.Instance)

@@ -21,6 +21,12 @@ internal sealed class DiskSpace
     private const string Low = "the disk is nearly full, and below 5 % of free space the key-value store only accepts "
         + "deletions: free space on the disk, or delete keys";
 
+    private const string RefusingMessages = "less than 5 % of the disk is free, so the message queue and the key-value "
+        + "store only accept deletions: free space on the disk, or delete topics or keys";
+
+    private const string LowForMessages = "the disk is nearly full, and below 5 % of free space the message queue and "
+        + "the key-value store only accept deletions: free space on the disk, or delete topics or keys";
+
     private readonly Func<string, double> _readFreePart;
 
     // Guards the fields below.
@@ -31,7 +37,10 @@ internal sealed class DiskSpace
     /// <summary>A disk with all its space, until <see cref="Check"/> is called.</summary>
     public DiskSpace(Func<string, double> readFreePart) => _readFreePart = readFreePart;
 
-    /// <summary>The free part of the disk; null until the store has written its first key or region.</summary>
+    /// <summary>Whether the cluster uses the message queue, which the warnings then name.</summary>
+    public bool HasMessages { get; set; }
+
+    /// <summary>The free part of the disk; null until the store has a key, a region or the queue's catalog.</summary>
     public double? FreePart
     {
         get
@@ -56,7 +65,7 @@ internal sealed class DiskSpace
     }
 
     /// <summary>Why writes are refused; null if they are accepted.</summary>
-    public string? Refusal => FreePart < FreePartMin ? Refusing : null;
+    public string? Refusal => FreePart < FreePartMin ? (HasMessages ? RefusingMessages : Refusing) : null;
 
     /// <summary>Returns the free part of the disk with this folder.</summary>
     public static double ReadFreePart(string folder) =>
@@ -70,7 +79,8 @@ internal sealed class DiskSpace
         {
             var before = _warning;
             _freePart = part;
-            _warning = part < FreePartMin ? Refusing : part < (before is null ? LowBeginPart : LowEndPart) ? Low : null;
+            var low = HasMessages ? LowForMessages : Low;
+            _warning = Refusal ?? (part < (before is null ? LowBeginPart : LowEndPart) ? low : null);
             return !string.Equals(before, _warning, StringComparison.Ordinal);
         }
     }

@@ -7,7 +7,7 @@ namespace Sampan.Regions.Storage;
 /// Runs one flush on a thread of its own, because it can take seconds. A waiting thread of the pool would delay
 /// requests on few cores, and a worker of the store would count as stalled.
 /// </summary>
-internal sealed class FlushWorker(DurableRegions regions) : IWorker, IWorkerOwner, IWorkerAlarm
+internal sealed class FlushWorker(string name, Func<bool> flush) : IWorker, IWorkerOwner, IWorkerAlarm
 {
     private static readonly WorkerThreadOptions _limits =
         new() { SlowCallLimit = TimeSpan.FromMinutes(10), StallLimit = TimeSpan.FromHours(1) };
@@ -15,12 +15,16 @@ internal sealed class FlushWorker(DurableRegions regions) : IWorker, IWorkerOwne
     private readonly TaskCompletionSource<bool> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <inheritdoc/>
-    public string Name => "region-flush";
+    public string Name => name;
 
     /// <summary>Returns the result of <see cref="DurableRegions.TryFlush"/>.</summary>
-    public static async Task<bool> TryFlushAsync(DurableRegions regions, TimeProvider time)
+    public static Task<bool> TryFlushAsync(DurableRegions regions, TimeProvider time) =>
+        RunAsync("region-flush", regions.TryFlush, time);
+
+    /// <summary>Runs a flush on a thread with this name, and returns its result.</summary>
+    public static async Task<bool> RunAsync(string name, Func<bool> flush, TimeProvider time)
     {
-        var worker = new FlushWorker(regions);
+        var worker = new FlushWorker(name, flush);
         var runner = new WorkerThreadRunner(time, _limits, worker);
         runner.Add(worker, worker.Name);
         runner.Start(worker);
@@ -37,7 +41,7 @@ internal sealed class FlushWorker(DurableRegions regions) : IWorker, IWorkerOwne
     /// <inheritdoc/>
     public Instant RunOnce()
     {
-        _ended.SetResult(regions.TryFlush());
+        _ended.SetResult(flush());
         return Instant.Never;
     }
 

@@ -1,0 +1,218 @@
+using Sampan.Composition;
+using Sampan.GroupAccess;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Catalog.Commands;
+using Sampan.Sessions;
+
+namespace Sampan.Queue.Hosting;
+
+/// <summary>
+/// This member's access to the catalog. Requests wait for a leader, at most for the request timeout, and fail with a
+/// <see cref="RaftException"/>. Any thread.
+/// </summary>
+internal sealed class CatalogAccess
+{
+    private static readonly TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
+
+    private readonly QueueStoreOptions _options;
+    private readonly Func<StoreHost> _host;
+    private readonly TimeProvider _time;
+    private readonly RequestRetries _retries;
+    private readonly Lazy<CommandClient<CatalogState>> _client;
+    private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // Guards the view, which never changes.
+    private readonly Lock _gate = new();
+    private CatalogView _view = CatalogView.Empty;
+
+    /// <summary>Creates it for a store that does not exist yet.</summary>
+    public CatalogAccess(QueueStoreOptions options, Func<StoreHost> host, TimeProvider time)
+    {
+        _options = options;
+        _host = host;
+        _time = time;
+        _retries = new RequestRetries(options.RequestTimeout, time);
+        var commands = CatalogCommands.CreateSet();
+        Range = new TypedRange<CatalogState>(Id.Value, Id.Value, commands, isDynamic: false, Notice);
+        _client = new(() => new(commands, new LocalChannel(Id, host()), options.RequestTimeout, time));
+    }
+
+    /// <summary>The group of the catalog.</summary>
+    public static GroupId Id => new(2);
+
+    /// <summary>Declares the group to the store.</summary>
+    public GroupRange Range { get; }
+
+    /// <summary>Reports each new <see cref="View"/>, and the creation of this member's replica.</summary>
+    public ChangeSignal Changes { get; } = new();
+
+    /// <summary>
+    /// The topics and members in this member's replica. It includes the effect of each proposal and linearizable read
+    /// that has completed on this member.
+    /// </summary>
+    public CatalogView View
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _view;
+            }
+        }
+    }
+
+    /// <summary>The status of this member's replica; null if it has none.</summary>
+    public GroupStatus? Status => _host().Groups?.TryGet(Id, out var group) == true ? group.Status : null;
+
+    /// <summary>The store that leads the catalog; 0 if none is known.</summary>
+    public ulong LeaderStore =>
+        Status is { } status && status.Configuration.TryGetMember(status.Leader, out var leader)
+            ? leader.Store.Value
+            : 0;
+
+    /// <summary>Demands the catalog, and waits until this member has registered its address.</summary>
+    public Task EnsureAsync(CancellationToken cancellation) =>
+        _registered.Task.IsCompleted ? Task.CompletedTask : DemandAsync(cancellation);
+
+    /// <summary>
+    /// Runs a function on the state, on the thread that applies commands. Its result must not share anything with the
+    /// state that a command can change.
+    /// </summary>
+    public ValueTask<TResult> ReadAsync<TResult>(
+        Func<CatalogState, TResult> read, ReadConsistency consistency, CancellationToken cancellation) =>
+        _retries.SendAsync(
+            (Channel: new LocalChannel(Id, _host()), Read: read, Consistency: consistency),
+            consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,
+            static async (request, limit) =>
+            {
+                var reader = new StateReader<CatalogState, TResult>(request.Read);
+                await request.Channel.Group.ReadAsync(reader, request.Consistency, limit).ConfigureAwait(false);
+                return reader.Result;
+            },
+            cancellation);
+
+    /// <summary>Returns <see cref="View"/> after a linearizable read.</summary>
+    public async ValueTask<CatalogView> ReadViewAsync(CancellationToken cancellation)
+    {
+        await ReadAsync(static _ => true, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+        return View;
+    }
+
+    /// <summary>Proposes a command, which is applied at most once, and only in <paramref name="term"/> if given.</summary>
+    public ValueTask<TResult> ProposeAsync<TResult>(
+        ICommand<CatalogState, TResult> command, ulong? term, CancellationToken cancellation) =>
+        _client.Value.ProposeAsync(command, term, cancellation);
+
+    /// <summary>Runs work in each term in which this store leads the catalog. Waits until the catalog exists.</summary>
+    public async Task LeadAsync(Func<LeaderTerm, Task> work, CancellationToken stopping)
+    {
+        await WaitForReplicaAsync(stopping).ConfigureAwait(false);
+        await _host().LeadAsync(Id, work, stopping).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns when this member has a replica. Until then, it uses no timer.</summary>
+    public async Task WaitForReplicaAsync(CancellationToken stopping)
+    {
+        for (var changed = Changes.Next; Status is null; changed = Changes.Next)
+        {
+            await changed.WaitAsync(stopping).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// A job of the store: keeps this member's address in the catalog. The leader also removes the addresses of former
+    /// members.
+    /// </summary>
+    public async Task RegisterAsync(CancellationToken stopping)
+    {
+        await WaitForReplicaAsync(stopping).ConfigureAwait(false);
+        while (true)
+        {
+            var changed = Changes.Next;
+            if (!_registered.Task.IsCompleted || !IsRegistered(View))
+            {
+                await SetAddressAsync(stopping).ConfigureAwait(false);
+                _registered.TrySetResult();
+            }
+
+            // A member registers after it has joined, so the configuration must be read after the view.
+            var members = View.Members;
+            if (Status is { IsLeader: true, IsConfigurationCommitted: true } status)
+            {
+                var stores = status.Configuration.Members.ToArray().Select(member => member.Store.Value);
+                foreach (var former in members.Select(member => member.Store).Except(stores))
+                {
+                    await ProposeAsync(new RemoveMember(former), status.Term, stopping).ConfigureAwait(false);
+                }
+            }
+
+            await ChangeSignal.WaitAsync(changed, _checkInterval, _time, stopping).ConfigureAwait(false);
+        }
+    }
+
+    private async Task DemandAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await _host().EnsureGroupAsync(Id, cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownCommand)
+        {
+            throw new RaftException(
+                exception.Code, exception.Outcome, $"the message queue cannot start: {exception.Message}", exception);
+        }
+
+        await ChangeSignal.WaitAsync(_registered.Task, _options.RequestTimeout, _time, cancellation)
+            .ConfigureAwait(false);
+        if (!_registered.Task.IsCompleted)
+        {
+            throw new RaftException(
+                RaftErrorCode.NoLeader,
+                RequestOutcome.NotApplied,
+                Status is null
+                    ? "the message queue has not started yet: its first use needs all members to be running"
+                    : "the catalog of the message queue has no leader");
+        }
+    }
+
+    private async Task SetAddressAsync(CancellationToken stopping)
+    {
+        if (IsRegistered(await ReadViewAsync(stopping).ConfigureAwait(false)))
+        {
+            return;
+        }
+
+        if (_options.Address is { } address)
+        {
+            await ProposeAsync(new SetMember(_options.StoreId, address.Host, address.Port), term: null, stopping)
+                .ConfigureAwait(false);
+        }
+        else
+        {
+            await ProposeAsync(new RemoveMember(_options.StoreId), term: null, stopping).ConfigureAwait(false);
+        }
+    }
+
+    private bool IsRegistered(CatalogView view) => view.FindMember(_options.StoreId) is { } member
+        ? member.Port == _options.Address?.Port
+            && string.Equals(member.Host, _options.Address.Host, StringComparison.Ordinal)
+        : _options.Address is null;
+
+    // Only the thread that applies commands replaces the view.
+    private void Notice(CatalogState state)
+    {
+        var previous = View;
+        var view = CatalogView.Of(state, previous);
+        if (view != previous)
+        {
+            lock (_gate)
+            {
+                _view = view;
+            }
+
+            Changes.Raise();
+        }
+    }
+}

@@ -1,0 +1,28 @@
+using System.Net;
+
+namespace Sampan.Queue.Hosting;
+
+/// <summary>The settings of the message queue on one member.</summary>
+internal sealed record QueueStoreOptions
+{
+    /// <summary>The ID of this member's store.</summary>
+    public required ulong StoreId { get; init; }
+
+    /// <summary>The ID of the cluster.</summary>
+    public required ulong ClusterId { get; init; }
+
+    /// <summary>The address at which Kafka clients reach this member; null if it serves none.</summary>
+    public required DnsEndPoint? Address { get; init; }
+
+    /// <summary>The partitions of a topic that is created on first use; 0: no topic is created that way.</summary>
+    public required int DefaultPartitions { get; init; }
+
+    /// <summary>How long a request may wait for a group, including the wait for its leader.</summary>
+    public required TimeSpan RequestTimeout { get; init; }
+
+    /// <summary>The election timeout of the groups.</summary>
+    public required TimeSpan ElectionTimeout { get; init; }
+
+    /// <summary>The interval at which the leader of a region looks for expired messages and deleted topics.</summary>
+    public TimeSpan RetentionInterval { get; init; } = TimeSpan.FromMinutes(1);
+}
