@@ -15,6 +15,7 @@ using Sampan.Grpc;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Hosting;
 using Sampan.Server.Alarms;
 using Sampan.Server.Discovery;
 using Sampan.Server.Endpoints;
@@ -23,6 +24,7 @@ using Sampan.Server.Logging;
 using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Page;
+using Sampan.Server.Queue;
 using Sampan.Server.Stores;
 using Sampan.Storage.Identity;
 using Sampan.Store;
@@ -46,6 +48,7 @@ public sealed class StoreServer : IAsyncDisposable
     private readonly StoreDiscovery _discovery;
     private readonly StoreConsul? _consul;
     private readonly IReadOnlyList<HostedGroup> _groups;
+    private readonly QueueStore _queue;
     private readonly GrpcUsers _users;
     private readonly TimeProvider _time;
     private readonly GuardedLogs _logs;
@@ -87,13 +90,19 @@ public sealed class StoreServer : IAsyncDisposable
     {
         options.Validate();
         _options = options;
-        IReadOnlyList<HostedGroup> hosted =
-        [
-            .. moreGroups ?? [], .. KeyValueGroups.Create(_memory, options.Name, options.Zone),
-        ];
-        _etcdOptions = _memory.Fit(EtcdHosting.ServiceOptionsOf(options)) with
+        var services = _memory.Fit(EtcdHosting.ServiceOptionsOf(options)) with
         {
             IsConnected = member => _host?.Transport?.IsConnected(new StoreId(member)) == true,
+        };
+        var regions = KeyValueGroups.CreateStore(_memory, options.Name, options.Zone);
+        _queue = new QueueStore(
+            QueueGroups.OptionsOf(options, services), regions, files, options.DataPath, () => Host, time);
+        IReadOnlyList<HostedGroup> hosted =
+        [
+            .. moreGroups ?? [], .. KeyValueGroups.Create(regions), .. QueueGroups.Create(_queue),
+        ];
+        _etcdOptions = services with
+        {
             FindProblem = () => KeyValueGroups.ProblemOf(_host),
             MoreGroups = [.. hosted.Select(group => group.Id)],
             GroupsWithAllMembers = [.. hosted.Where(group => group.CopiesMembers).Select(group => group.Id)],
@@ -150,6 +159,9 @@ public sealed class StoreServer : IAsyncDisposable
 
     /// <summary>The store.</summary>
     internal StoreHost Host => _host;
+
+    /// <summary>The message queue.</summary>
+    internal QueueStore Queue => _queue;
 
     /// <summary>The status of etcd's group; null if the group does not exist yet.</summary>
     public GroupStatus? Status =>
@@ -478,6 +490,7 @@ public sealed class StoreServer : IAsyncDisposable
             directory);
         _jobs.StartPeriodic("copy members to other groups", MemberCopy.Interval, copy.CheckAsync);
         _host.StartJobs();
+        new QueueJobs(_queue, _host).Start();
         foreach (var group in _groups)
         {
             if (group.Problem is { } problem)

@@ -146,6 +146,8 @@ internal sealed class CatalogAccess
                 {
                     await ProposeAsync(new RemoveMember(former), status.Term, stopping).ConfigureAwait(false);
                 }
+
+                await MaybeHandOverAsync(status, stopping).ConfigureAwait(false);
             }
 
             await ChangeSignal.WaitAsync(changed, _checkInterval, _time, stopping).ConfigureAwait(false);
@@ -193,6 +195,23 @@ internal sealed class CatalogAccess
         {
             await ProposeAsync(new RemoveMember(_options.StoreId), term: null, stopping).ConfigureAwait(false);
         }
+    }
+
+    // The leader coordinates the consumer groups, so clients must be able to reach it.
+    private async Task<bool> MaybeHandOverAsync(GroupStatus status, CancellationToken stopping)
+    {
+        var members = status.Configuration;
+        var successors = _options.Address is not null ? [] : members.Members.ToArray()
+            .Where(member => members.IsVoter(member.Replica) && View.FindMember(member.Store.Value) is not null
+                && _options.IsConnected(member.Store.Value))
+            .ToArray();
+        if (successors.Length > 0)
+        {
+            await new LocalChannel(Id, _host()).Group.TransferLeadershipAsync(successors[0].Replica, stopping)
+                .ConfigureAwait(false);
+        }
+
+        return successors.Length > 0;
     }
 
     private bool IsRegistered(CatalogView view) => view.FindMember(_options.StoreId) is { } member

@@ -23,6 +23,9 @@ internal sealed record QueueStoreOptions
     /// <summary>The election timeout of the groups.</summary>
     public required TimeSpan ElectionTimeout { get; init; }
 
+    /// <summary>Returns whether another store is connected to this one.</summary>
+    public required Func<ulong, bool> IsConnected { get; init; }
+
     /// <summary>The interval at which the leader of a region looks for expired messages and deleted topics.</summary>
     public TimeSpan RetentionInterval { get; init; } = TimeSpan.FromMinutes(1);
 }

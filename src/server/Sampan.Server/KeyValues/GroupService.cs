@@ -3,6 +3,7 @@ using Sampan.Etcd.Machine;
 using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Server.Queue;
 using Sampan.Wire;
 
 namespace Sampan.Server.KeyValues;
@@ -52,6 +53,7 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
                 {
                     await rights.RequireRootAsync(call).ConfigureAwait(false);
                     RequireOther(group, "sampan snapshot save");
+                    RefuseQueue(group);
                     await requests.SaveAsync(
                         request, part => responses.WriteAsync(part).AsTask(), call.Cancellation).ConfigureAwait(false);
                     return true;
@@ -70,6 +72,16 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
         {
             throw new GrpcException(
                 GrpcStatusCode.InvalidArgument, $"group {group} has etcd's data: use `{command}`");
+        }
+    }
+
+    // The snapshot of a queue region only names its files, and a catalog without the regions would name lost topics.
+    private static void RefuseQueue(GroupId group)
+    {
+        if (QueueGroups.Has(group))
+        {
+            throw new GrpcException(
+                GrpcStatusCode.InvalidArgument, $"group {group} belongs to the message queue, which has no backup");
         }
     }
 

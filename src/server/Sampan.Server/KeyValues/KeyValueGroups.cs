@@ -15,20 +15,18 @@ namespace Sampan.Server.KeyValues;
 /// </summary>
 internal static class KeyValueGroups
 {
-    /// <summary>Declares the groups of a store. Its database is opened with the first key.</summary>
-    public static IReadOnlyList<HostedGroup> Create(MemoryBudget memory, string storeName, string zone)
+    /// <summary>Creates what the regions of a store share. Its database is opened with the first key.</summary>
+    public static RegionStore CreateStore(MemoryBudget memory, string storeName, string zone) =>
+        new(new KeyValueOptions { MemoryBytes = memory.RegionBytes, StoreName = storeName, Zone = zone });
+
+    /// <summary>Declares the groups of a store.</summary>
+    public static IReadOnlyList<HostedGroup> Create(RegionStore store)
     {
         var placement = new TypedRange<PlacementState>(
             RegionNumber.Placement.Value,
             RegionNumber.Placement.Value,
             PlacementCommands.CreateSet(),
             isDynamic: false);
-        var store = new RegionStore(new KeyValueOptions
-        {
-            MemoryBytes = memory.RegionBytes,
-            StoreName = storeName,
-            Zone = zone,
-        });
         var regions = new RegionRange(store);
         return
         [
@@ -39,6 +37,7 @@ internal static class KeyValueGroups
                 Machines = placement.Machines,
                 Kind = placement,
                 StoreJob = store.DecideAsync,
+                Appeared = store.Goals.Wake,
             },
             new HostedGroup
             {

@@ -1,0 +1,178 @@
+using Sampan.Base;
+using Sampan.Composition;
+using Sampan.GroupAccess;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Machine;
+using Sampan.Regions.Storage;
+
+namespace Sampan.Queue.Hosting;
+
+/// <summary>
+/// The background work of a member for its queue regions. Each job runs until it is canceled, and uses no timer before
+/// the cluster has a catalog.
+/// </summary>
+internal sealed class QueueJobs(QueueStore queue, StoreHost host)
+{
+    private const int TrimsMax = 1000;
+
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Starts the jobs.</summary>
+    public void Start()
+    {
+        _ = host.Jobs.Start("register the Kafka address", queue.Catalog.RegisterAsync);
+        _ = host.Jobs.Start("write checkpoints of messages", WriteCheckpointsAsync);
+        _ = host.Jobs.Start("delete messages", DeleteAsync);
+        _ = host.Jobs.Start("follow the leaders of queue regions", FollowLeadersAsync);
+    }
+
+    /// <summary>Returns the commands that delete the expired messages and the deleted topics of a region.</summary>
+    public static List<byte[]> PlanDeletions(QueueMachine machine, CatalogView view, DateTimeOffset now)
+    {
+        var (dropped, trims) = (new SortedSet<long>(), new List<PartitionTrim>());
+        foreach (var partition in machine.GetPartitions().Select(status => status.Partition))
+        {
+            if (view.FindTopic(partition.Topic) is { } topic)
+            {
+                var limits = new RetentionLimits(topic.RetentionMs ?? -1, topic.RetentionBytes ?? -1);
+                if (machine.PlanRetention(partition, limits, now.UtcTicks) is { } trim)
+                {
+                    trims.Add(trim);
+                }
+            }
+            else if (partition.Topic <= view.LastTopicId)
+            {
+                // A topic with a higher ID was created after the view.
+                dropped.Add(partition.Topic);
+            }
+        }
+
+        return [.. dropped.Select(QueueCommands.Drop), .. trims.Chunk(TrimsMax).Select(some => QueueCommands.Trim(some))];
+    }
+
+    private async Task WriteCheckpointsAsync(CancellationToken stopping)
+    {
+        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
+        var space = queue.Regions.Space;
+        space.HasMessages = true;
+        using var timer = new PeriodicTimer(_interval, queue.Time);
+        do
+        {
+            if (space.Check(queue.DataPath))
+            {
+                host.Events.OnDiskSpace(space.Warning);
+            }
+
+            var now = new Instant(queue.Time.GetElapsedTime(0).Ticks);
+            var due = queue.Machines.Machines.Where(machine => machine.IsCheckpointDue(now)).ToArray();
+            if (due.Length > 0)
+            {
+                // After a full disk, the checkpoint stays due.
+                await FlushWorker.RunAsync("queue-checkpoint", () => Write(due, stopping), queue.Time)
+                    .ConfigureAwait(false);
+            }
+        }
+        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
+
+        static bool Write(QueueMachine[] machines, CancellationToken stopping) => machines.Count(
+            machine => !stopping.IsCancellationRequested && machine.PrepareCheckpoint()?.Write() == false) == 0;
+    }
+
+    private async Task DeleteAsync(CancellationToken stopping)
+    {
+        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
+        using var timer = new PeriodicTimer(_interval, queue.Time);
+        var last = (View: CatalogView.Empty, Time: queue.Time.GetTimestamp());
+        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
+        {
+            // A deleted topic and a lower limit take effect at once.
+            if (queue.Catalog.View != last.View
+                || queue.Time.GetElapsedTime(last.Time) >= queue.Options.RetentionInterval)
+            {
+                last = (queue.Catalog.View, queue.Time.GetTimestamp());
+                foreach (var machine in queue.Machines.Machines.Where(machine => queue.Leads(machine.Group)).ToArray())
+                {
+                    await TryDeleteAsync(machine, stopping).ConfigureAwait(false);
+                }
+            }
+        }
+    }
+
+    private async Task TryDeleteAsync(QueueMachine machine, CancellationToken stopping)
+    {
+        if (PlanDeletions(machine, queue.Catalog.View, queue.Time.GetUtcNow()).Count == 0)
+        {
+            return;
+        }
+
+        try
+        {
+            // This member may not know yet that a topic now keeps its messages longer.
+            var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
+            foreach (var command in PlanDeletions(machine, view, queue.Time.GetUtcNow()))
+            {
+                await queue.ProposeAsync(machine.Group, command, stopping).ConfigureAwait(false);
+            }
+        }
+        catch (RaftException)
+        {
+            // A group has no leader. The other regions continue, and the next check plans again.
+        }
+    }
+
+    private async Task FollowLeadersAsync(CancellationToken stopping)
+    {
+        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
+        var followed = new Dictionary<GroupId, Task>();
+        try
+        {
+            while (true)
+            {
+                var placed = queue.Regions.Replicas.Changed;
+                foreach (var region in queue.Machines.Machines.Select(machine => machine.Group))
+                {
+                    if (followed.GetValueOrDefault(region) is null or { IsCompleted: true })
+                    {
+                        followed[region] = FollowAsync(region, stopping);
+                    }
+                }
+
+                await ChangeSignal.WaitAsync(placed, _interval, queue.Time, stopping).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(followed.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    // Members without a replica learn of a new leader from its report, so their clients wait until it is sent.
+    private async Task FollowAsync(GroupId region, CancellationToken stopping)
+    {
+        try
+        {
+            var group = new LocalChannel(region, host).Group;
+            if (queue.Machines.Find(region)?.StartProblem is { } problem)
+            {
+                host.Events.OnRemark(problem);
+            }
+
+            for (var status = group.Status; status.Failure is null;)
+            {
+                if (status.IsLeader)
+                {
+                    queue.Regions.Goals.Wake();
+                }
+
+                status = await group.WaitForChangeAsync(status, stopping).ConfigureAwait(false);
+                queue.Waits.Wake(region);
+            }
+        }
+        catch (RaftException)
+        {
+            // The replica was removed, or does not run yet.
+        }
+    }
+}

@@ -1,0 +1,283 @@
+using Sampan.Composition;
+using Sampan.GroupAccess;
+using Sampan.Io;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Machine;
+using Sampan.Regions;
+
+namespace Sampan.Queue.Hosting;
+
+/// <summary>
+/// The message queue of one member, as request handlers use it. A request that waits for a group fails with a
+/// <see cref="RaftException"/>, at the latest after the request timeout. Any thread.
+/// </summary>
+internal sealed class QueueStore
+{
+    private const string Folder = "queue";
+
+    // The first topic waits for the placement group, for the regions, and for all their voters.
+    private const int RequestTimeoutsOfFirstTopic = 4;
+
+    // A member learns of the leader of a region without a replica here only from the placement group.
+    private static readonly TimeSpan _leaderInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly Func<StoreHost> _host;
+    private readonly RequestRetries _retries;
+
+    /// <summary>Creates it for a store that does not exist yet. It creates no file before the first topic.</summary>
+    public QueueStore(
+        QueueStoreOptions options,
+        RegionStore regions,
+        IFileSystem files,
+        string dataPath,
+        Func<StoreHost> host,
+        TimeProvider time)
+    {
+        Options = options;
+        Regions = regions;
+        DataPath = dataPath;
+        Time = time;
+        _host = host;
+        _retries = new RequestRetries(options.RequestTimeout, time);
+        Catalog = new CatalogAccess(options, host, time);
+        Machines = new QueueMachineFactory(
+            files,
+            Path.Combine(dataPath, Folder),
+            QueueOptions.Default,
+            Waits.Wake,
+            cause => host().Events.FailJob("store messages", cause));
+        Range = new QueueRange(Machines, regions);
+        regions.Queue.HasKafkaAddress = options.Address is not null;
+        regions.Queue.SizeOf = region => Machines.Find(region)?.SizeBytes ?? 0;
+    }
+
+    /// <summary>The settings.</summary>
+    public QueueStoreOptions Options { get; }
+
+    /// <summary>The clock.</summary>
+    public TimeProvider Time { get; }
+
+    /// <summary>The ID of this member's store.</summary>
+    public ulong StoreId => Options.StoreId;
+
+    /// <summary>The data directory of the store.</summary>
+    public string DataPath { get; }
+
+    /// <summary>The catalog.</summary>
+    public CatalogAccess Catalog { get; }
+
+    /// <summary>The replicas of queue regions on this member. A reader needs no request to the group.</summary>
+    public QueueMachineFactory Machines { get; }
+
+    /// <summary>Declares the queue regions to the store.</summary>
+    public QueueRange Range { get; }
+
+    /// <summary>The placement of all regions, and the disk.</summary>
+    public RegionStore Regions { get; }
+
+    /// <summary>The readers that wait.</summary>
+    public BatchWaits Waits { get; } = new();
+
+    /// <summary>
+    /// Makes the cluster create the catalog, unless it exists, and waits until this member's copy is up to date and has
+    /// its address. Later calls complete at once. Fails with <see cref="RaftErrorCode.UnknownCommand"/> while a member
+    /// runs a release without the queue.
+    /// </summary>
+    public Task EnsureAsync(CancellationToken cancellation) => Catalog.EnsureAsync(cancellation);
+
+    /// <summary>Finds a topic. Returns null only after a linearizable read.</summary>
+    public async ValueTask<Topic?> FindTopicAsync(string name, CancellationToken cancellation) =>
+        Catalog.View.FindTopic(name)
+            ?? (await Catalog.ReadViewAsync(cancellation).ConfigureAwait(false)).FindTopic(name);
+
+    /// <summary>Creates a topic, or only checks the request. The first topic waits for the queue regions.</summary>
+    public async Task<TopicResult> CreateTopicAsync(
+        string name, int partitions, TopicSetting[] settings, bool isDryRun, CancellationToken cancellation)
+    {
+        var command = new CreateTopic(name, partitions, settings, [], isDryRun);
+        if (command.Check() is { } refusal)
+        {
+            return refusal;
+        }
+
+        command = command with { Regions = await ChooseRegionsAsync(cancellation).ConfigureAwait(false) };
+        return await Catalog.ProposeAsync(command, term: null, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Raises the number of partitions of a topic to this total, or only checks the request.</summary>
+    public async Task<TopicResult> AddPartitionsAsync(
+        string name, int partitions, bool isDryRun, CancellationToken cancellation)
+    {
+        if (await FindTopicAsync(name, cancellation).ConfigureAwait(false) is null)
+        {
+            return TopicResult.Unknown(name);
+        }
+
+        var regions = await ChooseRegionsAsync(cancellation).ConfigureAwait(false);
+        var command = new AddPartitions(name, partitions, regions, isDryRun);
+        return await Catalog.ProposeAsync(command, term: null, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Whether this member believes that it leads a region.</summary>
+    public bool Leads(GroupId region) => FindStatus(region) is { IsLeader: true, Failure: null }
+        && ObjectionTo(region) is null;
+
+    /// <summary>Whether a store is this one, or is connected to it.</summary>
+    public bool IsConnected(ulong store) => store == StoreId || Options.IsConnected(store);
+
+    /// <summary>Returns the stores of a region: from this member's replica, or else from the placement group.</summary>
+    public RegionLeadership FindReplicas(GroupId region)
+    {
+        var report = Regions.Replicas.State.Regions.GetValueOrDefault(RegionNumber.Of(region))?.Report;
+        var (leader, voters) = (report?.Leader ?? 0, report?.Voters ?? []);
+        if (FindStatus(region) is { Failure: null, Configuration: { Members.IsEmpty: false } members } status)
+        {
+            leader = members.TryGetMember(status.Leader, out var member) ? member.Store.Value : 0;
+            voters = [.. members.Members.ToArray().Where(one => members.IsVoter(one.Replica)).Select(StoreOf)];
+        }
+        else if (leader == StoreId)
+        {
+            leader = 0;
+        }
+
+        var isUsable = Catalog.View.FindMember(leader) is not null && IsConnected(leader);
+        return new RegionLeadership(isUsable ? leader : 0, voters);
+
+        static ulong StoreOf(Member member) => member.Store.Value;
+    }
+
+    /// <summary>
+    /// Waits until <see cref="FindReplicas"/> has a leader for each region, for all together at most one election
+    /// timeout. A client that learns of no leader asks again much later.
+    /// </summary>
+    public async Task WaitForLeadersAsync(IEnumerable<GroupId> regions, CancellationToken cancellation)
+    {
+        var begun = Time.GetTimestamp();
+        foreach (var region in regions.Distinct())
+        {
+            while (FindReplicas(region).Leader == 0 && Time.GetElapsedTime(begun) < Options.ElectionTimeout)
+            {
+                await Task.Delay(_leaderInterval, Time, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Proposes one of <see cref="QueueCommands"/> and returns its result. It is never retried. If this member has a
+    /// replica, the command is queued before the call returns, so commands keep the order of the calls.
+    /// </summary>
+    public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
+        GroupId region, ReadOnlyMemory<byte> command, CancellationToken cancellation)
+    {
+        if ((Range.ObjectionOfDisk(command.Span) ?? ObjectionTo(region)) is { } objection)
+        {
+            throw objection;
+        }
+
+        using var limit = new CancellationTokenSource(Options.RequestTimeout, Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
+        try
+        {
+            return await new LocalChannel(region, _host()).ProposeAsync(command, term: null, either.Token)
+                .ConfigureAwait(false);
+        }
+        catch (OperationCanceledException exception) when (!cancellation.IsCancellationRequested)
+        {
+            throw new RaftException(
+                RaftErrorCode.TimedOut, RequestOutcome.Unknown, $"no answer within {Options.RequestTimeout}", exception);
+        }
+    }
+
+    /// <summary>
+    /// Sends one of <see cref="QueueQueries"/> as a linearizable read, also to a region on other members.
+    /// </summary>
+    public async ValueTask<ReadOnlyMemory<byte>> QueryAsync(
+        GroupId region, ReadOnlyMemory<byte> query, CancellationToken cancellation)
+    {
+        var read = await _retries.SendAsync(
+            (Channel: new LocalChannel(region, _host()), Query: query),
+            RepeatedRequest.Read,
+            static (request, limit) => request.Channel.ReadAsync(request.Query, ReadConsistency.Linearizable, limit),
+            cancellation).ConfigureAwait(false);
+        return read.Answer;
+    }
+
+    /// <summary>
+    /// Returns this member's replica after a linearizable read, so that it has all batches that were acknowledged
+    /// before the call. Fails with <see cref="RaftErrorCode.UnknownGroup"/> if there is no replica.
+    /// </summary>
+    public async ValueTask<QueueMachine> ReadLatestAsync(GroupId region, CancellationToken cancellation)
+    {
+        if (FindStatus(region) is not null)
+        {
+            await QueryAsync(region, ReadOnlyMemory<byte>.Empty, cancellation).ConfigureAwait(false);
+            if (FindStatus(region) is not null && Machines.Find(region) is { } machine)
+            {
+                return machine;
+            }
+        }
+
+        throw new RaftException(
+            RaftErrorCode.UnknownGroup, RequestOutcome.NotApplied, "this member has no replica of the queue region");
+    }
+
+    /// <summary>
+    /// Waits until one of the partitions has another end offset, is trimmed or gets another leader, at most for this
+    /// time. The caller then reads them again.
+    /// </summary>
+    public async Task WaitForBatchesAsync(
+        IReadOnlyList<AwaitedPartition> partitions, TimeSpan limit, CancellationToken cancellation)
+    {
+        // The reader is added before the check, so a batch is either seen by the check or ends the wait.
+        var reader = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Waits.Add(partitions, reader);
+        try
+        {
+            if (partitions.All(one => Machines.Find(one.Region)?.GetStatus(one.Partition).EndOffset == one.EndOffset))
+            {
+                await ChangeSignal.WaitAsync(reader.Task, limit, Time, cancellation).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            Waits.Remove(partitions, reader);
+        }
+    }
+
+    private GroupStatus? FindStatus(GroupId group) =>
+        _host().Groups?.TryGet(group, out var found) == true ? found.Status : null;
+
+    private RaftException? ObjectionTo(GroupId region) => FindStatus(RegionNumber.Placement) is { } placement
+        ? Regions.Replicas.ObjectionTo(region, placement.Configuration.RecoveryGeneration)
+        : null;
+
+    // Returns the regions that may get partitions. Neighbors have different leaders, which spreads a new topic.
+    private async Task<ulong[]> ChooseRegionsAsync(CancellationToken cancellation)
+    {
+        using var limit = new CancellationTokenSource(RequestTimeoutsOfFirstTopic * Options.RequestTimeout, Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
+        try
+        {
+            var ready = await Regions.Queue.DemandAsync(_host(), either.Token).ConfigureAwait(false);
+            return
+            [
+                .. ready.GroupBy(region => FindReplicas(region).Leader)
+                    .SelectMany(led => led.Index())
+                    .OrderBy(region => region.Index)
+                    .Select(region => region.Item.Value),
+            ];
+        }
+        catch (OperationCanceledException exception) when (!cancellation.IsCancellationRequested)
+        {
+            throw new RaftException(
+                RaftErrorCode.TimedOut,
+                RequestOutcome.NotApplied,
+                "no queue region has all its copies yet: start all members, and see `sampan region list`",
+                exception);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using Sampan.Etcd;
+using Sampan.Model;
+using Sampan.Placement;
+using Sampan.Queue.Hosting;
+using Sampan.Server.Options;
+
+namespace Sampan.Server.Queue;
+
+/// <summary>
+/// The groups of the message queue: its catalog and its regions. Every member hosts them, also one without a port for
+/// Kafka clients. The cluster creates them when a client uses the queue for the first time.
+/// </summary>
+internal static class QueueGroups
+{
+    /// <summary>Returns the settings of the queue.</summary>
+    public static QueueStoreOptions OptionsOf(ServerOptions options, EtcdServiceOptions services) => new()
+    {
+        StoreId = options.Self.Id,
+        ClusterId = options.ClusterId,
+        Address = KafkaSettings.AddressOf(options),
+        DefaultPartitions = options.KafkaDefaultPartitions,
+        RequestTimeout = services.RequestTimeout,
+        IsConnected = services.IsConnected,
+        ElectionTimeout = options.ElectionTimeout,
+    };
+
+    /// <summary>Whether a group belongs to the queue.</summary>
+    public static bool Has(GroupId group) => group == CatalogAccess.Id || RegionNumber.IsQueue(RegionNumber.Of(group));
+
+    /// <summary>Declares the groups of a store.</summary>
+    public static IReadOnlyList<HostedGroup> Create(QueueStore queue) =>
+    [
+        new HostedGroup
+        {
+            Id = CatalogAccess.Id,
+            IsOnDemand = true,
+            Machines = queue.Catalog.Range.Machines,
+            Kind = queue.Catalog.Range,
+            Appeared = queue.Catalog.Changes.Raise,
+        },
+        new HostedGroup
+        {
+            Id = new GroupId(queue.Range.First),
+            Last = new GroupId(queue.Range.Last),
+            IsOnDemand = true,
+            Machines = queue.Machines,
+            Kind = queue.Range,
+            CopiesMembers = false,
+        },
+    ];
+}
