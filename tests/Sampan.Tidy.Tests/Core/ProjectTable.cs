@@ -158,6 +158,7 @@ internal static class ProjectTable
             FirstEventId: 22000)
         {
             IsWeb = true, MayLock = true, Friends = ["Cli", "Fuzz.Tests", "Server", "Server.Tests", "Simulation"],
+            Packages = ["ZstdSharp.Port"],
         },
         new(
             "Hosting",
