@@ -1,0 +1,88 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Sampan.Queue.Catalog.Tests;
+
+/// <summary>Data directories contain these texts, so later releases must read them in the same way.</summary>
+public sealed class FormatTests
+{
+    private const string Members = """
+        {"Revision":3,"Generation":2,"ProtocolType":"consumer","Protocol":"range","Members":[
+          {"Id":"app-1-1","InstanceId":"pod-0","ClientId":"app","ClientHost":"10.0.0.9","SessionTimeoutMs":45000,
+           "RebalanceTimeoutMs":300000,"Protocols":[{"Name":"range","Metadata":"AAEAAAAA"}],"Assignment":"AQI="}]}
+        """;
+
+    private const string State = $$"""
+        {"Format":1,"Members":{"900":{"Store":900,"KafkaId":1,"Host":"a","Port":9092} },
+         "Topics":{"orders":{"Name":"orders","Id":86400000,"Regions":[7,8,9],
+           "Settings":[{"Name":"cleanup.policy","Value":"delete,compact"},{"Name":"retention.ms","Value":"5"}]} },
+         "Consumers":{"Groups":{"packing":{"Membership":{{Members}},"UsedAt":"1970-01-02T00:00:00+00:00",
+           "Offsets":{"orders":{"1":{"Partition":1,"Offset":42,"Metadata":"note"} } } } },
+           "OffsetCount":1,"MetadataLength":4},
+         "Version":8,"LastKafkaId":2,"LastTopicId":86400001,"LastProducerId":86400000000}
+        """;
+
+    private static readonly (string Name, string Json)[] _log =
+    [
+        ("set-member", """{"Store":900,"Host":"a","Port":9092}"""),
+        ("set-member", """{"Store":800,"Host":"b","Port":9092}"""),
+        ("remove-member", """{"Store":800}"""),
+        ("next-producer-id", "{}"),
+        ("create-topic", """
+            {"Name":"orders","Partitions":2,"Settings":[{"Name":"retention.ms","Value":"5"}],"Regions":[7,8],
+             "IsDryRun":false}
+            """),
+        ("create-topic", """{"Name":"old","Partitions":1,"Settings":[],"Regions":[7],"IsDryRun":false}"""),
+        ("delete-topic", """{"Name":"old","Id":86400001}"""),
+        ("add-partitions", """{"Name":"orders","Partitions":3,"Regions":[7,8,9],"IsDryRun":false}"""),
+        ("change-settings", """
+            {"Name":"orders","Changes":[{"Name":"cleanup.policy","Operation":2,"Value":"compact"}],
+             "ResetsOthers":false,"IsDryRun":false}
+            """),
+        ("save-membership", $$"""{"Group":"packing","Membership":{{Members}}}"""),
+        ("commit-offsets", """
+            {"Group":"packing","Generation":2,"Topics":[{"Topic":"orders","Offsets":[
+              {"Partition":0,"Offset":7,"Metadata":""},{"Partition":1,"Offset":42,"Metadata":"note"}]}]}
+            """),
+        ("delete-offsets", """{"Group":"packing","Topics":[{"Topic":"orders","Partitions":[0]}]}"""),
+        ("delete-consumer-group", """{"Group":"packing","IfExpired":false}"""),
+    ];
+
+    [Fact]
+    public void The_commands_of_format_1_lead_to_its_state()
+    {
+        var commands = CatalogCommands.CreateSet();
+        var state = new CatalogState();
+        var context = new CommandContext(default, DateTimeOffset.UnixEpoch.AddDays(1));
+        foreach (var (name, json) in _log)
+        {
+            var type = commands.Find(System.Text.Encoding.UTF8.GetBytes(name), isCommand: true);
+            Assert.NotNull(type);
+            var command = Assert.IsAssignableFrom<IStateCommand<CatalogState>>(
+                JsonSerializer.Deserialize(json, type.Json));
+            Assert.Equal(Compact(json), Compact(JsonSerializer.Serialize(command, type.Json)));
+            command.Run(state, context, new Json.ResultWriter(commands.Json));
+        }
+
+        Assert.Equal(Compact(State), Compact(JsonSerializer.Serialize(state, TestCatalog.StateJson)));
+        Assert.Empty(commands.CommandNames.Except(_log.Select(entry => entry.Name), StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void A_state_of_format_1_is_read_completely()
+    {
+        var state = JsonSerializer.Deserialize(State, TestCatalog.StateJson);
+
+        Assert.NotNull(state);
+        Assert.Equal(Compact(State), Compact(JsonSerializer.Serialize(state, TestCatalog.StateJson)));
+        Assert.Same(StringComparer.Ordinal, state.Topics.Comparer);
+        Assert.Same(StringComparer.Ordinal, state.Consumers.Groups.Comparer);
+        Assert.Same(StringComparer.Ordinal, state.Consumers.Groups["packing"].Offsets.Comparer);
+    }
+
+    [Fact]
+    public void A_later_format_is_refused() => Assert.Throws<InvalidDataException>(
+        () => JsonSerializer.Deserialize("""{"Format":2}""", TestCatalog.StateJson));
+
+    private static string? Compact(string json) => JsonNode.Parse(json)?.ToJsonString();
+}
