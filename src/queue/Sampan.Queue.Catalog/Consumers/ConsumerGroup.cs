@@ -11,7 +11,7 @@ internal sealed class ConsumerGroup
     /// <summary>The log's time of the last commit or change of members.</summary>
     public DateTimeOffset UsedAt { get; set; }
 
-    /// <summary>The committed offsets, by topic and partition. Invariant: each topic exists and has an offset.</summary>
+    /// <summary>The offsets, by topic and partition. Invariant: each topic exists and has an offset.</summary>
     [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
     public SortedDictionary<string, SortedDictionary<int, CommittedOffset>> Offsets { get; } =
         new(StringComparer.Ordinal);

@@ -23,6 +23,7 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
     public void Start()
     {
         _ = host.Jobs.Start("register the Kafka address", queue.Catalog.RegisterAsync);
+        _ = host.Jobs.Start("coordinate consumer groups", queue.Consumers.RunAsync);
         _ = host.Jobs.Start("write checkpoints of messages", WriteCheckpointsAsync);
         _ = host.Jobs.Start("delete messages", DeleteAsync);
         _ = host.Jobs.Start("follow the leaders of queue regions", FollowLeadersAsync);

@@ -6,6 +6,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Consumers;
 using Sampan.Queue.Machine;
 using Sampan.Regions;
 
@@ -44,6 +45,7 @@ internal sealed class QueueStore
         _host = host;
         _retries = new RequestRetries(options.RequestTimeout, time);
         Catalog = new CatalogAccess(options, host, time);
+        Consumers = new CoordinatorHost(Catalog, time);
         Machines = new QueueMachineFactory(
             files,
             Path.Combine(dataPath, Folder),
@@ -69,6 +71,9 @@ internal sealed class QueueStore
 
     /// <summary>The catalog.</summary>
     public CatalogAccess Catalog { get; }
+
+    /// <summary>The coordinator of consumer groups.</summary>
+    public CoordinatorHost Consumers { get; }
 
     /// <summary>The replicas of queue regions on this member. A reader needs no request to the group.</summary>
     public QueueMachineFactory Machines { get; }

@@ -4,6 +4,7 @@ namespace Sampan.Queue.Kafka;
 /// <param name="permits">Tells whether the user may read (false) or write (true) a key; null for all rights.</param>
 internal sealed class KafkaRights(Func<string, bool, bool>? permits)
 {
+    private const string Consumers = "/sampan/consumers/";
     private const string Messages = "/sampan/messages/";
     private const string Topics = "/sampan/topics/";
 
@@ -28,4 +29,10 @@ internal sealed class KafkaRights(Func<string, bool, bool>? permits)
     /// <summary>Whether the caller may see a topic, its settings and its offsets.</summary>
     public bool MaySee(string topic) =>
         permits is null || MayReceive(topic) || MaySend(topic) || MayChange(topic) || permits(Topics + topic, false);
+
+    /// <summary>Whether the caller may join and delete a consumer group, and change its offsets.</summary>
+    public bool MayUseGroup(string group) => permits is null || permits(Consumers + group, true);
+
+    /// <summary>Whether the caller may see a consumer group, its members and its offsets.</summary>
+    public bool MaySeeGroup(string group) => permits is null || MayUseGroup(group) || permits(Consumers + group, false);
 }
