@@ -14,8 +14,8 @@ namespace Sampan.Queue.Machine;
 /// can call the other members; they see what this replica has applied.
 /// </summary>
 /// <remarks>
-/// If a write fails, <see cref="Apply"/> throws, and the region stops on this store. The next start applies the log
-/// again from the last checkpoint. A failure other than a full disk also goes to the factory's callback.
+/// If a write fails, also on a full disk, <see cref="Apply"/> throws and the factory's callback stops the store. A
+/// region that stopped alone would not continue when the disk has space again. The next start applies the log again.
 /// </remarks>
 internal sealed class QueueMachine : IDurableStateMachine
 {
@@ -87,7 +87,7 @@ internal sealed class QueueMachine : IDurableStateMachine
                     sizeBytes += commands[i].Payload.Length;
                 }
             }
-            catch (FileSystemException thrown) when (thrown.Failure != FileFailure.NoSpace)
+            catch (FileSystemException thrown)
             {
                 _folder.ReportFailure(thrown);
                 throw;
@@ -116,24 +116,35 @@ internal sealed class QueueMachine : IDurableStateMachine
         }
     }
 
-    /// <summary>Takes over a snapshot's state. Its files are in the folder already, and durable.</summary>
+    /// <summary>
+    /// Takes over a snapshot's state, whose files are durable in the folder. If they cannot be trusted, it changes
+    /// nothing and throws <see cref="StorageDamagedException"/>.
+    /// </summary>
     public void Install(ISnapshotSource snapshot)
     {
         var state = QueueState.Read(snapshot);
         state.AppliedIndex = snapshot.Meta.Last.Index;
-        if (_folder.FindIncomplete(state) is { } problem)
-        {
-            throw new StorageDamagedException(problem);
-        }
-
         List<PartitionId> changed;
-        lock (_applyGate)
+        try
         {
-            BeginChange();
-            changed = [.. State.Partitions.Keys.Union(state.Partitions.Keys).Order()];
-            State.Replace(state);
-            _checkpoints.Reset(State);
-            _isIncomplete = false;
+            if ((_folder.FindUncheckedDamage() ?? _folder.FindIncomplete(state)) is { } problem)
+            {
+                throw new StorageDamagedException(problem);
+            }
+
+            lock (_applyGate)
+            {
+                BeginChange();
+                changed = [.. State.Partitions.Keys.Union(state.Partitions.Keys).Order()];
+                State.Replace(state);
+                _checkpoints.Reset(State);
+                _isIncomplete = false;
+            }
+        }
+        catch (FileSystemException thrown)
+        {
+            _folder.ReportFailure(thrown);
+            throw;
         }
 
         changed.ForEach(_changed);

@@ -37,8 +37,8 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
     /// Called by the apply worker after a partition has changed, when reads already see the change. It must not wait.
     /// </param>
     /// <param name="failed">
-    /// Called on any thread, possibly repeatedly, after damage or a failure of the disk. It must make the store stop,
-    /// and must not wait for that.
+    /// Called on any thread, possibly repeatedly, after damage or a failed call of the file system. It must make the
+    /// store stop, and must not wait for that.
     /// </param>
     public QueueMachineFactory(
         IFileSystem fileSystem,
@@ -83,10 +83,19 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
     public IStateMachine Create(GroupId group)
     {
         CloseMachine(group);
-        var machine = new QueueMachine(group, FolderOf(group), _options, _changed);
-        lock (_gate)
+        var folder = FolderOf(group);
+        try
         {
-            return _machines[group] = machine;
+            var machine = new QueueMachine(group, folder, _options, _changed);
+            lock (_gate)
+            {
+                return _machines[group] = machine;
+            }
+        }
+        catch (FileSystemException thrown)
+        {
+            folder.ReportFailure(thrown);
+            throw;
         }
     }
 

@@ -36,6 +36,9 @@ internal sealed class RegionFolder
     /// <summary>The checked and durable parts that transfers have brought. Only the snapshot worker uses them.</summary>
     public Dictionary<string, (int LengthBytes, uint Crc)> Received { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Whether a transfer has completed since the state was read.</summary>
+    public bool IsChecked { get; set; }
+
     /// <summary>The file that last arrived with a wrong CRC. Only the snapshot worker uses it.</summary>
     public string? WronglyReceived { get; set; }
 
@@ -84,16 +87,18 @@ internal sealed class RegionFolder
             ? $"{PathOf(found.Name)} is missing or has fewer than {found.LengthBytes} bytes"
             : null;
 
+    /// <summary>Describes the marker of damage, unless a transfer has checked the files since; usually null.</summary>
+    public string? FindUncheckedDamage() => !IsChecked && _fileSystem.FileExists(PathOf(DamageMarker))
+        ? $"{PathOf(DamageMarker)} shows that a file of the region is damaged"
+        : null;
+
     /// <summary>Reads the last checkpoint. If it cannot be used, the state is empty, and the problem says why.</summary>
     public QueueState ReadState(out string? problem)
     {
-        problem = null;
+        IsChecked = false;
+        problem = FindUncheckedDamage();
         var path = PathOf(QueueState.FileName);
-        if (_fileSystem.FileExists(PathOf(DamageMarker)))
-        {
-            problem = $"{PathOf(DamageMarker)} shows that a file of the region is damaged";
-        }
-        else if (_fileSystem.FileExists(path))
+        if (problem is null && _fileSystem.FileExists(path))
         {
             using var file = _fileSystem.Open(path, FileOpenMode.Read);
             var bytes = new byte[file.LengthBytes];

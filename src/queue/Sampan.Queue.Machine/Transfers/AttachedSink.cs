@@ -59,6 +59,7 @@ internal sealed class AttachedSink : IAttachedSink
 
             _folder.SyncNames();
             _folder.Received.Clear();
+            _folder.IsChecked = true;
             return null;
         }
         catch (FileSystemException thrown) when (thrown.Failure == FileFailure.NoSpace)

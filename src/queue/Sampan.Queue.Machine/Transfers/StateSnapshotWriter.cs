@@ -39,7 +39,7 @@ internal sealed class StateSnapshotWriter : ISnapshotWriter
                 _folder.SyncNames();
             }
         }
-        catch (FileSystemException thrown) when (thrown.Failure == FileFailure.Device)
+        catch (FileSystemException thrown)
         {
             _folder.ReportFailure(thrown);
             throw;
