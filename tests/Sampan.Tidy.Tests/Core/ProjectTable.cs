@@ -146,6 +146,8 @@ internal static class ProjectTable
             ProjectKind.Worker,
             ["Base", "Io", "Model", "MultiRaft.Abstractions"])
         {
+            // Fetches read the files on their own threads, so that they do not delay commands.
+            MayLock = true,
             Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", "Simulation"],
         },
         new(

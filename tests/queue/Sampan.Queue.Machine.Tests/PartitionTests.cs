@@ -14,7 +14,8 @@ public sealed class PartitionTests
     {
         using var replica = new TestReplica();
         var (two, three, other) = (new TestBatch(2), new TestBatch(3), new PartitionId(7, 1));
-        var command = QueueCommands.Append(new(First, two.Encode()), new(other, two.Encode()), new(First, three.Encode()));
+        var command = QueueCommands.Append(
+            new(First, two.Encode()), new(other, two.Encode()), new(First, three.Encode()));
         var proposed = command.ToArray();
         var result = replica.Apply(command);
 
@@ -30,7 +31,8 @@ public sealed class PartitionTests
     {
         using var replica = new TestReplica(
             options: TestReplica.Small with { FileBytes = 90_000, IndexIntervalBytes = 9000 });
-        var batches = Enumerable.Range(0, 240).Select(i => new TestBatch(2, i % 100 == 99 ? 35_000 : i * 2, i)).ToList();
+        var batches = Enumerable.Range(0, 240)
+            .Select(i => new TestBatch(2, i % 100 == 99 ? 35_000 : i * 2, i)).ToList();
         batches.ForEach(batch => replica.Append(batch));
         Assert.Equal(3, replica.Names.Count);
         for (var offset = 0; offset < 480; offset++)
@@ -173,7 +175,8 @@ public sealed class PartitionTests
         replica.Machine.Read(context, QueueQueries.Partitions(7));
         Assert.Equal([replica.Machine.GetStatus(First)], QueueQueries.ParsePartitions(context.Answer.Span));
         replica.Machine.Read(context, QueueQueries.Partitions(-1));
-        Assert.Equal(replica.Machine.SizeBytes, QueueQueries.ParsePartitions(context.Answer.Span).Sum(p => p.SizeBytes));
+        var all = QueueQueries.ParsePartitions(context.Answer.Span);
+        Assert.Equal(replica.Machine.SizeBytes, all.Sum(status => status.SizeBytes));
         replica.Machine.Read(context, QueueQueries.Batches(First, 5, 1200));
         Assert.Equal(replica.Read(5, 1200).Read, QueueQueries.ParseBatches(context.Answer, out var batches));
         Assert.Equal(replica.Read(5, 1200).Bytes, batches.ToArray());

@@ -62,7 +62,7 @@ internal sealed class FileCache
         List<Entry> entries;
         lock (_gate)
         {
-            entries = [.. _entries.Values.Where(entry => string.Equals(entry.Folder, folder, StringComparison.Ordinal))];
+            entries = [.. _entries.Values.Where(entry => entry.Folder.Equals(folder, StringComparison.Ordinal))];
             entries.ForEach(Remove);
             entries.RemoveAll(entry => entry.Users > 0);
         }

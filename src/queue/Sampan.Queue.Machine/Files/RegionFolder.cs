@@ -33,7 +33,7 @@ internal sealed class RegionFolder
     /// <summary>Whether this process has found damage or a failure of the disk. It writes no checkpoint then.</summary>
     public bool HasFailed { get; private set; }
 
-    /// <summary>The checked and durable parts that transfers have brought. Only the snapshot worker uses them.</summary>
+    /// <summary>The checked, durable parts that transfers brought. Only the snapshot worker uses them.</summary>
     public Dictionary<string, (int LengthBytes, uint Crc)> Received { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Whether a transfer has completed since the state was read.</summary>
@@ -92,7 +92,7 @@ internal sealed class RegionFolder
         ? $"{PathOf(DamageMarker)} shows that a file of the region is damaged"
         : null;
 
-    /// <summary>Reads the last checkpoint. If it cannot be used, the state is empty, and the problem says why.</summary>
+    /// <summary>Reads the last checkpoint. If it is unusable, the state is empty, and the problem says why.</summary>
     public QueueState ReadState(out string? problem)
     {
         IsChecked = false;
@@ -162,7 +162,7 @@ internal sealed class RegionFolder
         }
     }
 
-    /// <summary>Counts a transfer to another store that begins (1) or ends (-1). No file is deleted during it.</summary>
+    /// <summary>Counts an outgoing transfer that begins (1) or ends (-1). No file is deleted during it.</summary>
     public void CountSender(int change)
     {
         lock (_gate)

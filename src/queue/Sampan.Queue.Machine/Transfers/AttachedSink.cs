@@ -135,7 +135,8 @@ internal sealed class AttachedSink : IAttachedSink
             return Complete(file);
         }
 
-        _reached = _trusted = received.LengthBytes > applied.LengthBytes ? received : (applied.LengthBytes, applied.Crc);
+        _trusted = received.LengthBytes > applied.LengthBytes ? received : (applied.LengthBytes, applied.Crc);
+        _reached = _trusted;
         _step = Step.Check;
         return _folder.ReadLength(file.Name) >= file.LengthBytes ? AttachedRange.NotYet : Request(file);
     }
