@@ -61,6 +61,9 @@ public sealed class EtcdConnection : IDisposable
     /// <summary>The clock.</summary>
     internal TimeProvider Time { get; }
 
+    /// <summary>The settings, which the clients of other protocols share.</summary>
+    internal EtcdClientOptions Options => _options;
+
     /// <summary>The log. A connection that is older than the host gets that of the host later.</summary>
     internal ILogger Logger { get; set; }
 

@@ -112,7 +112,8 @@ public sealed class SagaBuilder<T>
                 $"The address of the step \"{name}\" is \"{value}\"; it must be like http://bank-a/withdraw.",
                 parameter);
 
-    private SagaBuilder<T> Add(SagaStepRecord step, Func<IServiceProvider, IStepCode> create, bool isCode = false)
+    /// <summary>Adds a step, or throws if its name is wrong.</summary>
+    internal SagaBuilder<T> Add(SagaStepRecord step, Func<IServiceProvider, IStepCode> create, bool isCode = false)
     {
         if (!SagaKeys.IsName(step.Name))
         {

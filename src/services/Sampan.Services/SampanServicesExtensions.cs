@@ -53,6 +53,7 @@ public static class SampanServicesExtensions
 
         // Before the registration, so that the first requests of callers have spans.
         builder.Services.AddEtcdClient(session)
+            .AddSingleton(new ServiceName(service))
             .AddTelemetry(service)
             .AddSampanLocks()
             // The last filter is the innermost one: the registry observes the addresses that this one has found.

@@ -217,7 +217,7 @@ internal static class ProjectTable
             [
                 "Alarms", "Cli", "Configuration", "Discovery", "Discovery.Server", "Kubernetes", "Kubernetes.Tests",
                 "Locks", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Quartz", "RateLimiting", "Sagas", "Sagas.Dtm",
-                "Server.Tests", "Services", "Simulation",
+                "Messages", "Server.Tests", "Services", "Simulation",
             ],
         },
         new("Alarms", ProjectKind.Async, ["EtcdClient", "Locks"], FirstEventId: 19000)
@@ -296,7 +296,7 @@ internal static class ProjectTable
             IsWeb = true,
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Sagas.Dtm", "Sagas.EntityFrameworkCore", "Simulation"],
+            Friends = ["Cli", "Messages", "Sagas.Dtm", "Sagas.EntityFrameworkCore", "Simulation"],
         },
         new("Sagas.Dtm", ProjectKind.Async, ["EtcdClient", "Sagas"])
         {
@@ -308,6 +308,10 @@ internal static class ProjectTable
             Packages = ["Microsoft.EntityFrameworkCore.Relational"],
             IsWeb = true,
             MayLock = true,
+        },
+        new("Messages", ProjectKind.Async, ["EtcdClient", "Sagas"], FirstEventId: 24000)
+        {
+            Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
         },
         new("Services", ProjectKind.Async, ["Configuration", "Discovery", "EtcdClient", "Locks"])
         {

@@ -31,6 +31,7 @@ internal sealed class ServiceSettings
             nameof(SampanDiscoveryOptions.Zone), nameof(SampanDiscoveryOptions.DrainTime),
             nameof(SampanConfigurationOptions.StartTimeout), nameof(SampanConfigurationOptions.LastGoodFile),
             nameof(SampanConfigurationOptions.SecretKeyFile),
+            "Kafka", // Sampan.Messages reads it.
         ];
         if (section.GetChildren().FirstOrDefault(
             setting => !names.Contains(setting.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)

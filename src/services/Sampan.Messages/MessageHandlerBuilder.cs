@@ -1,0 +1,65 @@
+using Sampan.Messaging;
+
+namespace Sampan;
+
+/// <summary>The settings of a message handler. Change them before the application starts.</summary>
+public sealed class MessageHandlerBuilder
+{
+    private const int ConcurrencyMax = 256;
+    private const int RetriesMax = 100;
+
+    internal MessageHandlerBuilder(string topic) => Settings = new HandlerSettings(topic);
+
+    internal HandlerSettings Settings { get; private set; }
+
+    /// <summary>
+    /// Sets the consumer group, which by default is the name of the service. Each group receives every message.
+    /// </summary>
+    public MessageHandlerBuilder Group(string group) =>
+        Set(Settings with { Group = TopicNames.Check(group, nameof(group)) });
+
+    /// <summary>
+    /// Keeps the order of a key after a failure too. A failed message is retried in place until it succeeds or is
+    /// rejected, and later messages with its key wait. The last delay of <see cref="RetryAfter"/> is repeated.
+    /// </summary>
+    public MessageHandlerBuilder InOrder() => Set(Settings with { IsInOrder = true });
+
+    /// <summary>
+    /// Sets the delay before each retry. The default is 10 seconds, 1 minute, 10 minutes and 1 hour; with
+    /// <see cref="InOrder"/>, it is 1 second, 10 seconds and 1 minute. Without delays, a message that fails becomes a
+    /// dead letter at once.
+    /// </summary>
+    public MessageHandlerBuilder RetryAfter(params TimeSpan[] delays)
+    {
+        ArgumentNullException.ThrowIfNull(delays);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(delays.Length, RetriesMax, nameof(delays));
+        foreach (var delay in delays)
+        {
+            CheckTime(delay, TimeSpan.FromDays(1), nameof(delays));
+        }
+
+        return Set(Settings with { ChosenDelays = [.. delays] });
+    }
+
+    /// <summary>Sets how many calls of the handler run at the same time in one instance. The default is 16.</summary>
+    public MessageHandlerBuilder Concurrency(int calls) => calls is >= 1 and <= ConcurrencyMax
+        ? Set(Settings with { Concurrency = calls })
+        : throw new ArgumentException($"The concurrency is {calls}; it must be 1 to {ConcurrencyMax}.", nameof(calls));
+
+    /// <summary>
+    /// Sets how long one call can take. The call is then canceled and counts as failed. The default is one minute.
+    /// </summary>
+    public MessageHandlerBuilder TimeLimit(TimeSpan limit) =>
+        Set(Settings with { TimeLimit = CheckTime(limit, TimeSpan.FromMinutes(20), nameof(limit)) });
+
+    private static TimeSpan CheckTime(TimeSpan time, TimeSpan most, string name) =>
+        time >= TimeSpan.FromMilliseconds(1) && time <= most
+            ? time
+            : throw new ArgumentException($"The time is {time}; it must be from 1 ms to {most}.", name);
+
+    private MessageHandlerBuilder Set(HandlerSettings settings)
+    {
+        Settings = settings;
+        return this;
+    }
+}

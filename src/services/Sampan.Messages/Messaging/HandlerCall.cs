@@ -1,0 +1,63 @@
+using System.Text;
+using System.Text.Json;
+using Confluent.Kafka;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Sampan.Messaging;
+
+/// <summary>Reads the JSON of a message, and calls the application's handler in a new scope.</summary>
+internal sealed class HandlerCall<T, THandler>(
+    IServiceScopeFactory scopes, JsonSerializerOptions json, HandlerSettings settings)
+    where THandler : IMessageHandler<T>
+{
+    /// <summary>Calls the handler once.</summary>
+    public async Task CallAsync(ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken stop)
+    {
+        // The handler can block its thread. The caller must still be able to stop waiting for it.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var message = new ReceivedMessage<T>(Read(received.Message.Value))
+        {
+            Id = MessageHeaders.IdOf(received),
+            Key = received.Message.Key is { } key ? Encoding.UTF8.GetString(key) : null,
+            Attempt = attempt,
+            Headers = MessageHeaders.OfSender(received.Message),
+            Receiver = settings.Name,
+        };
+        var scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            // The scope disposes only what it has created.
+            var registered = scope.ServiceProvider.GetService<THandler>();
+            var handler = registered ?? ActivatorUtilities.CreateInstance<THandler>(scope.ServiceProvider);
+            try
+            {
+                await handler.HandleAsync(message, stop).ConfigureAwait(false);
+            }
+            finally
+            {
+                if (registered is null && handler is IAsyncDisposable asynchronous)
+                {
+                    await asynchronous.DisposeAsync().ConfigureAwait(false);
+                }
+                else if (registered is null)
+                {
+                    (handler as IDisposable)?.Dispose();
+                }
+            }
+        }
+    }
+
+    private T Read(ReadOnlySpan<byte> value)
+    {
+        try
+        {
+            var text = value.StartsWith(Encoding.UTF8.Preamble) ? value[Encoding.UTF8.Preamble.Length..] : value;
+            return JsonSerializer.Deserialize<T>(text, json) ?? throw new JsonException("The value is null.");
+        }
+        catch (JsonException failure)
+        {
+            throw new RejectedMessageException(
+                $"The message is not the JSON of {typeof(T).Name}: {failure.Message}", failure);
+        }
+    }
+}

@@ -1,0 +1,127 @@
+using System.Diagnostics;
+using Confluent.Kafka;
+
+namespace Sampan.Messaging;
+
+/// <summary>Passes messages to a handler, and turns those that fail into retries or dead letters. Any thread.</summary>
+internal sealed class MessageDelivery(
+    QueueClient client,
+    HandlerSettings settings,
+    Func<ConsumeResult<byte[]?, byte[]?>, int, CancellationToken, Task> handle) : IDisposable
+{
+    private const int ErrorLengthMax = 1000;
+    private static readonly TimeSpan _storeInterval = TimeSpan.FromSeconds(1);
+
+    // Limits the calls of the handler that run at the same time.
+    private readonly SemaphoreSlim _calls = new(settings.Concurrency);
+    private readonly CancellationTokenSource _aborted = new();
+
+    /// <summary>
+    /// Returns when the message is done. After <paramref name="leaving"/> is canceled, a call that has begun can still
+    /// complete the message. Otherwise, the task is canceled, and the next owner of the partition gets the message.
+    /// </summary>
+    public async Task DeliverAsync(ConsumeResult<byte[]?, byte[]?> received, CancellationToken leaving)
+    {
+        var attempt = received.Topic == settings.RetryTopic ? MessageHeaders.AttemptOf(received.Message) : 1;
+        for (; await CallAsync(received, attempt, leaving).ConfigureAwait(false) is { } failure; attempt++)
+        {
+            var id = MessageHeaders.IdOf(received);
+            if (failure is RejectedMessageException || settings.DelayAfter(attempt) is not { } delay)
+            {
+                Log.Dead(client.Logger, attempt, id, settings.Topic, settings.DeadTopic, failure);
+                await StoreAsync(received, failure, retry: null, leaving).ConfigureAwait(false);
+                return;
+            }
+
+            Log.Retrying(client.Logger, attempt, id, settings.Topic, delay, failure);
+            if (!settings.IsInOrder)
+            {
+                await StoreAsync(received, failure, (attempt + 1, delay), leaving).ConfigureAwait(false);
+                return;
+            }
+
+            await Task.Delay(delay, client.Time, leaving).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Cancels the calls that are running, and stops waiting for them. Their messages are not done.</summary>
+    public void Abort() => _ = _aborted.CancelAsync();
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _calls.Dispose();
+        _aborted.Dispose();
+    }
+
+    private async Task<Exception?> CallAsync(
+        ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken leaving)
+    {
+        await _calls.WaitAsync(leaving).ConfigureAwait(false);
+        try
+        {
+            leaving.ThrowIfCancellationRequested();
+            using var activity = client.Activities.StartActivity(
+                $"process {settings.Topic}",
+                ActivityKind.Consumer,
+                MessageHeaders.Find(received.Message, MessageHeaders.TraceParent));
+            activity?.SetTag("messaging.system", "kafka").SetTag("messaging.destination.name", settings.Topic);
+            var begun = client.Time.GetTimestamp();
+            var failure = await CallWithinLimitAsync(received, attempt).ConfigureAwait(false);
+            activity?.SetStatus(failure is null ? ActivityStatusCode.Unset : ActivityStatusCode.Error);
+            client.Durations.Record(
+                client.Time.GetElapsedTime(begun).TotalSeconds,
+                new KeyValuePair<string, object?>("messaging.destination.name", settings.Topic),
+                new KeyValuePair<string, object?>("sampan.message.result", failure is null ? "done" : "failed"));
+            return failure;
+        }
+        finally
+        {
+            _calls.Release();
+        }
+    }
+
+    private async Task<Exception?> CallWithinLimitAsync(ConsumeResult<byte[]?, byte[]?> received, int attempt)
+    {
+        var stop = new CancellationTokenSource();
+        var call = Failures.OfAsync(handle(received, attempt, stop.Token));
+        var limited = call.WaitAsync(settings.TimeLimit, client.Time, _aborted.Token);
+        await Failures.OfAsync(limited).ConfigureAwait(false);
+        if (call.IsCompleted)
+        {
+            stop.Dispose();
+            return await call.ConfigureAwait(false);
+        }
+
+        // The handler still uses the token, and its callbacks can block.
+        _ = stop.CancelAsync();
+        _aborted.Token.ThrowIfCancellationRequested();
+        return new TimeoutException($"The handler did not return within {settings.TimeLimit}.");
+    }
+
+    // The message is done only when its copy is stored, so this never gives up while the instance has the partition.
+    private async Task StoreAsync(
+        ConsumeResult<byte[]?, byte[]?> received,
+        Exception failure,
+        (int Attempt, TimeSpan Delay)? retry,
+        CancellationToken leaving)
+    {
+        var topic = retry is null ? settings.DeadTopic : settings.RetryTopic;
+        var error = PlainText.Line($"{failure.GetType().Name}: {failure.Message}", ErrorLengthMax);
+        while (true)
+        {
+            try
+            {
+                var copy = MessageHeaders.Copy(received, error, retry?.Attempt);
+                await client.SendAsync(topic, copy, retry?.Delay, _aborted.Token).ConfigureAwait(false);
+                return;
+            }
+            catch (KafkaException refusal)
+            {
+                Log.NotStored(client.Logger, topic, refusal.Message);
+            }
+
+            await Task.Delay(_storeInterval, client.Time, leaving).ConfigureAwait(false);
+        }
+    }
+}

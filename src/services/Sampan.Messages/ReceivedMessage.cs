@@ -1,0 +1,48 @@
+using System.Collections.ObjectModel;
+using System.Data.Common;
+using Microsoft.AspNetCore.Http;
+
+namespace Sampan;
+
+/// <summary>A message that a handler receives. To test a handler without a cluster, create one yourself.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="value">The value.</param>
+public sealed class ReceivedMessage<T>(T value)
+{
+    /// <summary>The value.</summary>
+    public T Value => value;
+
+    /// <summary>The ID, which stays the same when the message is retried or arrives again.</summary>
+    public string Id { get; init; } = Guid.NewGuid().ToString();
+
+    /// <summary>The key, read as UTF-8; null if the message has none.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>The number of this attempt, starting at 1.</summary>
+    public int Attempt { get; init; } = 1;
+
+    /// <summary>The headers that the sender has set, read as UTF-8.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>
+    /// This message as an entry of the inbox. With Entity Framework Core, call
+    /// <c>message.Inbox.RunOnceAsync(context, work)</c> from the package Sampan.Sagas.EntityFrameworkCore.
+    /// </summary>
+    public SagaCall Inbox => new(Id, Receiver, isFinal: true);
+
+    /// <summary>The topic and the consumer group. Each consumer group handles the message once.</summary>
+    internal string Receiver { get; init; } = "message";
+
+    /// <summary>
+    /// Runs the work in a transaction of this connection, unless an earlier delivery of this message has committed it.
+    /// The ID is kept in the table <c>sampan_inbox</c>; see <see cref="SagaInbox"/>.
+    /// </summary>
+    public async Task RunOnceAsync(DbConnection connection, Func<DbTransaction, Task> work)
+    {
+        var answer = await Inbox.RunOnceAsync(connection, work).ConfigureAwait(false);
+        if (answer.Status != StatusCodes.Status200OK)
+        {
+            throw new RejectedMessageException(answer.Reason);
+        }
+    }
+}
