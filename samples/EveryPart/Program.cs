@@ -1,7 +1,7 @@
 // Uses each part of Sampan that is a library once, and prints a line for each. eng/packaging/every-part prepares the
 // cluster, starts this application, and ends it by closing its input.
 //
-// With the argument "local", it only runs a LocalServer, and prints its endpoint.
+// With the argument "local", it only runs a LocalServer, and prints its addresses.
 using Medallion.Threading;
 using Quartz;
 using Sampan;
@@ -11,6 +11,7 @@ if (args is ["local"])
 {
     await using var cluster = await LocalServer.StartAsync();
     Console.WriteLine(cluster.Endpoint);
+    Console.WriteLine(cluster.KafkaAddress);
     await Console.OpenStandardInput().CopyToAsync(Stream.Null);
     return;
 }

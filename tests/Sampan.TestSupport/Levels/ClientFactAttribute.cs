@@ -12,6 +12,7 @@ public sealed class ClientFactAttribute : FactAttribute, INeedsPrograms
     {
         var isThere = (Environment.GetEnvironmentVariable("PATH") ?? string.Empty)
             .Split(Path.PathSeparator)
+            .Append(RepositoryRoot.Path)
             .Any(folder => File.Exists(Path.Combine(folder, program)));
         return isThere ? null : $"{program} is not installed; eng/testing/peers says why";
     }

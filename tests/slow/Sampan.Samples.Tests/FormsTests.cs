@@ -18,7 +18,7 @@ public sealed class FormsTests(SamplePackages packages, FormsTests.Postgres post
     : IClassFixture<FormsTests.Postgres>
 {
     private readonly string _folder = packages.NewFolder();
-    private readonly int[] _ports = Ports.Take(2);
+    private readonly int[] _ports = Ports.Take(3);
 
     private static string Built => Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net10.0/sampan");
 
@@ -67,7 +67,8 @@ public sealed class FormsTests(SamplePackages packages, FormsTests.Postgres post
     public async Task A_LocalServer_has_all_parts()
     {
         using var server = new ChildProcess(Application, "local");
-        await UseAsync(server, new Uri(await server.LineAsync("http://")).Authority, Application, Built);
+        var endpoint = new Uri(await server.LineAsync("http://")).Authority;
+        await UseAsync(server, (endpoint, await server.LineAsync("127.0.0.1:")), Application, Built);
         server.Input.Close();
         Assert.Equal(0, await server.EndAsync());
     }
@@ -92,20 +93,23 @@ public sealed class FormsTests(SamplePackages packages, FormsTests.Postgres post
     private async Task ServeAndUseAsync(string? application, params string[] sampan)
     {
         var (endpoint, peer) = ($"127.0.0.1:{_ports[0]}", $"http://127.0.0.1:{_ports[1]}");
+        var kafka = $"127.0.0.1:{_ports[2]}";
         string[] arguments =
         [
             .. sampan[1..], "server", "--data-dir", "data", "--listen-client-urls", $"http://{endpoint}",
-            "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+            "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--listen-kafka-address", kafka,
         ];
         using var server = new ChildProcess(new ProcessStartInfo(sampan[0], arguments) { WorkingDirectory = _folder });
         await server.LineAsync("ready to serve client requests");
-        await UseAsync(server, endpoint, application, sampan);
+        await UseAsync(server, (endpoint, kafka), application, sampan);
     }
 
-    private async Task UseAsync(ChildProcess server, string endpoint, string? application, params string[] sampan)
+    private async Task UseAsync(
+        ChildProcess server, (string Clients, string Kafka) addresses, string? application, params string[] sampan)
     {
         var start = new ProcessStartInfo(
-            Path.Combine(RepositoryRoot.Path, "eng/packaging/every-part"), [endpoint, .. sampan]);
+            Path.Combine(RepositoryRoot.Path, "eng/packaging/every-part"), [addresses.Clients, .. sampan]);
+        start.Environment["KAFKA"] = addresses.Kafka;
         start.Environment["APPLICATION"] = application;
         start.Environment["POSTGRES"] = postgres.Server?.ConnectionString.Split(";Database=")[0];
         using var script = new ChildProcess(start);

@@ -1,0 +1,206 @@
+using System.Text;
+using Confluent.Kafka;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using static Sampan.Messages.Tests.MessageApp;
+
+namespace Sampan.Messages.Tests;
+
+/// <summary>Handlers and senders with a real cluster.</summary>
+public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
+{
+    private static readonly TimeSpan _soon = TimeSpan.FromMilliseconds(1);
+
+    private readonly string _topic = $"orders-{Guid.NewGuid():N}";
+
+    [Fact]
+    public async Task Concurrent_messages_keep_the_order_of_their_key_and_a_restart_continues_after_them()
+    {
+        await using (var first = await StartAsync(queue, services => Add(services)))
+        {
+            await Task.WhenAll(Enumerable.Range(0, 300).Select(async customer =>
+            {
+                for (var number = 0; number < 5; number++)
+                {
+                    await first.SendAsync(_topic, $"c{customer}", number);
+                }
+            }));
+            Assert.All(
+                (await first.HandledAsync(1500)).GroupBy(message => message.Key, StringComparer.Ordinal),
+                messages => Assert.Equal([0, 1, 2, 3, 4], messages.Select(message => message.Value.Number)));
+        }
+
+        await using var second = await StartAsync(queue, services => Add(services));
+        await second.SendAsync(_topic, "c1", 5);
+        Assert.Equal(new Order("c1", 5), (await second.HandledAsync(1))[0].Value);
+    }
+
+    [Fact]
+    public async Task A_failed_message_is_retried_with_its_id_and_headers_and_then_becomes_a_dead_letter()
+    {
+        var attempts = new List<ReceivedMessage<Order>>();
+        await using var app = await StartAsync(queue, services => Add(services).RetryAfter(_soon, _soon), (message, _) =>
+        {
+            attempts.Add(message);
+            throw new InvalidOperationException("no \u001b[1mboxes");
+        });
+        await ProduceAsync("""{"customer": "ann", "number": 1}""", new Header("topic", "fruit"u8.ToArray()));
+
+        var dead = (await queue.ReadAsync($"{_topic}.shop.dead", 1))[0];
+        Assert.Equal([1, 2, 3], attempts.Select(message => message.Attempt));
+        Assert.All(attempts, message => Assert.Equal([new("topic", "fruit")], message.Headers));
+        Assert.All(attempts, message => Assert.Equal(HeaderOf(dead, "sampan-id"), message.Id));
+        Assert.Equal(["topic", "sampan-id", "sampan-error"], dead.Headers.Select(header => header.Key));
+        Assert.Matches(@"^InvalidOperationException: no \P{Cc}+boxes$", HeaderOf(dead, "sampan-error"));
+    }
+
+    [Theory]
+    [InlineData("""{"customer": "ann", "amount": 1}""")] // another version has renamed the number
+    [InlineData("""{"customer": null, "number": 1}""")]
+    [InlineData("two apples")]
+    [InlineData(null)]
+    public async Task A_message_of_another_shape_is_a_dead_letter_and_harms_no_other(string? value)
+    {
+        await using var app = await StartAsync(queue, services => Add(services));
+        await ProduceAsync(value);
+        await ProduceAsync("\uFEFF{\"Customer\": \"ann\", \"Number\": 2, \"New\": true}");
+        Assert.Equal(new Order("ann", 2), (await app.HandledAsync(1))[0].Value);
+        var dead = (await queue.ReadAsync($"{_topic}.shop.dead", 1))[0];
+        Assert.Equal(value, dead.Value);
+        Assert.Contains("is not the JSON of Order", HeaderOf(dead, "sampan-error"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task In_order_a_failing_message_holds_back_only_its_key()
+    {
+        var repaired = new TaskCompletionSource();
+        await using var app = await StartAsync(
+            queue,
+            services => Add(services).InOrder().RetryAfter(TimeSpan.FromMilliseconds(50)),
+            (message, _) => message.Value is ("ann", 0) && !repaired.Task.IsCompleted
+                ? throw new IOException("no boxes")
+                : Task.CompletedTask);
+
+        // More messages than a partition holds, so that it is paused and resumed.
+        const int Count = 2 * Messaging.PartitionWork.MessagesMax;
+        await app.SendAsync(_topic, "bob", 0);
+        await Task.WhenAll(Enumerable.Range(0, Count).Select(number => app.SendAsync(_topic, "ann", number)));
+        Assert.Equal("bob", (await app.HandledAsync(1))[0].Key);
+        await app.Log.WhenAsync("attempt 7 at message");
+        repaired.SetResult();
+        Assert.Equal(Enumerable.Range(0, Count), (await app.HandledAsync(Count)).Select(one => one.Value.Number));
+    }
+
+    [Fact]
+    public async Task A_handler_that_never_returns_is_canceled_and_its_message_is_kept()
+    {
+        var canceled = new TaskCompletionSource();
+        await using var app = await StartAsync(queue, services => Add(services).TimeLimit(_soon).RetryAfter(), (_, stop) =>
+        {
+            stop.Register(canceled.SetResult);
+            return new TaskCompletionSource().Task;
+        });
+        await app.SendAsync(_topic, "ann", 1);
+        var dead = (await queue.ReadAsync($"{_topic}.shop.dead", 1))[0];
+        Assert.Contains("did not return within", HeaderOf(dead, "sampan-error"), StringComparison.Ordinal);
+        await canceled.Task;
+    }
+
+    [Fact]
+    public async Task A_message_that_is_sent_later_arrives()
+    {
+        await using var app = await StartAsync(queue, services => Add(services));
+        await app.Log.WhenAsync("this instance handles");
+        await app.Sender.SendLaterAsync(_topic, new Order("ann", 1), "ann", _soon, CancellationToken.None);
+        var message = (await app.HandledAsync(1))[0];
+        Assert.Equal((new Order("ann", 1), "ann", 0), (message.Value, message.Key, message.Headers.Count));
+    }
+
+    [Fact]
+    public async Task A_saga_sends_its_message_exactly_if_its_transaction_has_committed()
+    {
+        await using var database = await OpenAsync();
+        await using var app = await StartAsync(queue, services =>
+        {
+            Add(services);
+            services.AddSingleton(_ => database).AddSaga<Order>(
+                "order", saga => saga.Step<SaveOrder>("save").Send(_topic, order => order.Customer));
+        });
+        var saga = app.Services.GetRequiredService<Saga<Order>>();
+        Assert.Equal(SagaState.Undone, (await saga.RunAsync(new Order("ann", 0), CancellationToken.None)).State);
+        Assert.Equal(SagaState.Succeeded, (await saga.RunAsync(new Order("ann", 1), CancellationToken.None)).State);
+
+        // The first order has the same key, so it would have arrived first.
+        Assert.Equal(new Order("ann", 1), (await app.HandledAsync(1))[0].Value);
+        Assert.Equal(1L, await ExecuteAsync(database, "select count(*) from orders"));
+    }
+
+    [Fact]
+    public async Task The_inbox_runs_the_work_of_a_message_once_for_each_group()
+    {
+        await using var database = await OpenAsync();
+        foreach (var (id, receiver) in new[] { ("1", "a"), ("1", "a"), ("1", "b"), ("2", "a") })
+        {
+            await new ReceivedMessage<int>(0) { Id = id, Receiver = receiver }
+                .RunOnceAsync(database, _ => ExecuteAsync(database, "insert into orders values (1)"));
+        }
+
+        Assert.Equal(3L, await ExecuteAsync(database, "select count(*) from orders"));
+    }
+
+    [Fact]
+    public async Task Mistakes_name_the_value_and_what_is_allowed()
+    {
+        await using var app = await StartAsync(queue, services => services.AddMessageSender());
+        Assert.Contains("\"my orders\"; it must have", await MessageOfAsync(() => app.SendAsync("my orders", "a", 1)));
+        Assert.Contains("the limit is", await MessageOfAsync(() => app.SendAsync(_topic, new('a', 600_000), 1)));
+        Assert.Contains("1 to 256", await MessageOfAsync(() => StartAsync(queue, one => Add(one).Concurrency(0))));
+        Assert.Contains("Two handlers", await MessageOfAsync(() => StartAsync(queue, services =>
+        {
+            Add(services);
+            Add(services).Group("shop");
+        })));
+
+        static async Task<string?> MessageOfAsync(Func<Task> call) => (await Record.ExceptionAsync(call))?.Message;
+    }
+
+    private static string HeaderOf(Message<string?, string?> message, string name) =>
+        Encoding.UTF8.GetString(message.Headers.GetLastBytes(name));
+
+    private static async Task<SqliteConnection> OpenAsync()
+    {
+        var database = new SqliteConnection("Data Source=:memory:");
+        await database.OpenAsync();
+        await ExecuteAsync(database, "create table orders (number int)");
+        return database;
+    }
+
+    private static async Task<object?> ExecuteAsync(SqliteConnection database, string sql)
+    {
+        await using var command = database.CreateCommand();
+        command.CommandText = sql;
+        return await command.ExecuteScalarAsync();
+    }
+
+    private MessageHandlerBuilder Add(IServiceCollection services) => services.AddMessageHandler<Order, Handler>(_topic);
+
+    private async Task ProduceAsync(string? value, params Header[] headers)
+    {
+        using var producer = new ProducerBuilder<string, string?>(
+            new ProducerConfig { BootstrapServers = queue.Server.KafkaAddress, EnableIdempotence = true }).Build();
+        await producer.ProduceAsync(_topic, new() { Key = "ann", Value = value, Headers = [.. headers] });
+    }
+
+    private sealed class SaveOrder(SqliteConnection database) : ISagaStep<Order>
+    {
+        public Task<SagaAnswer> RunAsync(Order input, SagaCall call, CancellationToken stop) =>
+            call.RunOnceAsync(database, async _ =>
+            {
+                await ExecuteAsync(database, "insert into orders values (1)");
+                if (input.Number == 0)
+                {
+                    throw new SagaRefusedException("The order is empty.");
+                }
+            });
+    }
+}
