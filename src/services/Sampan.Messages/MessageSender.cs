@@ -9,7 +9,8 @@ namespace Sampan;
 /// <summary>
 /// Sends values as JSON messages. Get it from dependency injection; any thread can use it. A call returns when a
 /// majority of the members has the message on disk. It retries for up to 30 seconds without storing the message twice,
-/// and then throws a <see cref="KafkaException"/>. After an exception or a cancellation, the message may still be stored.
+/// and then throws a <see cref="KafkaException"/>. After an exception or a cancellation, the message may still be
+/// stored.
 /// </summary>
 public sealed class MessageSender
 {

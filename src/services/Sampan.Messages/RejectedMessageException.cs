@@ -1,6 +1,6 @@
 namespace Sampan;
 
-/// <summary>A handler throws this exception if a retry cannot help. The message becomes a dead letter at once.</summary>
+/// <summary>Thrown by a handler if a retry cannot help. The message becomes a dead letter at once.</summary>
 public sealed class RejectedMessageException : Exception
 {
     /// <summary>Rejects a message without a reason.</summary>

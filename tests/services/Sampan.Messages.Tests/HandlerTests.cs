@@ -39,7 +39,7 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     public async Task A_failed_message_is_retried_with_its_id_and_headers_and_then_becomes_a_dead_letter()
     {
         var attempts = new List<ReceivedMessage<Order>>();
-        await using var app = await StartAsync(queue, services => Add(services).RetryAfter(_soon, _soon), (message, _) =>
+        await using var app = await StartAsync(queue, one => Add(one).RetryAfter(_soon, _soon), (message, _) =>
         {
             attempts.Add(message);
             throw new InvalidOperationException("no \u001b[1mboxes");
@@ -95,7 +95,7 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     public async Task A_handler_that_never_returns_is_canceled_and_its_message_is_kept()
     {
         var canceled = new TaskCompletionSource();
-        await using var app = await StartAsync(queue, services => Add(services).TimeLimit(_soon).RetryAfter(), (_, stop) =>
+        await using var app = await StartAsync(queue, one => Add(one).TimeLimit(_soon).RetryAfter(), (_, stop) =>
         {
             stop.Register(canceled.SetResult);
             return new TaskCompletionSource().Task;
@@ -182,7 +182,8 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
         return await command.ExecuteScalarAsync();
     }
 
-    private MessageHandlerBuilder Add(IServiceCollection services) => services.AddMessageHandler<Order, Handler>(_topic);
+    private MessageHandlerBuilder Add(IServiceCollection services) =>
+        services.AddMessageHandler<Order, Handler>(_topic);
 
     private async Task ProduceAsync(string? value, params Header[] headers)
     {

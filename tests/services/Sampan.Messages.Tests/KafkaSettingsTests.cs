@@ -5,7 +5,8 @@ namespace Sampan.Messages.Tests;
 /// <summary>The Kafka client uses the hosts, the user and the certificates of the connection to the cluster.</summary>
 public sealed class KafkaSettingsTests
 {
-    private static readonly Uri[] _endpoints = [new("https://a:2379"), new("https://a:22379"), new("https://[::1]:2379")];
+    private static readonly Uri[] _endpoints =
+        [new("https://a:2379"), new("https://a:22379"), new("https://[::1]:2379")];
 
     [Fact]
     public void The_settings_follow_the_connection()

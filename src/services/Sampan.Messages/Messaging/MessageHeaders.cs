@@ -4,7 +4,7 @@ using Confluent.Kafka;
 
 namespace Sampan.Messaging;
 
-/// <summary>Reads and writes the headers that this package adds. Stored messages have them, so they never change.</summary>
+/// <summary>The headers that this package adds. Stored messages have them, so they never change.</summary>
 internal static class MessageHeaders
 {
     public const string Id = "sampan-id";

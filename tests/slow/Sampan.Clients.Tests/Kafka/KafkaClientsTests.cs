@@ -11,7 +11,8 @@ public sealed class KafkaClientsTests : IAsyncLifetime
 {
     private const string Peers = "artifacts/peers";
 
-    private static readonly string[] _lines = [.. Enumerable.Range(0, 60).Select(one => $"key{one % 7}:välue {one:D2}")];
+    private static readonly string[] _lines =
+        [.. Enumerable.Range(0, 60).Select(one => $"key{one % 7}:välue {one:D2}")];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-kafka").FullName;
     private readonly List<int> _members = [];
@@ -85,7 +86,8 @@ public sealed class KafkaClientsTests : IAsyncLifetime
     // Sorting by key keeps the order within each key, which is the only order that the queue promises.
     private async Task AssertContentAsync(string topic)
     {
-        var read = await RunAsync("kcat", ["-b", _brokers, "-C", "-t", topic, "-e", "-q", "-m", "60", "-f", "%k:%s %h\n"]);
+        var read = await RunAsync(
+            "kcat", ["-b", _brokers, "-C", "-t", topic, "-e", "-q", "-m", "60", "-f", "%k:%s %h\n"]);
         Assert.Equal(
             _lines.Order(StringComparer.Ordinal).Select(line => $"{line} from=ann"),
             read.TrimEnd().Split('\n').OrderBy(line => line.Split(':')[0], StringComparer.Ordinal));
