@@ -279,6 +279,17 @@ internal sealed partial class Log : IStoreLog
     [LoggerMessage(8060, LogLevel.Information, "answers clients of Consul at {Url}")]
     public static partial void ServesConsul(ILogger logger, string url);
 
+    [LoggerMessage(8061, LogLevel.Information, "answers Kafka clients at {Address}")]
+    public static partial void ServesKafka(ILogger logger, string address);
+
+    [LoggerMessage(
+        8062, LogLevel.Warning, "Kafka connections closed since the last report: {Count}; the last one is {Refusal}")]
+    public static partial void KafkaClientsRefused(ILogger logger, long count, string refusal);
+
+    [LoggerMessage(
+        8063, LogLevel.Warning, "Kafka clients got no metadata {Count} times since the last report: {Reason}")]
+    public static partial void KafkaRequestsFailed(ILogger logger, long count, string reason);
+
     [LoggerMessage(
         8080,
         LogLevel.Information,

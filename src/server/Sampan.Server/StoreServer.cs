@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
@@ -47,6 +48,7 @@ public sealed class StoreServer : IAsyncDisposable
     private readonly AlarmHosting _alarms;
     private readonly StoreDiscovery _discovery;
     private readonly StoreConsul? _consul;
+    private readonly StoreKafka? _kafka;
     private readonly IReadOnlyList<HostedGroup> _groups;
     private readonly QueueStore _queue;
     private readonly GrpcUsers _users;
@@ -120,6 +122,7 @@ public sealed class StoreServer : IAsyncDisposable
             _etcdOptions, _etcd.Observers.Users, _etcd.Audit, options.AreCertificatesUsers, time);
         _discovery = new StoreDiscovery(options, registry, readers, time, _logger);
         _consul = options.ConsulEndpoint is { } consul ? new StoreConsul(options, consul, time, _logs) : null;
+        _kafka = options.KafkaEndpoint is { } kafka ? CreateKafka(kafka) : null;
         _text = new OperatorText(options.Members);
         var settings = StoreSettings.Of(options, time);
         _events = new StoreEvents(new Log(_logger, settings.Watch, _text, time));
@@ -210,6 +213,7 @@ public sealed class StoreServer : IAsyncDisposable
         _clients.Listen(_options.MetricsEndpoints, "metrics client", "listen-metrics-urls");
         _discovery.Listen();
         _consul?.Listen();
+        _kafka?.Listen();
     }
 
     /// <summary>Opens the data, starts the store, then its services.</summary>
@@ -268,6 +272,7 @@ public sealed class StoreServer : IAsyncDisposable
             endpoint => _options.TlsClientEndpoints.Contains(endpoint) ? $"{endpoint} (TLS)" : $"{endpoint}");
         Log.Serving(_logger, string.Join(", ", endpoints), _options.Self.Id, path);
         StartJobs(_host.Store.Groups);
+        _kafka?.Start(_host, _clientTls);
     }
 
     /// <summary>Returns the metrics in the format of Prometheus; none before the server has started.</summary>
@@ -310,6 +315,7 @@ public sealed class StoreServer : IAsyncDisposable
         _users.Dispose();
         _host.Dispose();
         _clients.Dispose();
+        _kafka?.Dispose();
         if (_web is not null)
         {
             Log.Stopped(_logger);
@@ -377,6 +383,18 @@ public sealed class StoreServer : IAsyncDisposable
                 _options, _memory, _clients, _clientTls, services, _health, page, _discovery.Before(http.AnswerAsync),
                 _logs, _time),
             MetricsPort.Build(_options, _clients, _clientTls, http.AnswerAsync, _logs));
+    }
+
+    private StoreKafka CreateKafka(IPEndPoint endpoint)
+    {
+        var users = new KafkaUsers(_etcd.Observers.Users, _users, async cancellation =>
+        {
+            Invariant.Holds(_host.Groups is not null);
+            await new GroupClient(EtcdGroup.Id, _host.Groups, _etcdOptions.RequestTimeout, _time)
+                .ReadAsync(EtcdCodec.Encode(EtcdQueryKind.Status, []), ReadConsistency.Linearizable, cancellation)
+                .ConfigureAwait(false);
+        });
+        return new StoreKafka(_options, endpoint, _queue, users, _memory.TotalBytes, _logger);
     }
 
     private Task DemandAsync(GroupId group, CancellationToken cancellation) => _host.Groups is { } groups

@@ -38,9 +38,16 @@ internal sealed class BasicLogins : IDisposable
 
         var text = Encoding.UTF8.GetString(bytes.AsSpan(0, length));
         var colon = text.IndexOf(':', StringComparison.Ordinal);
-        var name = colon < 0 ? text : text[..colon];
-        if (colon >= 0 && state.Users.GetValueOrDefault(name) is { PasswordHash.IsEmpty: false } user
-            && await _passwords.CheckAsync(user, text[(colon + 1)..], cancellation).ConfigureAwait(false))
+        var (name, password) = colon < 0 ? (text, null) : (text[..colon], text[(colon + 1)..]);
+        return await FindAsync(name, password, state, peer, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the user with this name and password, or null.</summary>
+    public async ValueTask<AuthUser?> FindAsync(
+        string name, string? password, AuthState state, string peer, CancellationToken cancellation)
+    {
+        if (password is not null && state.Users.GetValueOrDefault(name) is { PasswordHash.IsEmpty: false } user
+            && await _passwords.CheckAsync(user, password, cancellation).ConfigureAwait(false))
         {
             return user;
         }

@@ -51,6 +51,10 @@ public sealed class GrpcUsers : IDisposable
         }
     }
 
+    /// <summary>Returns the user with this name and password, or null. The log gets the address of a refusal.</summary>
+    public ValueTask<AuthUser?> FindAsync(string name, string password, string peer, CancellationToken cancellation) =>
+        _logins.FindAsync(name, password, _users.Current, peer, cancellation);
+
     /// <inheritdoc/>
     public void Dispose() => _logins.Dispose();
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -74,13 +75,17 @@ internal sealed class ClientTls
         });
     }
 
-    private SslServerAuthenticationOptions OptionsFor(ConnectionContext connection)
-    {
-        var options = _certificates.Current().ForAccepted(_certificates.Now, reason =>
+    /// <summary>Returns the options for a new connection of the client at this address.</summary>
+    public SslServerAuthenticationOptions OptionsFor(EndPoint? client) =>
+        _certificates.Current().ForAccepted(_certificates.Now, reason =>
         {
-            _lastRefusal = $"{AddressText.Plain($"{connection.RemoteEndPoint}")}: {reason}";
+            _lastRefusal = $"{AddressText.Plain($"{client}")}: {reason}";
             _refusals.Happened();
         });
+
+    private SslServerAuthenticationOptions OptionsFor(ConnectionContext connection)
+    {
+        var options = OptionsFor(connection.RemoteEndPoint);
         options.ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
         return options;
     }

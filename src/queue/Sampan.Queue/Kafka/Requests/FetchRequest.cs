@@ -1,0 +1,205 @@
+using Sampan.Io;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Hosting;
+using Sampan.Queue.Kafka.Connections;
+using Sampan.Queue.Machine;
+
+namespace Sampan.Queue.Kafka.Requests;
+
+/// <summary>Answers Fetch. There are no fetch sessions, so each request names all its partitions.</summary>
+internal sealed class FetchRequest(QueueStore store, ByteBudget responses)
+{
+    private const int ResponseBytesMax = 8 << 20;
+    private const int WaitMillisecondsMax = 60_000;
+    private const int CursorsMax = 2_000;
+
+    /// <summary>Returns batches. While there are fewer bytes than the client wants, it waits for more.</summary>
+    public async Task AnswerAsync(KafkaCall call, CancellationToken cancellation)
+    {
+        var (request, version) = (call.Request, call.Version);
+        _ = request.ReadInt32();
+        var wait = TimeSpan.FromMilliseconds(Math.Clamp(request.ReadInt32(), 0, WaitMillisecondsMax));
+        var (bytesMin, bytesMax) = (request.ReadInt32(), Math.Clamp(request.ReadInt32(), 1, ResponseBytesMax));
+
+        // Without transactions, both isolation levels see the same messages.
+        _ = request.ReadInt8();
+        var (_, epoch) = version >= 7 ? (request.ReadInt32(), request.ReadInt32()) : (0, -1);
+        var topics = Partitions.Read(request, () => Read(request, version));
+        if (version >= 7)
+        {
+            _ = request.ReadStructs(() => (request.ReadString(), request.ReadValues(request.ReadInt32)));
+        }
+
+        _ = version >= 11 ? request.ReadString() : null;
+        call.Response.WriteThrottleTime();
+        if (version >= 7)
+        {
+            call.Response.WriteError(epoch > 0 ? KafkaError.FetchSessionIdNotFound : KafkaError.None);
+            call.Response.WriteInt32(0);
+        }
+
+        topics = epoch > 0 ? [] : topics;
+        var led = await Partitions.FindLedAsync(store, topics, call.Rights.MayReceive, cancellation)
+            .ConfigureAwait(false);
+        var buffer = new BatchBuffer(responses);
+        try
+        {
+            var bytes = await ReadAllAsync(call, led, bytesMax, buffer, cancellation).ConfigureAwait(false);
+            var missing = Math.Min(bytesMin, bytesMax) - bytes;
+            if (missing > 0 && epoch <= 0 && topics.TrueForAll(topic => topic.Partitions.TrueForAll(IsAtEnd)))
+            {
+                buffer.Dispose();
+                await WaitAsync(led, missing, wait, cancellation).ConfigureAwait(false);
+                await ReadAllAsync(call, led, bytesMax, buffer, cancellation).ConfigureAwait(false);
+            }
+
+            Partitions.Write(call.Response, topics, partition => Write(call, partition));
+            call.Lease = buffer;
+        }
+        finally
+        {
+            if (call.Lease is null)
+            {
+                buffer.Dispose();
+            }
+        }
+    }
+
+    private static bool IsAtEnd(Fetched partition) => partition is { Error: KafkaError.None, HasMore: false };
+
+    private static Fetched Read(KafkaReader request, short version)
+    {
+        // The skipped fields are leader epochs, and the start offset of a follower in Kafka.
+        var number = request.ReadInt32();
+        _ = version >= 9 ? request.ReadInt32() : 0;
+        var offset = request.ReadInt64();
+        _ = version >= 12 ? request.ReadInt32() : 0;
+        _ = version >= 5 ? request.ReadInt64() : 0;
+        return new Fetched(number, Math.Max(0, request.ReadInt32())) { Offset = offset };
+    }
+
+    private static void Write(KafkaCall call, Fetched partition)
+    {
+        var response = call.Response;
+        response.WriteError(partition.Error);
+
+        // The high watermark, and the last stable offset.
+        response.WriteInt64(partition.EndOffset);
+        response.WriteInt64(partition.EndOffset);
+        if (call.Version >= 5)
+        {
+            response.WriteInt64(partition.StartOffset);
+        }
+
+        // No transaction was aborted, and no other replica is preferred.
+        response.WriteLength(0);
+        if (call.Version >= 11)
+        {
+            response.WriteInt32(-1);
+        }
+
+        response.WriteBytes(partition.Batches);
+    }
+
+    // After OFFSET_OUT_OF_RANGE, a client skips or repeats messages. So a leader that may not have applied everything
+    // must catch up before it gives this answer.
+    private async ValueTask<int> ReadAllAsync(
+        KafkaCall call, List<Fetched> led, int bytesMax, BatchBuffer buffer, CancellationToken cancellation)
+    {
+        var ahead = led.FindAll(partition =>
+            partition.Offset > store.Machines.Find(partition.Region)?.GetStatus(partition.Id).EndOffset);
+        if (ahead.Count > 0)
+        {
+            await Partitions.CatchUpAsync(store, ahead, cancellation).ConfigureAwait(false);
+        }
+
+        if (call.Cursors.Count > CursorsMax + led.Count)
+        {
+            call.Cursors.Clear();
+        }
+
+        await buffer.ReserveAsync(Math.Max(bytesMax, RecordBatch.SizeBytesMax), cancellation).ConfigureAwait(false);
+        var bytes = 0;
+        foreach (var partition in led.Where(partition => partition.Error == KafkaError.None))
+        {
+            ReadBatches(call, partition, Math.Max(0, bytesMax - bytes), isFirst: bytes == 0, buffer);
+            bytes += partition.Batches.Length;
+        }
+
+        buffer.ReturnUnused();
+        return bytes;
+    }
+
+    private void ReadBatches(KafkaCall call, Fetched partition, int bytesMax, bool isFirst, BatchBuffer buffer)
+    {
+        if (!store.Leads(partition.Region) || store.Machines.Find(partition.Region) is not { } machine)
+        {
+            partition.Error = KafkaError.NotLeaderOrFollower;
+            return;
+        }
+
+        try
+        {
+            // The status is read first, so a batch that the read misses ends the wait.
+            partition.Seen = machine.GetStatus(partition.Id);
+            var cursor = call.Cursors.GetValueOrDefault(partition.Id);
+            var read = machine.ReadBatches(
+                partition.Id, partition.Offset, Math.Min(bytesMax, partition.BytesMax), isFirst, ref cursor, buffer);
+            call.Cursors[partition.Id] = cursor;
+            partition.Error = Partitions.ErrorOf(read.Outcome);
+            (partition.StartOffset, partition.EndOffset) = (read.StartOffset, read.EndOffset);
+            partition.HasMore = read.NextOffset < read.EndOffset;
+        }
+        catch (Exception exception) when (exception is StorageDamagedException or FileSystemException)
+        {
+            partition.Error = KafkaError.KafkaStorageError;
+        }
+
+        var written = buffer.TakeWritten();
+        partition.Batches = partition.Error == KafkaError.None ? written : default;
+    }
+
+    // Compares only sizes, so that a client that wants many bytes does not cause a read for each new batch.
+    private async Task WaitAsync(List<Fetched> led, long missingBytes, TimeSpan limit, CancellationToken cancellation)
+    {
+        led.ForEach(partition => partition.Batches = default);
+        var begun = store.Time.GetTimestamp();
+        for (var rest = limit; rest > TimeSpan.Zero; rest = limit - store.Time.GetElapsedTime(begun))
+        {
+            var (awaited, addedBytes) = (new List<AwaitedPartition>(led.Count), 0L);
+            foreach (var partition in led)
+            {
+                if (!store.Leads(partition.Region)
+                    || store.Machines.Find(partition.Region)?.GetStatus(partition.Id) is not { } now
+                    || now.StartOffset != partition.Seen.StartOffset
+                    || now.SizeBytes < partition.Seen.SizeBytes)
+                {
+                    return;
+                }
+
+                addedBytes += now.SizeBytes - partition.Seen.SizeBytes;
+                awaited.Add(new AwaitedPartition(partition.Region, partition.Id, now.EndOffset));
+            }
+
+            if (addedBytes >= missingBytes || rest < TimeSpan.FromMilliseconds(1))
+            {
+                return;
+            }
+
+            await store.WaitForBatchesAsync(awaited, rest, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private sealed class Fetched(int number, int bytesMax) : RequestedPartition(number)
+    {
+        public int BytesMax => bytesMax;
+
+        public long EndOffset { get; set; } = -1;
+
+        public bool HasMore { get; set; }
+
+        public PartitionStatus Seen { get; set; }
+
+        public ReadOnlyMemory<byte> Batches { get; set; }
+    }
+}

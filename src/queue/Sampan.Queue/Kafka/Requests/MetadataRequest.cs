@@ -1,0 +1,218 @@
+using System.Globalization;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Hosting;
+
+namespace Sampan.Queue.Kafka.Requests;
+
+/// <summary>Answers Metadata from this member's copy of the catalog, and creates topics on their first use.</summary>
+internal sealed class MetadataRequest(QueueStore store, Action<string> report)
+{
+    // The client asks again for the others.
+    private const int CreatedTopicsMax = 100;
+
+    // The value of a field with authorized operations that the server does not compute.
+    private const int OperationsOmitted = int.MinValue;
+
+    /// <summary>Returns the members, and the leaders of the partitions of some or all topics.</summary>
+    public async Task AnswerAsync(KafkaCall call, CancellationToken cancellation)
+    {
+        var (request, version) = (call.Request, call.Version);
+        var names = request.ReadNullableStructs(() =>
+        {
+            // As in Kafka, these versions have a topic ID, but find topics only by name.
+            _ = version >= 10 ? request.ReadUuid() : 0;
+            return request.ReadNullableString() ?? string.Empty;
+        });
+        var mayCreate = (version < 4 || request.ReadBool()) && store.Options.DefaultPartitions > 0;
+        _ = (version is >= 8 and <= 10 && request.ReadBool(), version >= 8 && request.ReadBool());
+        var isForAll = names is null || (version == 0 && names.Count == 0);
+        List<Entry> topics = [.. (names ?? []).Distinct(StringComparer.Ordinal).Select(name => new Entry(name))];
+        try
+        {
+            await store.EnsureAsync(cancellation).ConfigureAwait(false);
+            await FindAsync(topics, call.Rights, mayCreate, cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException failure)
+        {
+            report(failure.Message);
+        }
+
+        if (isForAll)
+        {
+            topics = [.. (await ListAsync(cancellation).ConfigureAwait(false))
+                .Where(topic => call.Rights.MaySee(topic.Name))
+                .Select(topic => new Entry(topic.Name) { Topic = topic })];
+        }
+
+        var regions = topics.SelectMany(entry => entry.Topic?.Regions ?? []).Distinct().Select(id => new GroupId(id));
+        await store.WaitForLeadersAsync(regions, cancellation).ConfigureAwait(false);
+        Write(call, topics, regions.ToDictionary(region => region.Value, store.FindReplicas));
+    }
+
+    private static void WritePartition(KafkaCall call, int number, RegionLeadership region, Members members)
+    {
+        var response = call.Response;
+        var leader = members.Connected.GetValueOrDefault(region.Leader, -1);
+        int[] replicas = [.. region.Voters.Where(members.All.ContainsKey).Select(voter => members.All[voter])];
+        int[] connected = [.. replicas.Where(members.Connected.ContainsValue)];
+        response.WriteError(leader < 0 ? KafkaError.LeaderNotAvailable : KafkaError.None);
+        response.WriteInt32(number);
+        response.WriteInt32(leader);
+        if (call.Version >= 7)
+        {
+            // Clients never see a message that is truncated later, so they need no leader epoch.
+            response.WriteInt32(-1);
+        }
+
+        response.WriteValues(replicas, response.WriteInt32);
+        response.WriteValues(connected, response.WriteInt32);
+        if (call.Version >= 5)
+        {
+            response.WriteValues([.. replicas.Except(connected)], response.WriteInt32);
+        }
+
+        response.WriteTags();
+    }
+
+    // The list includes a topic that another member has just created. Without a leader, the local copy must do.
+    private async Task<IReadOnlyList<Topic>> ListAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            if (store.Catalog.LeaderStore != 0)
+            {
+                await store.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (RaftException failure)
+        {
+            report(failure.Message);
+        }
+
+        return store.Catalog.View.Topics;
+    }
+
+    private async Task FindAsync(List<Entry> topics, KafkaRights rights, bool mayCreate, CancellationToken cancellation)
+    {
+        var view = store.Catalog.View;
+        foreach (var entry in topics)
+        {
+            entry.Error = !rights.MaySee(entry.Name) ? KafkaError.TopicAuthorizationFailed
+                : Topic.FindNameProblem(entry.Name) is not null ? KafkaError.InvalidTopic
+                : KafkaError.LeaderNotAvailable;
+            entry.Topic = entry.Error == KafkaError.LeaderNotAvailable ? view.FindTopic(entry.Name) : null;
+        }
+
+        var unknown = topics.FindAll(entry => entry is { Topic: null, Error: KafkaError.LeaderNotAvailable });
+        view = unknown.Count == 0 ? view : await store.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false);
+        var created = 0;
+        foreach (var entry in unknown)
+        {
+            entry.Topic = view.FindTopic(entry.Name);
+            if (entry.Topic is null && !(mayCreate && rights.MayChange(entry.Name)))
+            {
+                entry.Error = KafkaError.UnknownTopicOrPartition;
+            }
+            else if (entry.Topic is null && ++created <= CreatedTopicsMax)
+            {
+                var result = await store.CreateTopicAsync(
+                    entry.Name, store.Options.DefaultPartitions, [], isDryRun: false, cancellation)
+                    .ConfigureAwait(false);
+                (entry.Topic, entry.Error) = (result.Topic, TopicRequests.ErrorOf(result.Status));
+                if (result is { Topic: null, Reason: { } reason })
+                {
+                    report(reason);
+                }
+            }
+        }
+    }
+
+    private void Write(KafkaCall call, List<Entry> topics, Dictionary<ulong, RegionLeadership> regions)
+    {
+        var (response, version) = (call.Response, call.Version);
+        if (version >= 3)
+        {
+            response.WriteThrottleTime();
+        }
+
+        var members = WriteMembers(call);
+        response.WriteStructs(topics, entry =>
+        {
+            response.WriteError(entry.Topic is null ? entry.Error : KafkaError.None);
+            response.WriteString(entry.Name);
+            if (version >= 10)
+            {
+                response.WriteUuid(TopicRequests.UuidOf(store, entry.Topic));
+            }
+
+            if (version >= 1)
+            {
+                // No topic is internal.
+                response.WriteBool(false);
+            }
+
+            response.WriteLength(entry.Topic?.Partitions ?? 0);
+            foreach (var (number, region) in (entry.Topic?.Regions ?? []).Index())
+            {
+                WritePartition(call, number, regions[region], members);
+            }
+
+            if (version >= 8)
+            {
+                response.WriteInt32(OperationsOmitted);
+            }
+        });
+        if (version is >= 8 and <= 10)
+        {
+            response.WriteInt32(OperationsOmitted);
+        }
+    }
+
+    private Members WriteMembers(KafkaCall call)
+    {
+        var (response, all) = (call.Response, store.Catalog.View.Members);
+        var connected = all.Where(member => store.IsConnected(member.Store)).ToList();
+        var members = new Members(IdsOf(all), IdsOf(connected));
+        response.WriteStructs(connected, member =>
+        {
+            response.WriteInt32(member.KafkaId);
+            response.WriteString(member.Host);
+            response.WriteInt32(member.Port);
+            if (call.Version >= 1)
+            {
+                // The rack.
+                response.WriteString(null);
+            }
+        });
+        if (call.Version >= 2)
+        {
+            response.WriteString(store.Options.ClusterId.ToString("x16", CultureInfo.InvariantCulture));
+        }
+
+        if (call.Version >= 1)
+        {
+            // Every member answers the requests that Kafka's controller gets.
+            response.WriteInt32(members.Connected.GetValueOrDefault(store.StoreId, -1));
+        }
+
+        return members;
+
+        static Dictionary<ulong, int> IdsOf(IEnumerable<KafkaMember> some) =>
+            some.ToDictionary(member => member.Store, member => member.KafkaId);
+    }
+
+    // Kafka's IDs of the members, by store.
+    private readonly record struct Members(Dictionary<ulong, int> All, Dictionary<ulong, int> Connected);
+
+    private sealed class Entry(string name)
+    {
+        public string Name => name;
+
+        public Topic? Topic { get; set; }
+
+        // Applies only if there is no topic.
+        public KafkaError Error { get; set; } = KafkaError.LeaderNotAvailable;
+    }
+}

@@ -1,0 +1,197 @@
+using System.Buffers;
+using Sampan.Io;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Hosting;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Records;
+
+namespace Sampan.Queue.Kafka.Requests;
+
+/// <summary>Answers ListOffsets, DeleteRecords and DescribeLogDirs.</summary>
+internal sealed class OffsetRequests(QueueStore store)
+{
+    private const long Latest = -1;
+    private const long Earliest = -2;
+    private const long HighestTimestamp = -3;
+
+    /// <summary>Returns the first or the next offset of partitions, or the first one from a time on.</summary>
+    public async Task ListAsync(KafkaCall call, CancellationToken cancellation)
+    {
+        // The skipped fields are the ID of a follower in Kafka, the isolation level and the leader epoch.
+        var (request, response) = (call.Request, call.Response);
+        _ = (request.ReadInt32(), call.Version >= 2 ? request.ReadInt8() : 0);
+        var topics = Partitions.Read(request, () =>
+        {
+            var (number, _) = (request.ReadInt32(), call.Version >= 4 ? request.ReadInt32() : 0);
+            return new Search(number, request.ReadInt64());
+        });
+        var led = await Partitions.FindLedAsync(store, topics, call.Rights.MaySee, cancellation).ConfigureAwait(false);
+        await Partitions.CatchUpAsync(store, led, cancellation).ConfigureAwait(false);
+        var (seen, buffer) = (new HashSet<PartitionId>(), new ArrayBufferWriter<byte>());
+        foreach (var search in led.Where(search => search.Error == KafkaError.None))
+        {
+            // As in Kafka, a request names a partition once. This also limits how much it can make the server read.
+            search.Error = seen.Add(search.Id) ? Find(search, buffer) : KafkaError.InvalidRequest;
+        }
+
+        if (call.Version >= 2)
+        {
+            response.WriteThrottleTime();
+        }
+
+        Partitions.Write(response, topics, search =>
+        {
+            response.WriteError(search.Error);
+            response.WriteInt64(search.Timestamp);
+            response.WriteInt64(search.Offset);
+            if (call.Version >= 4)
+            {
+                response.WriteInt32(-1);
+            }
+        });
+    }
+
+    /// <summary>Deletes the messages before an offset; -1 deletes all.</summary>
+    public async Task DeleteAsync(KafkaCall call, CancellationToken cancellation)
+    {
+        var (request, response) = (call.Request, call.Response);
+        var topics = Partitions.Read(
+            request, () => new RequestedPartition(request.ReadInt32()) { Offset = request.ReadInt64() });
+        _ = request.ReadInt32();
+        var led = await Partitions.FindLedAsync(store, topics, call.Rights.MayChange, cancellation)
+            .ConfigureAwait(false);
+        led.FindAll(partition => partition.Offset < -1).ForEach(wrong => wrong.Error = KafkaError.OffsetOutOfRange);
+        await Task.WhenAll(led.Where(partition => partition.Error == KafkaError.None)
+            .GroupBy(partition => partition.Region)
+            .Select(region => TrimAsync([.. region], cancellation))).ConfigureAwait(false);
+        response.WriteThrottleTime();
+        Partitions.Write(response, topics, partition =>
+        {
+            response.WriteInt64(partition.StartOffset);
+            response.WriteError(partition.Error);
+        });
+    }
+
+    /// <summary>Returns the sizes of the partitions that have a replica on this member.</summary>
+    public Task DescribeFoldersAsync(KafkaCall call, CancellationToken cancellation)
+    {
+        var (request, response) = (call.Request, call.Response);
+        var wanted = request
+            .ReadNullableStructs(() => (Name: request.ReadString(), Numbers: request.ReadValues(request.ReadInt32)))
+            ?.SelectMany(topic => topic.Numbers.Select(number => (topic.Name, number)))
+            .ToHashSet();
+        var topics = store.Catalog.View.Topics
+            .Where(topic => call.Rights.MaySee(topic.Name))
+            .Select(topic => new TopicPartitions<RequestedPartition>(topic.Name, [.. Enumerable
+                .Range(0, topic.Partitions)
+                .Where(number => wanted?.Contains((topic.Name, number)) != false)
+                .Select(number => new RequestedPartition(number) { Topic = topic })
+                .Where(partition => store.Machines.Find(partition.Region) is not null)]))
+            .Where(topic => topic.Partitions.Count > 0)
+            .ToList();
+        response.WriteThrottleTime();
+        response.WriteLength(1);
+        response.WriteError(KafkaError.None);
+
+        // The path is relative to the data directory, whose location is not the business of every user.
+        response.WriteString("queue");
+        Partitions.Write(response, topics, partition =>
+        {
+            response.WriteInt64(store.Machines.Find(partition.Region)?.GetStatus(partition.Id).SizeBytes ?? 0);
+
+            // A replica has no lag behind its own high watermark, and does not move to another folder.
+            response.WriteInt64(0);
+            response.WriteBool(false);
+        });
+        response.WriteTags();
+        return Task.CompletedTask;
+    }
+
+    private static (long Offset, long Timestamp)? FindInBatch(ReadOnlyMemory<byte> batch, long timestamp, long from)
+    {
+        try
+        {
+            return BatchReader.Read(batch)
+                .Where(message => message.Offset >= from && message.Timestamp >= timestamp)
+                .Select(message => ((long, long)?)(message.Offset, message.Timestamp))
+                .FirstOrDefault();
+        }
+        catch (InvalidDataException)
+        {
+            // The messages cannot be decompressed here. From the first one on, the consumer skips none.
+            return (Math.Max(RecordBatch.BaseOffset(batch.Span), from), RecordBatch.MaxTimestamp(batch.Span));
+        }
+    }
+
+    private KafkaError Find(Search search, ArrayBufferWriter<byte> buffer)
+    {
+        if (store.Machines.Find(search.Region) is not { } machine)
+        {
+            return KafkaError.NotLeaderOrFollower;
+        }
+
+        var status = machine.GetStatus(search.Id);
+        if (search.Wanted is < 0 and not HighestTimestamp)
+        {
+            search.Offset = search.Wanted == Latest ? status.EndOffset
+                : search.Wanted == Earliest ? status.StartOffset
+                : -1;
+            return search.Offset < 0 ? KafkaError.InvalidRequest : KafkaError.None;
+        }
+
+        var timestamp = search.Wanted == HighestTimestamp ? status.MaxTimestamp : search.Wanted;
+        try
+        {
+            var (from, cursor) = (status.StartOffset, default(ReadCursor));
+            while (from < status.EndOffset && machine.FindTimestamp(search.Id, timestamp, from) is >= 0 and var found)
+            {
+                buffer.ResetWrittenCount();
+                var read = machine.ReadBatches(search.Id, Math.Max(found, from), 1, true, ref cursor, buffer);
+                if (read.Outcome != QueueOutcome.Done || read.LengthBytes == 0)
+                {
+                    // The partition was trimmed or removed meanwhile, and the client asks again.
+                    return KafkaError.NotLeaderOrFollower;
+                }
+
+                if (FindInBatch(buffer.WrittenMemory, timestamp, from) is { } message)
+                {
+                    (search.Offset, search.Timestamp) = message;
+                    break;
+                }
+
+                from = read.NextOffset;
+            }
+
+            return KafkaError.None;
+        }
+        catch (Exception exception) when (exception is StorageDamagedException or FileSystemException)
+        {
+            return KafkaError.KafkaStorageError;
+        }
+    }
+
+    private async Task TrimAsync(List<RequestedPartition> region, CancellationToken cancellation)
+    {
+        try
+        {
+            var command = QueueCommands.Trim([.. region.Select(one => new PartitionTrim(one.Id, one.Offset))]);
+            var results = await store.ProposeAsync(region[0].Region, command, cancellation).ConfigureAwait(false);
+            foreach (var (position, partition) in region.Index())
+            {
+                var result = QueueCommands.ResultAt(results.Span, position);
+                (partition.Error, partition.StartOffset) = (Partitions.ErrorOf(result.Outcome), result.StartOffset);
+            }
+        }
+        catch (RaftException failure)
+        {
+            region.ForEach(partition => partition.Error = Partitions.ErrorOf(failure));
+        }
+    }
+
+    private sealed class Search(int number, long wanted) : RequestedPartition(number)
+    {
+        public long Wanted => wanted;
+
+        public long Timestamp { get; set; } = -1;
+    }
+}

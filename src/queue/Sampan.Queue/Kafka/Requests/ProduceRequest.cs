@@ -1,0 +1,168 @@
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Hosting;
+using Sampan.Queue.Machine;
+
+namespace Sampan.Queue.Kafka.Requests;
+
+/// <summary>Answers Produce and InitProducerId.</summary>
+internal sealed class ProduceRequest(QueueStore store)
+{
+    private const string NoTransactions = "Sampan does not support Kafka's transactions";
+
+    /// <summary>Appends one batch to each partition. With any <c>acks</c>, a majority must store it.</summary>
+    public async Task AnswerAsync(KafkaCall call, CancellationToken cancellation)
+    {
+        var request = call.Request;
+        var isTransactional = call.Version >= 3 && request.ReadNullableString() is not null;
+        var acks = request.ReadInt16();
+
+        // The client enforces its own timeout; a proposal has that of the server.
+        _ = request.ReadInt32();
+        var topics = Partitions.Read(request, () => new Batch(request.ReadInt32(), request.ReadBytes()));
+        var led = await Partitions.FindLedAsync(store, topics, call.Rights.MaySend, cancellation).ConfigureAwait(false);
+        foreach (var batch in led)
+        {
+            (batch.Error, batch.Message) = acks is < -1 or > 1 ? (KafkaError.InvalidRequiredAcks, null)
+                : isTransactional ? (KafkaError.TransactionalIdAuthorizationFailed, NoTransactions)
+                : Check(batch);
+        }
+
+        Task[] appends =
+        [
+            .. led.Where(batch => batch.Error == KafkaError.None)
+                .GroupBy(batch => batch.Region)
+                .SelectMany(Pack)
+                .Select(batches => AppendAsync(batches, cancellation)),
+        ];
+        call.Proposed?.TrySetResult();
+        await Task.WhenAll(appends).ConfigureAwait(false);
+        call.IsOneWay = acks == 0;
+        if (call.IsOneWay
+            && topics.SelectMany(topic => topic.Partitions).FirstOrDefault(batch => batch.Error != 0) is { } refused)
+        {
+            // Only the end of the connection makes such a producer look for the leader again.
+            call.CloseReason = $"a batch that was sent with acks=0 was refused: {refused.Error}";
+        }
+
+        Partitions.Write(call.Response, topics, batch => Write(call, batch));
+        if (call.Version >= 1)
+        {
+            call.Response.WriteThrottleTime();
+        }
+    }
+
+    /// <summary>Returns a new producer ID, also to a producer that had one before.</summary>
+    public async Task InitProducerAsync(KafkaCall call, CancellationToken cancellation)
+    {
+        var isTransactional = call.Request.ReadNullableString() is not null;
+        _ = call.Request.ReadInt32();
+        if (call.Version >= 3)
+        {
+            _ = (call.Request.ReadInt64(), call.Request.ReadInt16());
+        }
+
+        // After any other error, librdkafka would ask for a transactional ID without end.
+        var (error, id) = (KafkaError.TransactionalIdAuthorizationFailed, -1L);
+        try
+        {
+            if (!isTransactional)
+            {
+                await store.EnsureAsync(cancellation).ConfigureAwait(false);
+                id = await store.Catalog.ProposeAsync(new NextProducerId(), term: null, cancellation)
+                    .ConfigureAwait(false);
+                error = KafkaError.None;
+            }
+        }
+        catch (RaftException)
+        {
+            error = KafkaError.CoordinatorLoadInProgress;
+        }
+
+        call.Response.WriteThrottleTime();
+        call.Response.WriteError(error);
+        call.Response.WriteInt64(id);
+        call.Response.WriteInt16(error == KafkaError.None ? (short)0 : (short)-1);
+    }
+
+    private static (KafkaError Error, string? Message) Check(Batch batch) => RecordBatch.Check(batch.Bytes.Span) switch
+    {
+        BatchProblem.OldFormat => (KafkaError.UnsupportedForMessageFormat, "messages need the format of Kafka 0.11"),
+        _ when batch.Topic?.BatchBytesMax is { } limit && batch.Bytes.Length > limit =>
+            (KafkaError.MessageTooLarge, $"the batch has {batch.Bytes.Length} bytes, and max.message.bytes is {limit}"),
+        BatchProblem.None => (KafkaError.None, null),
+        BatchProblem.Corrupt => (KafkaError.CorruptMessage, "the length or the CRC of the batch is wrong"),
+        BatchProblem.UnknownCompression => (KafkaError.UnsupportedCompressionType, "the compression is unknown"),
+        BatchProblem.Transactional => (KafkaError.TransactionalIdAuthorizationFailed, NoTransactions),
+        _ => (KafkaError.InvalidRecord, "the data is not one batch whose messages agree with its header"),
+    };
+
+    // A command is never larger than one with the largest batch, which is known to fit into a log entry.
+    private static IEnumerable<List<Batch>> Pack(IEnumerable<Batch> region)
+    {
+        var (packed, bytes) = (new List<Batch>(), 0);
+        foreach (var batch in region)
+        {
+            if (packed.Count > 0 && bytes + batch.Bytes.Length > RecordBatch.SizeBytesMax)
+            {
+                yield return packed;
+                (packed, bytes) = ([], 0);
+            }
+
+            packed.Add(batch);
+            bytes += QueueCommands.BatchOverheadBytes + batch.Bytes.Length;
+        }
+
+        yield return packed;
+    }
+
+    private static void Write(KafkaCall call, Batch batch)
+    {
+        var response = call.Response;
+        response.WriteError(batch.Error);
+        response.WriteInt64(batch.Offset);
+        if (call.Version >= 2)
+        {
+            // The messages keep the timestamps of their producer.
+            response.WriteInt64(-1);
+        }
+
+        if (call.Version >= 5)
+        {
+            response.WriteInt64(batch.StartOffset);
+        }
+
+        if (call.Version >= 8)
+        {
+            response.WriteLength(0);
+            response.WriteMessage(batch.Message);
+        }
+    }
+
+    // The command is queued before the first await, so commands keep the order of the calls.
+    private async Task AppendAsync(List<Batch> batches, CancellationToken cancellation)
+    {
+        try
+        {
+            var command = QueueCommands.Append([.. batches.Select(batch => new PartitionBatch(batch.Id, batch.Bytes))]);
+            var results = await store.ProposeAsync(batches[0].Region, command, cancellation).ConfigureAwait(false);
+            foreach (var (position, batch) in batches.Index())
+            {
+                var result = QueueCommands.ResultAt(results.Span, position);
+                (batch.Error, batch.Offset) = (Partitions.ErrorOf(result.Outcome), result.Offset);
+                batch.StartOffset = result.StartOffset;
+            }
+        }
+        catch (RaftException failure)
+        {
+            batches.ForEach(batch => (batch.Error, batch.Message) = (Partitions.ErrorOf(failure), failure.Message));
+        }
+    }
+
+    private sealed class Batch(int number, ReadOnlyMemory<byte> bytes) : RequestedPartition(number)
+    {
+        public ReadOnlyMemory<byte> Bytes => bytes;
+
+        public string? Message { get; set; }
+    }
+}

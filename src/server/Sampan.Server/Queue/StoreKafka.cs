@@ -1,0 +1,162 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
+using Sampan.Base;
+using Sampan.Composition;
+using Sampan.Grpc.Serving;
+using Sampan.Io;
+using Sampan.Queue.Hosting;
+using Sampan.Queue.Kafka.Connections;
+using Sampan.Queue.Kafka.Requests;
+using Sampan.Server.Endpoints;
+using Sampan.Server.Logging;
+using Sampan.Server.Options;
+
+namespace Sampan.Server.Queue;
+
+/// <summary>
+/// The port for Kafka clients. It uses TLS if any client port does, because passwords would otherwise have an
+/// unprotected way into the cluster. One caller listens, starts it once, and disposes it.
+/// </summary>
+internal sealed class StoreKafka : IDisposable
+{
+    private const int ConnectionsMax = 10_000;
+    private const long BudgetBytesMax = 256 << 20;
+    private const int MemoryShare = 16;
+
+    private static readonly TimeSpan _handshakeTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _acceptPause = TimeSpan.FromMilliseconds(100);
+
+    private readonly ServerOptions _options;
+    private readonly IPEndPoint _endpoint;
+    private readonly KafkaUsers _users;
+    private readonly KafkaService _service;
+    private readonly ILogger _logger;
+    private readonly RateLimitedLog _refusals;
+    private readonly RateLimitedLog _failures;
+    private readonly ClientSockets _sockets = new();
+
+    // For the log. If several threads write one at the same time, the log shows one of their texts.
+    private string _lastRefusal = string.Empty;
+    private string _lastFailure = string.Empty;
+
+    /// <summary>Creates it for a store that has an address for Kafka clients.</summary>
+    public StoreKafka(
+        ServerOptions options, IPEndPoint endpoint, QueueStore queue, KafkaUsers users, long memoryBytes, ILogger logger)
+    {
+        (_options, _endpoint, _users, _logger) = (options, endpoint, users, logger);
+        _refusals = new RateLimitedLog(queue.Time, count => Log.KafkaClientsRefused(logger, count, _lastRefusal));
+        _failures = new RateLimitedLog(queue.Time, count => Log.KafkaRequestsFailed(logger, count, _lastFailure));
+        var budgetBytes = Math.Min(BudgetBytesMax, memoryBytes / MemoryShare);
+        var requests = KafkaRequests.Create(queue, budgetBytes, reason =>
+        {
+            _lastFailure = reason;
+            _failures.Happened();
+        });
+        _service = new KafkaService(requests, queue.Time, budgetBytes);
+    }
+
+    /// <summary>Takes the address. Throws <see cref="ServerFailedException"/> if that fails.</summary>
+    public void Listen() => _sockets.Listen([_endpoint], "Kafka client", "listen-kafka-address");
+
+    /// <summary>Begins to answer, in a job that closes all connections when the store stops.</summary>
+    public void Start(StoreHost host, ClientTls? clientTls)
+    {
+        var tls = _options.TlsClientEndpoints.Count > 0 ? clientTls : null;
+        _ = host.Jobs.Start("answer Kafka clients", stopping => AcceptAsync(host, tls, stopping));
+        Log.ServesKafka(_logger, tls is null ? $"{_endpoint}" : $"{_endpoint} (TLS)");
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _sockets.Dispose();
+
+    private async Task AcceptAsync(StoreHost host, ClientTls? tls, CancellationToken stopping)
+    {
+        var connectionsMax = (int)Math.Min(ConnectionsMax, ClientConnections.MaxOf(OpenFiles.GetLimit()) / 2);
+        var connections = new List<Task>();
+        using var listener = _sockets.Take(_endpoint);
+        try
+        {
+            while (true)
+            {
+                try
+                {
+                    var socket = await listener.AcceptAsync(stopping).ConfigureAwait(false);
+                    connections.RemoveAll(connection => connection.IsCompleted);
+                    if (connections.Count < connectionsMax)
+                    {
+                        connections.Add(ServeAsync(socket, host, tls, stopping));
+                        continue;
+                    }
+
+                    socket.Dispose();
+                    Refuse("a new client", $"the port has its limit of {connectionsMax} connections");
+                }
+                catch (SocketException exception)
+                {
+                    // The client has already disconnected, or the process has no file descriptor left.
+                    Refuse("a new client", exception.Message);
+                    await Task.Delay(_acceptPause, _service.Time, stopping).ConfigureAwait(false);
+                }
+            }
+        }
+        finally
+        {
+            listener.Close();
+            await Task.WhenAll(connections).ConfigureAwait(false);
+        }
+    }
+
+    private async Task ServeAsync(Socket socket, StoreHost host, ClientTls? tls, CancellationToken stopping)
+    {
+        // A client whose requests are always ready must not keep the loop from accepting others.
+        await Task.Yield();
+        using var owned = socket;
+        var address = "a client";
+        try
+        {
+            var remote = socket.RemoteEndPoint as IPEndPoint;
+            address = AddressText.Plain($"{remote}");
+            socket.NoDelay = true;
+            using var plain = new NetworkStream(socket);
+            using var secure = tls is null ? null : new SslStream(plain);
+            if (tls is not null && secure is not null)
+            {
+                using var limit = new CancellationTokenSource(_handshakeTime, _service.Time);
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stopping);
+                await secure.AuthenticateAsServerAsync(tls.OptionsFor(remote), either.Token).ConfigureAwait(false);
+            }
+
+            var name = _options.AreCertificatesUsers && secure?.RemoteCertificate is X509Certificate2 certificate
+                ? ClientCertificate.NameOf(certificate)
+                : null;
+            var caller = _users.CreateCaller(address, name);
+            if (await _service.ServeAsync((Stream?)secure ?? plain, caller, $"{remote?.Address}", stopping)
+                .ConfigureAwait(false) is { } reason)
+            {
+                Refuse(address, reason);
+            }
+        }
+        catch (AuthenticationException exception)
+        {
+            Refuse(address, $"the port uses TLS, and the handshake failed: {exception.Message}");
+        }
+        catch (Exception exception) when (exception is IOException or SocketException or OperationCanceledException)
+        {
+            // The client has disconnected or is silent, or the store stops.
+        }
+        catch (InvariantViolationException exception)
+        {
+            host.Events.FailJob("answer Kafka clients", exception);
+        }
+    }
+
+    private void Refuse(string client, string reason)
+    {
+        _lastRefusal = $"{client}: {reason}";
+        _refusals.Happened();
+    }
+}
