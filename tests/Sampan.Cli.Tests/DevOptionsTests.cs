@@ -31,6 +31,15 @@ public sealed class DevOptionsTests
     }
 
     [Fact]
+    public void Each_store_has_its_own_port_for_Kafka_clients()
+    {
+        Assert.Equal([9000, 9001, 9002], DevCommand.KafkaPortsOf(2379, kafkaPort: 9000, nodes: 3));
+        var chosen = DevCommand.KafkaPortsOf(12379, kafkaPort: 0, nodes: 5);
+        Assert.Equal(5, chosen.Except([0, 9092]).Count());
+        Assert.Equal(chosen[1], DevCommand.OptionsOf(1, 12379, "data", nodes: 5, chosen[1]).KafkaEndpoint?.Port);
+    }
+
+    [Fact]
     public void Five_stores_have_ports_of_their_own()
     {
         foreach (var port in (int[])[2379, 12379])

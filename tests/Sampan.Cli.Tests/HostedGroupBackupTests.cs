@@ -18,6 +18,17 @@ public sealed class HostedGroupBackupTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    [Theory]
+    [InlineData("2")]
+    [InlineData("8589934593")]
+    public async Task The_groups_of_the_message_queue_have_no_backup(string group)
+    {
+        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        var refused = await CommandRun.OfAsync(
+            "group", group, "save", Path.Combine(_folder, "backup"), "--endpoint", store.Options.ClientUrls[0]);
+        Assert.Contains("the message queue, which has no backup", refused.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_group_beside_etcds_is_saved_and_restored_with_it()
     {

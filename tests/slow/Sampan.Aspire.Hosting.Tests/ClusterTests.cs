@@ -2,7 +2,9 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Clusters;
+using Confluent.Kafka;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Network;
 using Sampan.TestSupport.Processes;
@@ -48,6 +50,20 @@ public sealed class ClusterTests : IDisposable
         Assert.Contains(receiver.Metrics, metric => metric.Name == "etcd_server_has_leader");
         Assert.Contains(receiver.Metrics, metric => metric.Name == "sampan.config.release");
         Assert.Contains(receiver.Spans, span => span is { Service: "cluster-1", Name: "v3/kv/put" });
+    }
+
+    [Fact]
+    public async Task A_healthy_cluster_has_its_topics()
+    {
+        SampanResource? cluster = null;
+        await using var host = await RunningHost.StartAsync(
+            builder => cluster = builder.AddSampan("cluster").WithTopic("orders", partitions: 5).Resource);
+        await host.HealthyAsync("cluster");
+        Assert.NotNull(cluster);
+        var addresses = await cluster.KafkaAddresses.GetValueAsync(CancellationToken.None);
+        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = addresses }).Build();
+        var topic = Assert.Single(admin.GetMetadata(TimeSpan.FromMinutes(1)).Topics);
+        Assert.Equal(("orders", 5), (topic.Topic, topic.Partitions.Count));
     }
 
     [Fact]
@@ -136,6 +152,7 @@ public sealed class ClusterTests : IDisposable
         Assert.Contains("\"cluster\" can have 1 or 3 members", two.Message);
 
         var cluster = builder.AddSampan("cluster");
+        Assert.Contains(name, Assert.Throws<ArgumentException>(() => cluster.WithTopic(name)).Message);
         var file = Path.Combine(_folder, "file");
         File.WriteAllText(file, string.Empty);
         var wrong = Assert.Throws<ArgumentException>(() => cluster.WithDataPath(file));

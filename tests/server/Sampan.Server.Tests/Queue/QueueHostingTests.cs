@@ -1,7 +1,6 @@
 using Confluent.Kafka;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Placement;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
@@ -42,7 +41,7 @@ public sealed class QueueHostingTests : IDisposable
         using var producer = QueueMembers.Producer(QueueMembers.AddressOf(member));
         await producer.ProduceAsync(_orders, new Message<Null, string> { Value = "first" });
         Assert.True(Directory.Exists(folder));
-        Assert.DoesNotContain(RegionNumber.ToGroup(RegionNumber.First).Value, Groups());
+        Assert.DoesNotContain((1UL << 32) + 1, Groups()); // The first region of keys.
         Assert.False(Directory.Exists(Path.Combine(member.Options.DataPath, "regions")));
 
         ulong[] Groups() => [.. (member.Server.Host.Groups?.List() ?? []).Select(group => group.Id.Value)];
@@ -152,6 +151,20 @@ public sealed class QueueHostingTests : IDisposable
         free = 0.5;
         await SendAsync(QueueMembers.AddressOf(member), Numbers(1, 1));
         Assert.Equal(["1"], QueueMembers.Read(QueueMembers.AddressOf(member), _orders, 1));
+    }
+
+    [Fact]
+    public async Task A_member_without_an_address_stores_messages_but_leads_nothing()
+    {
+        var options = QueueMembers.OptionsOf(3, _folder);
+        await using var cluster = await TestCluster.StartAsync(
+            [options[0], .. options[1..].Select(one => one with { KafkaEndpoint = null })]);
+        var first = cluster.Stores[0];
+        await SendAsync(QueueMembers.AddressOf(first), Numbers(0, 10));
+        var topic = await TopicAsync(first);
+        await QueueMembers.UntilAsync(() => first.Server.Queue.Catalog.Status?.IsLeader == true
+            && cluster.Stores.All(member => QueueMembers.StatusOf(member, topic, 0)?.EndOffset == 10));
+        Assert.Equal(first.Options.Self.Id, Assert.Single(first.Server.Queue.Catalog.View.Members).Store);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
