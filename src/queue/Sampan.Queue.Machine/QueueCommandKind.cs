@@ -14,4 +14,10 @@ internal enum QueueCommandKind
 
     /// <summary>Deletes a topic.</summary>
     Drop = 3,
+
+    /// <summary>Replaces the first messages of a partition with batches in other partitions of its topic.</summary>
+    Move = 4,
+
+    /// <summary>Appends copies of the messages of a partition in any region, each at most once.</summary>
+    Deliver = 5,
 }

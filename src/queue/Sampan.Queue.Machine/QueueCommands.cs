@@ -9,6 +9,9 @@ internal static class QueueCommands
     /// <summary>The bytes that an append needs for each batch, besides the batch. One more byte is its kind.</summary>
     public const int BatchOverheadBytes = 16;
 
+    /// <summary>The bytes that a delivery needs for each batch, besides the batch.</summary>
+    public const int DeliveryOverheadBytes = 32;
+
     /// <summary>The size of each partition's part of a trim.</summary>
     public const int TrimBytes = 21;
 
@@ -63,6 +66,51 @@ internal static class QueueCommands
         return command;
     }
 
+    /// <summary>
+    /// If the source begins at <paramref name="start"/>, appends the batches and trims it to <paramref name="end"/>.
+    /// Otherwise nothing changes, and the one result is <see cref="QueueOutcome.OffsetOutOfRange"/>.
+    /// </summary>
+    public static byte[] Move(PartitionId source, long start, long end, params IReadOnlyList<PartitionBatch> batches)
+    {
+        var command = new byte[29 + batches.Sum(batch => BatchOverheadBytes + batch.Batch.Length)];
+        var writer = new FieldWriter(command);
+        writer.Byte((byte)QueueCommandKind.Move);
+        writer.Partition(source);
+        writer.Int64(start);
+        writer.Int64(end);
+        foreach (var batch in batches)
+        {
+            writer.Partition(batch.Partition);
+            writer.Int32(batch.Batch.Length);
+            writer.Bytes(batch.Batch.Span);
+        }
+
+        return command;
+    }
+
+    /// <summary>
+    /// Appends each batch, unless it begins below the end offset of the last batch that its target got from this
+    /// source. Its result is then <see cref="QueueOutcome.Duplicate"/> with that end offset, and the caller must send
+    /// the messages from there on again.
+    /// </summary>
+    public static byte[] Deliver(PartitionId source, params IReadOnlyList<DeliveredBatch> batches)
+    {
+        var command = new byte[13 + batches.Sum(batch => DeliveryOverheadBytes + batch.Batch.Length)];
+        var writer = new FieldWriter(command);
+        writer.Byte((byte)QueueCommandKind.Deliver);
+        writer.Partition(source);
+        foreach (var batch in batches)
+        {
+            writer.Partition(batch.Target);
+            writer.Int64(batch.StartOffset);
+            writer.Int64(batch.EndOffset);
+            writer.Int32(batch.Batch.Length);
+            writer.Bytes(batch.Batch.Span);
+        }
+
+        return command;
+    }
+
     /// <summary>Returns the result for the batch or trim at this position of its command.</summary>
     public static PartitionResult ResultAt(ReadOnlySpan<byte> result, int position)
     {
@@ -76,7 +124,7 @@ internal static class QueueCommands
     /// </summary>
     public static string? NameOf(ReadOnlySpan<byte> command) => KindOf(command) switch
     {
-        QueueCommandKind.Append or QueueCommandKind.Trim or QueueCommandKind.Drop => null,
+        >= QueueCommandKind.Append and <= QueueCommandKind.Deliver => null,
         var other => string.Create(CultureInfo.InvariantCulture, $"queue-{(int)other}"),
     };
 

@@ -10,7 +10,7 @@ namespace Sampan.Queue.Machine.Files;
 /// Applies commands to the state and the files. Bytes are written before the state names them, so a concurrent read
 /// never sees a part of a batch. Nothing is synced here.
 /// </summary>
-internal sealed class CommandApplier
+internal sealed partial class CommandApplier
 {
     // From this size on, a second system call costs less than a copy of the batch.
     private const int CopiedBytesMax = 64 * 1024;
@@ -37,6 +37,11 @@ internal sealed class CommandApplier
         var payload = command.Payload.Span;
         var kind = QueueCommands.KindOf(payload);
         var reader = new FieldReader(payload.IsEmpty ? payload : payload[1..]);
+        if (kind is QueueCommandKind.Move or QueueCommandKind.Deliver)
+        {
+            return kind == QueueCommandKind.Move ? Move(reader, command.TimeTicks) : Deliver(reader, command.TimeTicks);
+        }
+
         if (CountParts(kind, reader) is not { } count)
         {
             return [];

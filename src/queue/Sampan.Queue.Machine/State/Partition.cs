@@ -33,6 +33,9 @@ internal sealed class Partition
     /// <summary>The producers. Only commands use them.</summary>
     public PartitionProducers Producers { get; } = new();
 
+    /// <summary>For each partition that has delivered messages here, its offset after the last of them.</summary>
+    public SortedList<PartitionId, long> Sources { get; } = [];
+
     /// <summary>Whether the partition has changed since the last checkpoint began.</summary>
     public bool IsChanged { get; set; }
 
@@ -43,6 +46,11 @@ internal sealed class Partition
         for (var left = reader.Count(); left > 0 && !reader.IsDamaged; left--)
         {
             partition.Files.Add(PartitionFile.Read(ref reader, partition.Id));
+        }
+
+        for (var left = reader.Count(); left > 0 && !reader.IsDamaged; left--)
+        {
+            partition.Sources[reader.Partition()] = reader.Int64();
         }
 
         return partition.Producers.TryRead(ref reader) && partition.Validate() ? partition : null;
@@ -109,7 +117,8 @@ internal sealed class Partition
     {
         if (_encoded is null)
         {
-            _encoded = new byte[32 + Files.Sum(file => file.EncodedBytes) + Producers.EncodedBytes];
+            var listsBytes = Files.Sum(file => file.EncodedBytes) + (Sources.Count * 20) + Producers.EncodedBytes;
+            _encoded = new byte[36 + listsBytes];
             var writer = new FieldWriter(_encoded);
             writer.Partition(Id);
             writer.Int64(StartOffset);
@@ -118,6 +127,13 @@ internal sealed class Partition
             foreach (var file in Files)
             {
                 file.Write(ref writer);
+            }
+
+            writer.Int32(Sources.Count);
+            foreach (var (source, endOffset) in Sources)
+            {
+                writer.Partition(source);
+                writer.Int64(endOffset);
             }
 
             Producers.Write(ref writer);
