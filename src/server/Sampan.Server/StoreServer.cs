@@ -16,6 +16,7 @@ using Sampan.Grpc;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Server.Alarms;
 using Sampan.Server.Discovery;
@@ -455,7 +456,7 @@ public sealed class StoreServer : IAsyncDisposable
             _jobs.StartPeriodic("raise alarms for certificates", CertificateAlarm.Interval, expiring.CheckAsync);
         }
 
-        _alarms.Start(_jobs, _host, () => new ClusterChecks(
+        _alarms.Start(_jobs, _host, _queue, () => new ClusterChecks(
             () => ListOthers(directory), () => (watch.DataBytes, _options.QuotaBytes), _time)
         {
             ReadWarnings = () => KeyValueGroups.WarningsOf(_host),
@@ -509,6 +510,7 @@ public sealed class StoreServer : IAsyncDisposable
         _jobs.StartPeriodic("copy members to other groups", MemberCopy.Interval, copy.CheckAsync);
         _host.StartJobs();
         new QueueJobs(_queue, _host).Start();
+        _ = _host.Jobs.Start("deliver delayed messages", new DelayJob(_queue, _logger).RunAsync);
         foreach (var group in _groups)
         {
             if (group.Problem is { } problem)

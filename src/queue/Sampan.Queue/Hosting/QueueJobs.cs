@@ -4,6 +4,7 @@ using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
+using Sampan.Queue.Delays;
 using Sampan.Queue.Machine;
 using Sampan.Regions.Storage;
 
@@ -40,7 +41,8 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
                 var limits = new RetentionLimits(topic.RetentionMs ?? -1, topic.RetentionBytes ?? -1);
                 if (machine.PlanRetention(partition, limits, now.UtcTicks) is { } trim)
                 {
-                    trims.Add(trim);
+                    // A delayed message stays until it is delivered. Its file is still closed, so that it can go then.
+                    trims.Add(DelayedTopic.Is(topic.Name) ? trim with { Offset = 0 } : trim);
                 }
             }
             else if (partition.Topic <= view.LastTopicId)

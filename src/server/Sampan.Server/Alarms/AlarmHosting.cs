@@ -4,6 +4,7 @@ using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Hosting;
 using Sampan.Receivers;
 using Sampan.Sending;
 using Sampan.Server.Discovery;
@@ -53,7 +54,7 @@ internal sealed class AlarmHosting : IAsyncDisposable
     public void Open() => _file?.Open();
 
     /// <summary>Starts the jobs. The function creates the checks of a term in which this store leads.</summary>
-    public void Start(StoreJobs jobs, StoreHost host, Func<ClusterChecks> check)
+    public void Start(StoreJobs jobs, StoreHost host, QueueStore queue, Func<ClusterChecks> check)
     {
         _lost.Start();
         _ = jobs.Start(
@@ -63,7 +64,7 @@ internal sealed class AlarmHosting : IAsyncDisposable
                 term => _sender.RunAsync(
                     [
                         check(), _services, new SagaChecks(Keys.ReadViewAsync, _time),
-                        new ConfigurationChecks(Keys.ReadViewAsync, _time),
+                        new ConfigurationChecks(Keys.ReadViewAsync, _time), new DeadLetterChecks(queue),
                     ],
                     term.Ended),
                 stopping));

@@ -1,0 +1,154 @@
+using Microsoft.Extensions.Logging;
+using Sampan.Composition;
+using Sampan.Io;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Hosting;
+using Sampan.Queue.Machine;
+
+namespace Sampan.Queue.Delays;
+
+/// <summary>
+/// Moves and delivers the delayed messages of the regions that this member leads. It keeps nothing that another leader
+/// would need, and commands of a former leader do no harm. It uses no timer before the topic exists.
+/// </summary>
+internal sealed class DelayJob(QueueStore queue, ILogger logger)
+{
+    private const int IntervalMilliseconds = 1000;
+
+    private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(200);
+
+    // Returns the time of the next step, in Unix milliseconds. A new batch in the stage also causes one.
+    private delegate Task<long> Step(QueueMachine machine, DelayStage stage, CancellationToken stopping);
+
+    private long Now => queue.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Runs until it is canceled.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        var running = new Dictionary<(PartitionId Partition, bool IsDue), Task>();
+        try
+        {
+            while (true)
+            {
+                var changed = queue.Catalog.Changes.Next;
+                foreach (var (key, ended) in running.Where(one => one.Value.IsCompleted).ToArray())
+                {
+                    running.Remove(key);
+                    await ended.ConfigureAwait(false);
+                }
+
+                if (queue.Catalog.View.FindTopic(DelayedTopic.Name) is not { } topic)
+                {
+                    await changed.WaitAsync(stopping).ConfigureAwait(false);
+                    continue;
+                }
+
+                // A target without a leader must not keep the waiting messages from moving, so each has its own loop.
+                for (var number = 0; number < topic.Partitions; number++)
+                {
+                    var (partition, region) = (new PartitionId(topic.Id, number), new GroupId(topic.Regions[number]));
+                    foreach (var isDue in (bool[])[false, true])
+                    {
+                        if (queue.Machines.Find(region) is not null && !running.ContainsKey((partition, isDue)))
+                        {
+                            running[(partition, isDue)] = RepeatAsync(region, partition, isDue, ending.Token);
+                        }
+                    }
+                }
+
+                var interval = TimeSpan.FromMilliseconds(IntervalMilliseconds);
+                await ChangeSignal.WaitAsync(changed, interval, queue.Time, stopping).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await ending.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAll(running.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task RepeatAsync(GroupId region, PartitionId partition, bool isDue, CancellationToken stopping)
+    {
+        var numbers = isDue ? [DelayedTopic.DueStage] : Enumerable.Range(0, DelayedTopic.DueStage);
+        var stages = numbers.Select(stage => new DelayStage(partition, stage)).ToArray();
+        Step step = isDue ? DeliverAsync : MoveAsync;
+        while (queue.Catalog.View.FindTopic(partition.Topic) is not null && queue.Machines.Find(region) is { } machine)
+        {
+            // A follower is woken by a change of leaders, and by the first stage only. That costs little.
+            var awaited = new AwaitedPartition(region, stages[0].Id, machine.GetStatus(stages[0].Id).EndOffset);
+            var next = long.MaxValue;
+            try
+            {
+                foreach (var stage in queue.Leads(region) ? stages : [])
+                {
+                    next = Math.Min(next, await step(machine, stage, stopping).ConfigureAwait(false));
+                }
+            }
+            catch (Exception exception) when (exception is RaftException or StorageDamagedException or FileSystemException)
+            {
+                // A group has no leader, or the store is about to stop because of its disk. Nothing was trimmed early.
+                await Task.Delay(_retryDelay, queue.Time, stopping).ConfigureAwait(false);
+                continue;
+            }
+
+            stopping.ThrowIfCancellationRequested();
+            if (Math.Min(next - Now, IntervalMilliseconds) is > 0 and var wait)
+            {
+                await queue.WaitForBatchesAsync([awaited], TimeSpan.FromMilliseconds(wait), stopping)
+                    .ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<long> MoveAsync(QueueMachine machine, DelayStage stage, CancellationToken stopping)
+    {
+        var leaving = stage.Read(machine, Now);
+        if (leaving.IsEmpty)
+        {
+            return leaving.NextTime;
+        }
+
+        var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
+        await FinishAsync(machine, leaving, stage.PlanMove(leaving, view, Now), stopping).ConfigureAwait(false);
+        return 0;
+    }
+
+    private async Task<long> DeliverAsync(QueueMachine machine, DelayStage stage, CancellationToken stopping)
+    {
+        var due = stage.Read(machine, Now);
+        if (due.IsEmpty)
+        {
+            return due.NextTime;
+        }
+
+        // An earlier leader can have chosen a topic or a partition that this member does not know yet.
+        var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
+        var deliveries = Delivery.Of(stage.Id, due.Messages.Select(DelayStage.Unwrap), view.FindTopic);
+        await Task.WhenAll(deliveries.Select(delivery => SendAsync(delivery, stopping))).ConfigureAwait(false);
+        due.Discarded += deliveries.Sum(delivery => delivery.Discarded);
+        var trim = QueueCommands.Trim(new PartitionTrim(stage.Id, due.EndOffset));
+        await FinishAsync(machine, due, trim, stopping).ConfigureAwait(false);
+        return 0;
+    }
+
+    private async Task SendAsync(Delivery delivery, CancellationToken stopping)
+    {
+        while (!delivery.IsComplete)
+        {
+            var results = await queue.ProposeAsync(delivery.Region, delivery.Plan(), stopping).ConfigureAwait(false);
+            delivery.Accept(results.Span);
+        }
+    }
+
+    private async Task FinishAsync(
+        QueueMachine machine, LeavingMessages leaving, byte[] command, CancellationToken stopping)
+    {
+        var result = await queue.ProposeAsync(machine.Group, command, stopping).ConfigureAwait(false);
+        if (leaving.Discarded > 0 && QueueCommands.ResultAt(result.Span, 0).Outcome == QueueOutcome.Done)
+        {
+            Log.DelayedMessagesDiscarded(logger, leaving.Discarded);
+        }
+    }
+}
