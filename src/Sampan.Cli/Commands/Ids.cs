@@ -30,6 +30,23 @@ internal static class Ids
         },
     };
 
+    /// <summary>Creates an argument for a region, such as <c>17</c> or <c>q1</c>.</summary>
+    public static Argument<ulong> Region(string description) => new("REGION")
+    {
+        Description = description,
+        CustomParser = parsed =>
+        {
+            var region = parsed.Tokens is [.., var last] ? RegionNumber.Parse(last.Value) : 0;
+            if (region == 0 && parsed.Tokens.Count > 0)
+            {
+                parsed.AddError(
+                    $"REGION is '{parsed.Tokens[^1].Value}'; it must be a number above 0, or a name such as q1.");
+            }
+
+            return region;
+        },
+    };
+
     /// <summary>Parses an ID, which is above 0.</summary>
     public static bool TryParse(string text, out ulong id) =>
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out id) && id > 0;

@@ -105,7 +105,7 @@ internal static class RecoverCommand
     private static bool IsLeftOut(RecoveryOfGroup group) =>
         group.Outcome == RecoveryOutcome.Refused && RegionNumber.Of(group.Found.Group) > 0;
 
-    // Regions have their state in RocksDB, not in snapshots.
+    // Regions have their state in RocksDB or in files of their own, not in snapshots.
     private static MajorityRecovery Recovery(string path, IReadOnlySet<GroupId>? groups) =>
         new(new OsFileSystem(), path)
         {

@@ -105,7 +105,7 @@ internal static class RecoveryView
             .Select(member => Printing.Id(member.Store.Value)));
 
     private static string NameOf(GroupId group) => group == RegionNumber.Placement ? "placement"
-        : RegionNumber.Of(group) is > 0 and var region ? $"region {region}"
+        : RegionNumber.Of(group) is > 0 and var region ? $"region {RegionNumber.NameOf(region)}"
         : $"{group}";
 
     private static string TextOf(RecoveryOutcome outcome) => outcome switch

@@ -118,7 +118,7 @@ internal static class MemberRegions
         var others = placement.Members.Count(other => other.IsAvailable && other.Report.Store != member);
         return placement.FindRegionsOn(member).FirstOrDefault(
             region => region.Voters.Length + region.Learners.Length > others) is { } region
-            ? $"{placement.NameOf(member)} must keep its regions: region {region.Region} has "
+            ? $"{placement.NameOf(member)} must keep its regions: region {RegionNumber.NameOf(region.Region)} has "
                 + $"{region.Voters.Length + region.Learners.Length} copies, and only {others} other members can have "
                 + "them. Add a member first."
             : null;

@@ -37,8 +37,8 @@ internal sealed class PlacementAccess
         client.Group(RegionNumber.Placement.Value, _commands);
 
     /// <summary>
-    /// Reads the members and the regions. Returns null if the cluster has none, because its key-value store was never
-    /// used.
+    /// Reads the members and the regions. Returns null if the cluster has none, because neither its key-value store
+    /// nor its message queue was ever used.
     /// </summary>
     public static async Task<PlacementAccess?> FindAsync(SampanClient client, CancellationToken cancellation)
     {
@@ -109,7 +109,7 @@ internal sealed class PlacementAccess
 
     /// <summary>Finds an unused empty region that has a majority if this one has; 0 if there is none.</summary>
     public ulong FindEmptyRegionFor(ReportedRegion source) => Regions.FirstOrDefault(region =>
-        region is { Goal: null, Report: { Keys: null } empty }
+        region is { Goal: null, Report: { HasContents: false } empty }
         && (empty.Voters.SequenceEqual(source.Voters) || empty.Voters.SequenceEqual([source.Leader]))
         && !Regions.Any(other => other.Goal?.Target == region.Region))?.Region ?? 0;
 
@@ -123,20 +123,20 @@ internal sealed class PlacementAccess
         ulong[] down = [.. _stores.Where(store => store.IsDown).Select(store => store.Report.Store)];
         var number = await _group.ProposeAsync(Decide.For(region, goal, Requester, down), cancellation)
             .ConfigureAwait(false);
-        var isTold = false;
+        var (name, isTold) = (RegionNumber.NameOf(region.Region), false);
         while (true)
         {
             var decisions = await _group.ReadAsync(new ListDecisions(region.Region), cancellation)
                 .ConfigureAwait(false);
             if (Array.Find(decisions, one => one.Number == number) is not { } decision)
             {
-                return await Running.FailAsync(console, $"Region {region.Region} has many newer decisions.")
+                return await Running.FailAsync(console, $"Region {name} has many newer decisions.")
                     .ConfigureAwait(false);
             }
 
             if (!isTold)
             {
-                await Running.WriteLineAsync(console.Output, $"Region {region.Region}: {decision.Text} ...")
+                await Running.WriteLineAsync(console.Output, $"Region {name}: {decision.Text} ...")
                     .ConfigureAwait(false);
                 isTold = true;
             }
@@ -165,7 +165,7 @@ internal sealed class PlacementAccess
             rescue = Array.Find(decisions, one => one.Number == number);
             var lines = Enumerable.Reverse(decisions)
                 .Where(one => one.Number > number && !(one.Time >= rescue?.EndTime))
-                .Select(one => $"Region {one.Region}: {one.Text}, because {one.Reason}.")
+                .Select(one => $"Region {RegionNumber.NameOf(one.Region)}: {one.Text}, because {one.Reason}.")
                 .Concat(warnings.Where(one => one.StartsWith("the rescue", StringComparison.Ordinal)));
             foreach (var line in lines.Where(written.Add))
             {
@@ -227,8 +227,8 @@ internal sealed class PlacementAccess
     {
         if (decision.Failure is { } failure)
         {
-            return await Running.FailAsync(console, $"Region {decision.Region}: {failure.TrimEnd('.')}.")
-                .ConfigureAwait(false);
+            return await Running.FailAsync(
+                console, $"Region {RegionNumber.NameOf(decision.Region)}: {failure.TrimEnd('.')}.").ConfigureAwait(false);
         }
 
         await Running.WriteLineAsync(console.Output, $"Done after {RegionRows.Seconds(time)}.")

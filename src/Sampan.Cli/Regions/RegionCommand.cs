@@ -3,6 +3,7 @@ using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.KeyValues;
 using Sampan.Cli.Members;
+using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.State;
@@ -13,7 +14,8 @@ namespace Sampan.Cli.Regions;
 internal static class RegionCommand
 {
     private const int DecisionsMax = 1000;
-    private const string NeverUsed = "There are no regions: the key-value store was never used.";
+    private const string NeverUsed =
+        "There are no regions: the key-value store and the message queue were never used.";
 
     private static readonly TimeSpan _longestPause = TimeSpan.FromDays(30);
 
@@ -28,7 +30,8 @@ internal static class RegionCommand
             A region is a range of keys that is replicated on some of the members. The
             cluster splits, merges and moves regions automatically; `history` shows why.
             `split`, `merge`, `move` and `lead` wait until the change is complete. Ctrl-C
-            stops only the waiting, not the change.
+            stops only the waiting, not the change. The regions q1, q2 ... store the
+            messages of the queue; they move, but never split or merge.
 
             Examples:
               sampan region list
@@ -88,7 +91,7 @@ internal static class RegionCommand
 
     private static Command History(ConnectionOptions connection)
     {
-        var region = Ids.Argument("REGION", "The number of the region. [default: all regions]");
+        var region = Ids.Region("The region, such as 17 or q1. [default: all regions]");
         region.Arity = ArgumentArity.ZeroOrOne;
         var limit = Numbers.Option("--limit", "The maximum number of decisions to show.", 20, (1, DecisionsMax));
         var command = new Command("history", "Lists recent placement decisions and their reasons, newest first.")
@@ -129,7 +132,7 @@ internal static class RegionCommand
         connection,
         new Command("merge", "Merges a region into its smaller neighbor."),
         (_, placement, region) => region.Keys is not { } keys
-            ? (null, $"Region {region.Region} has no keys.")
+            ? (null, $"Region {RegionNumber.NameOf(region.Region)} has no keys.")
             : placement.Regions.Select(other => other.Report)
                 .OfType<ReportedRegion>()
                 .Where(other => other.Keys is { } next && (keys.IsFollowedBy(next) || next.IsFollowedBy(keys)))
@@ -248,6 +251,7 @@ internal static class RegionCommand
             (for embedded stores, `sampan group placement remove`). All other members must
             be running. The keys are copied from the most recent remaining replica, so the
             last writes can be missing. Regions that have a majority keep their keys.
+            The regions of the message queue do not change.
             """);
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
             await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false) is { } placement
@@ -262,7 +266,7 @@ internal static class RegionCommand
         Command command,
         Func<ParseResult, PlacementAccess, ReportedRegion, (Goal? Goal, string? Problem)> find)
     {
-        var number = Ids.Argument("REGION", "The number of the region, as `list` shows it.");
+        var number = Ids.Region("The region as `list` shows it, such as 17 or q1.");
         command.Add(number);
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
@@ -272,7 +276,8 @@ internal static class RegionCommand
             {
                 return await Running.FailAsync(
                     parsed.InvocationConfiguration,
-                    $"There is no region {parsed.GetValue(number)}. `sampan region list` shows all.")
+                    $"There is no region {RegionNumber.NameOf(parsed.GetValue(number))}. `sampan region list` shows "
+                    + "all.")
                     .ConfigureAwait(false);
             }
 

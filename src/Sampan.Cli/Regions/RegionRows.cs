@@ -1,5 +1,6 @@
 using System.Globalization;
 using Sampan.Cli.Output;
+using Sampan.Placement;
 using Sampan.Placement.State;
 
 namespace Sampan.Cli.Regions;
@@ -10,7 +11,7 @@ internal static class RegionRows
     private static readonly string[] _columns =
         ["region", "keys", "size", "leader", "voters", "learners", "requests/s", "state"];
 
-    /// <summary>Writes the regions in the order of their keys, those without keys last.</summary>
+    /// <summary>Writes the regions in the order of their keys, then those without keys, then queue regions.</summary>
     public static void Write(PlacementAccess placement, TextWriter output)
     {
         var regions = placement.Regions
@@ -29,7 +30,7 @@ internal static class RegionRows
         {
             table.AddTexts(
                 Time(decision.Time),
-                decision.Region == 0 ? "all" : Number(decision.Region),
+                decision.Region == 0 ? "all" : RegionNumber.NameOf(decision.Region),
                 decision.Text,
                 decision.Reason,
                 decision.Failure ?? (decision.EndTime is { } end
@@ -54,18 +55,25 @@ internal static class RegionRows
         string.Create(CultureInfo.InvariantCulture, $"{regions} region{(regions == 1 ? string.Empty : "s")}");
 
     private static string[] RowOf(KnownRegion region, PlacementAccess placement) => region.Report is not { } report
-        ? [Number(region.Region), "(none)", "", "", "", "", "", $"{placement.NameOf(region.Creator)} creates it"]
+        ?
+        [
+            RegionNumber.NameOf(region.Region), KeysOf(region), "", "", "", "", "",
+            $"{placement.NameOf(region.Creator)} creates it",
+        ]
         :
         [
-            Number(region.Region),
-            report.Keys is { } keys ? keys.ToString() : "(none)",
-            report.Keys is null ? string.Empty : Amounts.Bytes(report.Bytes),
+            RegionNumber.NameOf(region.Region),
+            KeysOf(region),
+            report.HasContents ? Amounts.Bytes(report.Bytes) : string.Empty,
             placement.NameOf(report.Leader),
             placement.NamesOf(report.Voters),
             placement.NamesOf(report.Learners),
-            Number((ulong)report.RequestsPerSecond),
+            report.IsQueue ? string.Empty : Number((ulong)report.RequestsPerSecond),
             StateOf(region.Goal, report, placement),
         ];
+
+    private static string KeysOf(KnownRegion region) =>
+        RegionNumber.IsQueue(region.Region) ? "(messages)" : region.Report?.Keys?.ToString() ?? "(none)";
 
     private static string StateOf(Goal? goal, ReportedRegion report, PlacementAccess placement) => goal switch
     {

@@ -87,7 +87,7 @@ public sealed class RegionCommandTests : IDisposable
     [Theory]
     [InlineData("--for is 'soon'; it must be a time such as 30m", "region", "pause", "--for", "soon")]
     [InlineData("--for is '99d'; it must be a time", "region", "pause", "--for", "99d")]
-    [InlineData("REGION is 'x'; it must be a number above 0.", "region", "merge", "x")]
+    [InlineData("REGION is 'x'; it must be a number above 0, or a name such as q1.", "region", "merge", "x")]
     [InlineData("--voters is 2; it must be 1, 3, 5 or 7", "rule", "set", "a", "--voters", "2")]
     [InlineData("--learner-zone is c, but learners is 0", "rule", "set", "a", "--learner-zone", "c")]
     public async Task Wrong_argument_is_named(string expected, params string[] command)

@@ -15,8 +15,11 @@ public sealed class DeterminismTests
     public void All_stores_reach_the_same_state() =>
         StateSimulation.Run(PlacementCommands.CreateSet(), DrawCommand, DrawQuery, seeds: 3);
 
-    private static IStateCommand<PlacementState> DrawCommand(Prng prng) => prng.NextBelow(10) switch
+    private static IStateCommand<PlacementState> DrawCommand(Prng prng) => prng.NextBelow(11) switch
     {
+        10 => prng.Chance(1, 2)
+            ? new DemandQueue()
+            : new AddQueueRegions(prng.NextBelow(3UL), [new(1, Goal.OfMembers(_members[0], []))], "a test wants it"),
         0 or 1 or 2 => new Report
         {
             Store = TestPlacement.Store((ulong)prng.NextBetween(1, 4), prng.Chance(1, 2) ? "x" : "y"),

@@ -26,6 +26,7 @@ public sealed class Report : ICommand<PlacementState, bool>
             // Also after the store lost its data: it is a new one.
             store = new KnownStore { Report = Store };
             state.Stores[Store.Store] = store;
+            DropUncreated(state, store, context.Time);
         }
         else if (store.IsRemoved)
         {
@@ -39,6 +40,16 @@ public sealed class Report : ICommand<PlacementState, bool>
         }
 
         return true;
+    }
+
+    // Only the earlier incarnation could create these queue regions. The placement leader adds others instead.
+    private static void DropUncreated(PlacementState state, KnownStore store, DateTimeOffset time)
+    {
+        foreach (var region in QueueRegions.Of(state).Where(region => region.Creator == store.Report.Store).ToArray())
+        {
+            GoalChanges.End(state, region, $"{store.Name} lost its data before it created the region", time);
+            state.Regions.Remove(region.Region);
+        }
     }
 
     private static void Accept(PlacementState state, ReportedRegion report)

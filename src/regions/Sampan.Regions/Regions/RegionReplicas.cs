@@ -100,14 +100,16 @@ internal sealed class RegionReplicas
             : null;
     }
 
-    /// <summary>Counts the regions with keys of which at least half of the voters are down or removed.</summary>
+    /// <summary>Counts the regions with contents of which at least half of the voters are down or removed.</summary>
     public int CountUnavailable()
     {
         var state = State;
-        return state.Regions.Values.Count(region => region.Report is { Keys: not null, Voters: var voters }
-            && 2 * voters.Count(IsMissing) >= voters.Length);
+        return state.Regions.Values.Count(region => region.Report is { HasContents: true } report
+            && 2 * report.Voters.Count(voter => IsMissing(voter, report.IsQueue)) >= report.Voters.Length);
 
-        bool IsMissing(ulong voter) => state.Stores.GetValueOrDefault(voter) is { IsDown: true } or { IsRemoved: true };
+        bool IsMissing(ulong voter, bool isQueue) => isQueue
+            ? !QueueRegions.IsWorking(state, voter)
+            : state.Stores.GetValueOrDefault(voter) is { IsDown: true } or { IsRemoved: true };
     }
 
     /// <summary>Returns why a region must not serve clients, after a majority was lost; null if it may.</summary>

@@ -87,8 +87,9 @@ internal sealed class ClusterChecks : IAlarmChecks
         _warnedAt = warnings?.Count > 0 ? _warnedAt ?? _time.GetTimestamp() : null;
         if (!isActive && warnings is [var first, ..] && _time.GetElapsedTime(_warnedAt ?? 0) >= _absence)
         {
+            var part = first.StartsWith("region q", StringComparison.Ordinal) ? "message queue" : "key-value store";
             changes.Add(KeyValuePair.Create(
-                _regions, $"In the key-value store, {first}. `sampan region list` shows all warnings."));
+                _regions, $"In the {part}, {first}. `sampan region list` shows all warnings."));
         }
         else if (isActive && warnings is [])
         {

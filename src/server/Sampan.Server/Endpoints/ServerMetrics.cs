@@ -279,7 +279,7 @@ internal sealed class ServerMetrics
     private void AddRegions(MetricsText text)
     {
         var regions = _groups.List().Where(group => RegionNumber.Of(group.Id) > 0).ToArray();
-        text.Gauge("sampan_regions", "Regions of the key-value store that this member has.", regions.Length);
+        text.Gauge("sampan_regions", "Regions of keys and messages that this member has.", regions.Length);
         text.Gauge(
             "sampan_regions_led", "Regions that this member leads.", regions.Count(region => region.Status.IsLeader));
 

@@ -39,7 +39,7 @@ internal sealed class KeyValueMetrics
             "sampan_placement_has_leader", "0 while the placement group has no known leader.", hasNoLeader ? 0 : 1);
         text.Gauge(
             "sampan_regions_unavailable",
-            "Regions of the cluster that have keys and no majority.",
+            "Regions of the cluster that have keys or messages, and no majority.",
             _store.Replicas.CountUnavailable());
         text.Gauge(
             "sampan_regions_disk_free_ratio",

@@ -1,4 +1,4 @@
-// Shows the regions of the key-value store: where its keys are, and what the cluster decided about them.
+// Shows the regions: where the keys and the messages are, and what the cluster decided about them.
 
 import { bytes, clock, list, number, seconds } from './text.js';
 import { element, fillRows, find, setText } from './elements.js';
@@ -13,8 +13,12 @@ const decisionsMax = 10;
 const colors = 8;
 const keyCharacters = 60;
 const dayMs = 86_400_000;
+const lastKeyRegion = 2 ** 32; // Queue regions follow it (RegionNumber.cs).
 let isBusy = false;
 let needsUser = false;
+
+const isQueue = region => region > lastKeyRegion;
+const regionName = region => isQueue(region) ? `q${region - lastKeyRegion}` : `${region}`;
 
 // Sends a query to the placement group (RequestFormat.cs). IDs have 64 bits, so they stay text.
 async function query(name, values = {}) {
@@ -49,7 +53,9 @@ async function showRegions() {
   const nameOf = id => storeOf(id).name + storeOf(id).problem;
   const used = regions.filter(region => region.Report?.Keys)
     .map(region => ({ ...region.Report, goal: region.Goal, start: atob(region.Report.Keys.Start) }))
-    .sort((one, other) => one.start < other.start ? -1 : 1);
+    .sort((one, other) => one.start < other.start ? -1 : 1)
+    .concat(regions.filter(region => isQueue(region.Region) && region.Report)
+      .map(region => ({ ...region.Report, goal: region.Goal })));
   const size = used.reduce((sum, region) => sum + (region.Bytes ?? 0), 0);
   const draining = members.filter(member => member.IsDraining).map(member => member.name);
   const lacking = used.filter(region => region.Voters.some(id => storeOf(id).problem)).length;
@@ -76,15 +82,17 @@ function findProblems(regions, storeOf, warnings) {
   // The texts are those of PlacementWarnings.cs.
   const unavailable = warnings.filter(
     warning => /(its keys are unavailable|gives its keys to others)$|^some keys .* unavailable/.test(warning));
-  const others = warnings.filter(warning => !unavailable.includes(warning));
+  const ofQueue = warnings.filter(warning => warning.endsWith('its messages are unavailable'));
+  const others = warnings.filter(warning => !unavailable.includes(warning) && !ofQueue.includes(warning));
+  const outageOf = (subject, found) => found.length === 0 ? [] : [{
+    level: 'bad',
+    isOfRegions: true,
+    text: `${subject} are unavailable in ${number(found.length)} ${found.length === 1 ? 'region' : 'regions'}.`,
+    advice: `${sentenceOf(found[0])} \`sampan region list\` shows all warnings.`,
+  }];
   return [
-    ...unavailable.length === 0 ? [] : [{
-      level: 'bad',
-      isOfRegions: true,
-      text: `Keys of the key-value store are unavailable in ${number(unavailable.length)} `
-        + `${unavailable.length === 1 ? 'region' : 'regions'}.`,
-      advice: `${sentenceOf(unavailable[0])} \`sampan region list\` shows all warnings.`,
-    }],
+    ...outageOf('Keys of the key-value store', unavailable),
+    ...outageOf('Messages of the queue', ofQueue),
     ...lost === 0 ? [] : [{
       level: 'warn',
       text: `${number(lost)} ${lost === 1 ? 'region has' : 'regions have'} lost a copy with a removed member.`,
@@ -108,7 +116,8 @@ function showBar(regions, size, members, nameOf) {
   find('region-bar').replaceChildren(...regions.map(region => {
     const part = element('li', {
       className: `${colorOf(region.Leader)}${stateOf(region, nameOf) ? ' changing' : ''}`,
-      title: `Region ${region.Region}: ${keysOf(region)}, ${bytes(region.Bytes ?? 0)}, ${nameOf(region.Leader)} leads`,
+      title: `Region ${regionName(region.Region)}: ${keysOf(region)}, ${bytes(region.Bytes ?? 0)}, `
+        + `${nameOf(region.Leader)} leads`,
     }, element('span', {}, nameOf(region.Leader)));
     part.style.flexGrow = Math.max(region.Bytes ?? 0, size / 500, 1);
     return part;
@@ -130,12 +139,12 @@ function showRows(regions, nameOf) {
     : `${rowsMax} of ${number(regions.length)} regions: those that change, then the largest. `
       + '`sampan region list` shows all.');
   fillRows(find('region-rows'), shown.map(region => [
-    `${region.Region}`,
+    regionName(region.Region),
     keysOf(region),
     bytes(region.Bytes ?? 0),
     nameOf(region.Leader),
     [namesOf(region.Voters), region.Learners.length > 0 ? `learners: ${namesOf(region.Learners)}` : ''],
-    number(region.RequestsPerSecond ?? 0),
+    isQueue(region.Region) ? '–' : number(region.RequestsPerSecond ?? 0),
     stateOf(region, nameOf) || '–',
   ]));
 }
@@ -144,7 +153,7 @@ function showDecisions(decisions) {
   find('decisions-table').hidden = decisions.length === 0;
   fillRows(find('decision-rows'), decisions.map(({ Time, Region, Text, Reason, EndTime, Failure }) => [
     Date.now() - new Date(Time) < dayMs ? clock(Time) : new Date(Time).toLocaleString('en-GB'),
-    Region === 0 ? 'all' : `${Region}`,
+    Region === 0 ? 'all' : regionName(Region),
     [Text, `because ${Reason}`],
     Failure ?? (EndTime ? `done after ${seconds((new Date(EndTime) - new Date(Time)) / 1000)}` : 'in progress'),
   ]));
@@ -156,7 +165,7 @@ function keyOf(key, other) {
   return text.length > keyCharacters ? `${text.slice(0, keyCharacters)}…` : text;
 }
 
-const keysOf = ({ Keys }) => `${keyOf(Keys.Start, '(first)')} .. ${keyOf(Keys.End, '(last)')}`;
+const keysOf = ({ Keys }) => Keys ? `${keyOf(Keys.Start, '(first)')} .. ${keyOf(Keys.End, '(last)')}` : '(messages)';
 
 // The numbers are those of GoalKind.cs.
 function stateOf({ goal, MoveTarget }, nameOf) {
@@ -174,7 +183,7 @@ function findWarned() {
   return !isUnavailable && !isAnyAboveZero('regionWarnings') ? [] : [{
     level: isUnavailable ? 'bad' : 'warn',
     isOfRegions: true,
-    text: isUnavailable ? 'Keys of the key-value store are unavailable.' : 'The key-value store has warnings.',
+    text: isUnavailable ? 'Some keys or messages are unavailable.' : 'The regions have warnings.',
     advice: 'Sign in with "Show regions" to see why, or run `sampan region list`.',
   }];
 }
@@ -202,7 +211,7 @@ export async function pollRegions() {
     page.regionProblems = needsUser ? findWarned() : [{
       level: 'warn',
       isOfRegions: true,
-      text: 'The regions of the key-value store cannot be read, so some of its keys may be unavailable.',
+      text: 'The regions cannot be read, so some keys or messages may be unavailable.',
       advice: `${error.message} \`sampan group placement status\` shows whether their list has a leader.`,
     }];
     find('regions-show').hidden = !needsUser;

@@ -44,6 +44,17 @@ internal sealed class PlacementSimulation
         return simulation._cluster;
     }
 
+    /// <summary>The same with a message queue, which is demanded during the faults. Store 1 cannot lead it.</summary>
+    public static SimulatedCluster RunWithQueue(ulong seed)
+    {
+        var simulation = new PlacementSimulation(seed);
+        simulation._cluster.WithoutKafka.Add(1);
+        simulation.Plan(FaultRounds / 3, simulation._cluster.DemandQueue);
+        simulation.RunFaults();
+        simulation.Recover();
+        return simulation._cluster;
+    }
+
     private void RunFaults()
     {
         for (; _round < FaultRounds; _round++)
@@ -80,7 +91,7 @@ internal sealed class PlacementSimulation
                 _cluster.Drain(store);
                 Plan(20, () => _cluster.Drain(store, isDraining: false));
                 break;
-            case < 10 when region.Range is not null:
+            case < 10 when region.Range is not null || region.IsQueue:
                 region.Bytes = _prng.NextBetween(1, _prng.Chance(1, 2) ? 300 : 10) << 20;
                 break;
             case < 15 when _cluster.State.Regions.GetValueOrDefault(region.Region)?.Report is { } report

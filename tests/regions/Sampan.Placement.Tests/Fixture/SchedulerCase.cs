@@ -43,6 +43,10 @@ internal sealed class SchedulerCase
     /// <summary>What the schedulers see.</summary>
     public ClusterOverview Overview => new(Placement.State, _silence, Placement.Time, new PlacementOptions());
 
+    /// <summary>What the schedulers see of the queue regions.</summary>
+    public ClusterOverview Queue =>
+        new(Placement.State, _silence, Placement.Time, new PlacementOptions(), isQueue: true);
+
     /// <summary>
     /// Lets the schedulers decide, and returns the decision with its reason; null if there is none. It must be
     /// accepted.
@@ -56,6 +60,6 @@ internal sealed class SchedulerCase
 
         var number = Placement.Apply(decision);
         var made = Placement.State.Decisions.Single(one => one.Number == number);
-        return $"{made.Region}: {made.Text}: {made.Reason}";
+        return $"{RegionNumber.NameOf(made.Region)}: {made.Text}: {made.Reason}";
     }
 }

@@ -55,6 +55,9 @@ internal sealed class SimulatedCluster
     /// <summary>Draws reports that are late, and stores that see an old state; null for none.</summary>
     public Prng? Faults { get; set; }
 
+    /// <summary>The stores without Kafka's address.</summary>
+    public HashSet<ulong> WithoutKafka { get; } = [];
+
     /// <summary>The number of decisions.</summary>
     public ulong Decisions => State.LastDecision;
 
@@ -73,6 +76,9 @@ internal sealed class SimulatedCluster
             Requests = requests,
         });
     }
+
+    /// <summary>Demands the message queue.</summary>
+    public void DemandQueue() => _placement.Apply(new DemandQueue());
 
     /// <summary>Stops a store.</summary>
     public void Stop(ulong store) => _silence.Add(store, TimeSpan.Zero);
@@ -166,6 +172,8 @@ internal sealed class SimulatedCluster
             {
                 Assert.True(BytesOf(store) <= bytes, $"the disk of store {store} is full");
             }
+
+            Assert.DoesNotContain(Regions, region => region.IsQueue && region.Range is not null);
         }
     }
 
@@ -245,6 +253,7 @@ internal sealed class SimulatedCluster
         Store = TestPlacement.Store(store, freeBytes: _disks[store] - BytesOf(store)) with
         {
             TotalBytes = _disks[store], Incarnation = IncarnationOf(store).ToString(),
+            HasKafkaAddress = StateAt(store).HasQueue ? !WithoutKafka.Contains(store) : null,
         },
         Regions =
         [
@@ -275,8 +284,16 @@ internal sealed class SimulatedCluster
         for (var decisions = 0; decisions < 20; decisions++)
         {
             var overview = new ClusterOverview(State, _silence, _placement.Time, new PlacementOptions());
-            if (PlacementScheduler.FindNext(overview) is not { } decision)
+            var queue = State.HasQueue
+                ? new ClusterOverview(State, _silence, _placement.Time, new PlacementOptions(), isQueue: true)
+                : null;
+            if (PlacementScheduler.FindNext(overview, queue) is not { } decision)
             {
+                if (queue is not null && QueueScheduler.FindNext(queue) is { } added)
+                {
+                    _placement.Apply(added);
+                }
+
                 return;
             }
 
@@ -324,7 +341,8 @@ internal sealed class SimulatedCluster
                 case StepKind.ChangeMembers:
                     var before = VotersOf(region).Count();
                     region.Members = Change(region.Members, step.Change?.Steps ?? []);
-                    if (region.Range is not null && VotersOf(region).Count() < Math.Min(before, Voters))
+                    if ((region.Range is not null || region.IsQueue)
+                        && VotersOf(region).Count() < Math.Min(before, Voters))
                     {
                         Assert.Fail($"decision {goal.Decision} leaves region {region.Region} with fewer voters (I-90)\n"
                             + string.Join('\n', State.Decisions.TakeLast(10).Select(

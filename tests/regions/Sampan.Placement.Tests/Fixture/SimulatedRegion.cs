@@ -37,6 +37,9 @@ internal sealed class SimulatedRegion
     /// <summary>The range; null if the region is empty.</summary>
     public KeyRange? Range => Start == End ? null : KeyRange.Between(KeyOf(Start), KeyOf(End));
 
+    /// <summary>Whether it is a queue region, which never has a range.</summary>
+    public bool IsQueue => RegionNumber.IsQueue(Region);
+
     /// <summary>Moves keys at one end to another region.</summary>
     public void MoveTo(SimulatedRegion target, bool isAtEnd, int keys)
     {

@@ -1,0 +1,111 @@
+using Sampan.GroupAccess;
+using Sampan.Model;
+using Sampan.Placement;
+using Sampan.Placement.Commands;
+using Sampan.Placement.State;
+using static Sampan.Regions.Tests.Fixture.Decisions;
+
+namespace Sampan.Regions.Tests;
+
+/// <summary>
+/// Purpose: stores create, report and move queue regions, whatever their state machine is, and without RocksDB.
+/// </summary>
+public sealed class QueuePlacementTests
+{
+    private static readonly ulong _first = RegionNumber.OfQueue(1);
+
+    [Fact]
+    public async Task Queue_without_keys_needs_no_library_and_survives_a_drain_and_a_rescue()
+    {
+        await using var cluster = await TestCluster.StartAsync(4, groups => Declare(groups, hasKeys: false));
+        var ready = await DemandAsync(cluster);
+        var placement = cluster.Group<PlacementState>(1, RegionNumber.Placement.Value);
+        Assert.All(ready, group => Assert.Equal(3, StoreOf(cluster).Replicas.Of(group).Count));
+        await WaitAsync(placement, state => QueueRegions.FindReady(state).Length == 16);
+
+        await placement.ProposeAsync(new DrainStore(4, IsDraining: true));
+        await WaitAsync(placement, state => state.Regions.Values.All(
+                region => region is { Goal: null, Report.Voters: [1, 2, 3] })
+            && state.Regions.Values.CountBy(region => region.Report?.Leader ?? 0).All(led => led.Value is 5 or 6));
+
+        await placement.ProposeAsync(new BeginRescue("test"));
+        await WaitAsync(placement, state => state.Rescue == 0);
+        Assert.Equal(
+            (16, 16, 0, 0, 0),
+            await placement.ReadAsync(state => (
+                state.Regions.Count,
+                QueueRegions.FindReady(state).Length,
+                state.LostRegions.Count,
+                state.Warnings.Length,
+                state.Decisions.Count(decision => decision is { Region: 0, Failure: not null }))));
+    }
+
+    [Fact]
+    public async Task Rescue_of_keys_keeps_queue_regions_without_a_majority()
+    {
+        await using var cluster = await TestCluster.StartAsync(5, groups => Declare(groups, hasKeys: true));
+        var placement = cluster.Group<PlacementState>(1, RegionNumber.Placement.Value);
+        await placement.ProposeAsync(new PauseDecisions(DateTimeOffset.MaxValue));
+        await DemandAsync(cluster);
+        await cluster.Store(1).KeyValues().PutAsync("a", "1");
+        await WaitAsync(placement, state => state.Regions.Count == 21
+            && state.Regions.Values.All(region => region is { Goal: null, Report.Voters.Length: 3 }));
+        await DecideAsync(placement, 1, Goal.OfMembers([3, 4, 5], []));
+        await DecideAsync(placement, _first, Goal.OfMembers([3, 4, 5], []));
+        await WaitForAsync(placement, "(first) .. (last)");
+        await cluster.Store(3).KeyValues().GetAsync("a");
+        cluster.Kill(4);
+        cluster.Kill(5);
+        await RemoveAsync(placement, 4);
+        await RemoveAsync(placement, 5);
+
+        await placement.ProposeAsync(new BeginRescue("test"));
+        await WaitAsync(placement, state => state.LostRegions.SetEquals([1UL])
+            && state.Warnings.Contains("region q1 has no majority without 4 5; its messages are unavailable")
+            && !cluster.Store(3).Raft.TryGet(RegionNumber.ToGroup(1), out _));
+
+        Assert.Equal("1", (await cluster.Store(1).KeyValues().GetAsync("a"))?.Value.ToString());
+        Assert.True(cluster.Store(3).Raft.TryGet(RegionNumber.ToGroup(_first), out _));
+        Assert.DoesNotContain(RegionNumber.ToGroup(_first), await DemandAsync(cluster));
+    }
+
+    // As in a server, the first region of keys exists only on demand.
+    private static void Declare(SampanGroups groups, bool hasKeys)
+    {
+        var store = new RegionStore(hasKeys ? new() : new() { FindProblem = () => "the library is missing" });
+        store.Queue.HasKafkaAddress = true;
+        store.Queue.SizeOf = _ => 1000;
+        groups.AddGroup(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
+        groups.Add(new TypedRange<PlacementState>(
+            RegionNumber.ToGroup(_first).Value, ulong.MaxValue, PlacementCommands.CreateSet(), isDynamic: true)
+        {
+            IsMovable = true,
+            Shared = store,
+        });
+        if (hasKeys)
+        {
+            groups.Add(new RegionRange(store));
+        }
+        else
+        {
+            store.Open(AppContext.BaseDirectory, new Io.OsFileSystem(), TimeProvider.System);
+        }
+
+        groups.AddJob("manage regions", store.ManageAsync);
+        groups.AddJob("decide on regions", store.DecideAsync);
+    }
+
+    private static RegionStore StoreOf(TestCluster cluster) =>
+        Assert.IsType<RegionStore>(cluster.Store(1).Host.Find(RegionNumber.ToGroup(_first))?.Shared);
+
+    private static Task<IReadOnlyList<GroupId>> DemandAsync(TestCluster cluster) =>
+        StoreOf(cluster).Queue.DemandAsync(cluster.Store(1).Host, CancellationToken.None);
+
+    private static async Task WaitAsync(Group<PlacementState> placement, Func<PlacementState, bool> isReached)
+    {
+        while (!await placement.ReadAsync(isReached))
+        {
+            // Each read waits for the leader.
+        }
+    }
+}
