@@ -12,6 +12,7 @@ using Sampan.Cli.Jobs;
 using Sampan.Cli.KeyValues;
 using Sampan.Cli.Kubernetes;
 using Sampan.Cli.Members;
+using Sampan.Cli.Queue;
 using Sampan.Cli.Regions;
 using Sampan.Cli.Sagas;
 using Sampan.Cli.Services;
@@ -38,6 +39,7 @@ internal static class SampanCommand
                     SnapshotCommand.Create(), AlarmsCommand.Create(),
                 ]),
             new("Use the key-value store", [KvCommand.Create(), RegionCommand.Create(), RuleCommand.Create()]),
+            new("Use the message queue", [TopicsCommand.Create(), ConsumersCommand.Create()]),
             new(
                 "Manage .NET services",
                 [

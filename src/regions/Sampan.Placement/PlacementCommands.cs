@@ -29,6 +29,7 @@ public static class PlacementCommands
         .Query<ReadRoutes>("read-routes")
         .Query<ListStores>("list-stores")
         .Query<ListRegions>("list-regions")
+        .Query<ListReadyQueueRegions>("list-ready-queue-regions")
         .Query<ListDecisions>("list-decisions")
         .Query<ListRules>("list-rules")
         .Query<AreKeptTogether>("are-kept-together")

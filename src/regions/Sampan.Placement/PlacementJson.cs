@@ -30,6 +30,8 @@ namespace Sampan.Placement;
 [JsonSerializable(typeof(KnownStore[]))]
 [JsonSerializable(typeof(ListRegions))]
 [JsonSerializable(typeof(KnownRegion[]))]
+[JsonSerializable(typeof(ListReadyQueueRegions))]
+[JsonSerializable(typeof(ulong[]))]
 [JsonSerializable(typeof(ListDecisions))]
 [JsonSerializable(typeof(Decision[]))]
 [JsonSerializable(typeof(ListRules))]

@@ -54,15 +54,29 @@ public sealed class RemoteGroup
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(CancellationToken cancellation = default) =>
         _channel.ReadBackupAsync(cancellation);
 
-    // Repeats a change that had no effect, such as during an election or on a store that joins the group right now.
-    private async Task ChangeAsync(ChangeRequest change, CancellationToken cancellation)
+    /// <summary>Sends a linearizable query in the format of the group's state machine, and returns the answer.</summary>
+    internal async Task<ReadOnlyMemory<byte>> ReadAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation)
+    {
+        ReadResult read = default;
+        await RetryAsync(
+            async () => read = await _channel.ReadAsync(query, ReadConsistency.Linearizable, cancellation)
+                .ConfigureAwait(false),
+            cancellation).ConfigureAwait(false);
+        return read.Answer;
+    }
+
+    private Task ChangeAsync(ChangeRequest change, CancellationToken cancellation) =>
+        RetryAsync(() => _channel.ChangeAsync(change, cancellation), cancellation);
+
+    // Retries a request that had no effect, such as during an election or on a store that joins the group right now.
+    private async Task RetryAsync(Func<Task> send, CancellationToken cancellation)
     {
         var begun = _time.GetTimestamp();
         while (true)
         {
             try
             {
-                await _channel.ChangeAsync(change, cancellation).ConfigureAwait(false);
+                await send().ConfigureAwait(false);
                 return;
             }
             catch (RaftException exception)

@@ -350,7 +350,7 @@ public sealed class StoreServer : IAsyncDisposable
         [
             .. _groups.SelectMany(group => group.BuildServices(directory)),
             .. KeyValueGroups.BuildServices(
-                _host, _options.Self.Id, new KeyRights(_users), _etcd.Observers.Users, _etcdOptions.RequestTimeout),
+                _host, _queue, new KeyRights(_users), _etcd.Observers.Users, _etcdOptions.RequestTimeout),
         ];
         _metrics = new ServerMetrics(directory, _events, _syncs, _etcdOptions, services, _time)
         {

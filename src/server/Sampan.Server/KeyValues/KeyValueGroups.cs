@@ -5,6 +5,7 @@ using Sampan.GroupAccess;
 using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Queue.Hosting;
 using Sampan.Regions;
 
 namespace Sampan.Server.KeyValues;
@@ -55,18 +56,20 @@ internal static class KeyValueGroups
 
     /// <summary>Builds the services of these groups, and of others that clients may use.</summary>
     /// <param name="host">The store.</param>
-    /// <param name="store">Its ID.</param>
+    /// <param name="queue">Its message queue.</param>
     /// <param name="rights">Checks the rights of callers.</param>
     /// <param name="users">The users, to whom sessions belong.</param>
     /// <param name="requestTimeout">How long a request may take, with all its repetitions.</param>
     public static IEnumerable<GrpcServiceDefinition> BuildServices(
-        StoreHost host, ulong store, KeyRights rights, UserDirectory users, TimeSpan requestTimeout)
+        StoreHost host, QueueStore queue, KeyRights rights, UserDirectory users, TimeSpan requestTimeout)
     {
         var requests = new GroupRequests(
             host,
-            store,
+            queue.StoreId,
             host.Find,
-            group => Has(group) ? RegionChannel.Open(group, host) : new LocalChannel(group, host));
+            group => Has(group) ? RegionChannel.Open(group, host)
+                : group == CatalogAccess.Id ? new CatalogChannel(queue, host)
+                : new LocalChannel(group, host));
         var keys = SampanKeyValueExtensions.KeyValues(host, requestTimeout);
         return
         [

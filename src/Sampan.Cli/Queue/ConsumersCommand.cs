@@ -1,0 +1,199 @@
+using System.CommandLine;
+using System.Globalization;
+using Sampan.Cli.Commands;
+using Sampan.Cli.Connections;
+using Sampan.Cli.Output;
+using Sampan.Cli.Regions;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Catalog.Consumers;
+using Sampan.Queue.Catalog.Queries;
+using Sampan.Queue.Machine;
+using Spectre.Console;
+
+namespace Sampan.Cli.Queue;
+
+/// <summary><c>sampan consumers</c>: shows how far consumer groups are behind, and changes their offsets.</summary>
+internal static class ConsumersCommand
+{
+    private const string Earliest = "earliest", Latest = "latest";
+
+    /// <summary>Creates the command.</summary>
+    public static Command Create()
+    {
+        var connection = ConnectionOptions.ForKeyValues();
+        var group = new Argument<string?>("GROUP")
+        {
+            Description = "The consumer group whose partitions to show. [default: the totals of all groups]",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var lag = new Command("lag", "Shows how many messages consumer groups have not handled yet.") { group };
+        var command = new ExplainedCommand(
+            "consumers",
+            "Shows the lag of consumer groups, and resets their offsets.",
+            """
+            The lag is the number of messages after the offset that a group has committed.
+
+            Examples:
+              sampan consumers
+              sampan consumers lag packing
+              sampan consumers reset packing orders --to earliest
+            """)
+        {
+            lag, Reset(connection),
+        };
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(
+            parsed, client => ShowAsync(parsed, new QueueAccess(client, cancellation), name: null)));
+        lag.SetAction((parsed, cancellation) => connection.RunClientAsync(
+            parsed, client => ShowAsync(parsed, new QueueAccess(client, cancellation), parsed.GetValue(group))));
+        connection.AddTo(command);
+        return command;
+    }
+
+    private static async Task<int> ShowAsync(ParseResult parsed, QueueAccess queue, string? name)
+    {
+        var all = await queue.ReadTopicsAsync().ConfigureAwait(false);
+        var groups = all.Length == 0 ? [] : await queue.ReadConsumersAsync(name).ConfigureAwait(false);
+        if (groups.Length == 0)
+        {
+            return name is null
+                ? await RegionCommand.SayAsync(parsed, "There are no consumer groups.").ConfigureAwait(false)
+                : throw new CommandException(
+                    $"There is no consumer group {PlainText.Line(name)}. `sampan consumers` lists all");
+        }
+
+        // The ends are read after the offsets, so no lag is too low.
+        var read = groups.SelectMany(one => one.Topics).Select(one => one.Topic).ToHashSet(StringComparer.Ordinal);
+        var topics = all.Where(topic => read.Contains(topic.Name))
+            .ToDictionary(topic => topic.Name, StringComparer.Ordinal);
+        await queue.ReadPartitionsAsync(topics.Values).ConfigureAwait(false);
+        Printing.Console(parsed.InvocationConfiguration.Output)
+            .Write(name is null ? TotalsOf(groups, topics, queue) : PartitionsOf(groups[0], topics, queue));
+        return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+    }
+
+    private static Table TotalsOf(ConsumerGroupSummary[] groups, Dictionary<string, Topic> topics, QueueAccess queue)
+    {
+        var table = Printing.Table("consumer group", "members", "topic", "lag");
+        foreach (var group in groups)
+        {
+            var (name, members) = (PlainText.Line(group.Name), QueueAccess.Number(group.Members));
+            if (group.Topics.Length == 0)
+            {
+                table.AddTexts(name, members, "(no offsets)", string.Empty);
+            }
+
+            foreach (var (topic, offsets) in OffsetsOf(group, topics))
+            {
+                var lag = queue.Sum(topic, (partition, status) => LagOf(offsets.GetValueOrDefault(partition), status));
+                table.AddTexts(name, members, topic.Name, QueueAccess.Number(lag));
+            }
+        }
+
+        return table;
+    }
+
+    private static Table PartitionsOf(ConsumerGroupSummary group, Dictionary<string, Topic> topics, QueueAccess queue)
+    {
+        var table = Printing.Table("topic", "partition", "first offset", "committed", "end offset", "lag");
+        foreach (var (topic, offsets) in OffsetsOf(group, topics))
+        {
+            for (var partition = 0; partition < topic.Partitions; partition++)
+            {
+                var (status, committed) = (queue.Find(topic, partition), offsets.GetValueOrDefault(partition));
+                table.AddTexts(
+                    topic.Name,
+                    QueueAccess.Number(partition),
+                    QueueAccess.Number(status?.StartOffset),
+                    committed is null ? "none" : QueueAccess.Number(committed.Offset),
+                    QueueAccess.Number(status?.EndOffset),
+                    QueueAccess.Number(status is { } known ? LagOf(committed, known) : null));
+            }
+        }
+
+        return table;
+    }
+
+    // A topic is missing if it was created after the topics were read.
+    private static IEnumerable<(Topic, Dictionary<int, CommittedOffset>)> OffsetsOf(
+        ConsumerGroupSummary group, Dictionary<string, Topic> topics) => group.Topics
+        .Where(one => topics.ContainsKey(one.Topic))
+        .Select(one => (topics[one.Topic], one.Offsets.ToDictionary(offset => offset.Partition)));
+
+    // Without an offset, all messages count. Otherwise a consumer that hangs at its first message would have no lag.
+    private static long LagOf(CommittedOffset? committed, PartitionStatus status) =>
+        status.EndOffset - Math.Clamp(committed?.Offset ?? 0, status.StartOffset, status.EndOffset);
+
+    private static Command Reset(ConnectionOptions connection)
+    {
+        var group = new Argument<string>("GROUP") { Description = "The consumer group. Stop its consumers first." };
+        var name = TopicsCommand.Name();
+        var to = new Option<string>("--to")
+        {
+            Description = "Where the group continues: earliest, latest, or an offset.",
+            HelpName = "position",
+            Required = true,
+        };
+        var only = new Option<int?>("--partition")
+        {
+            Description = "The partition to reset. [default: all]",
+            HelpName = "number",
+            CustomParser = parsed => Numbers.Parse(parsed, "--partition", (0, CatalogState.PartitionsMax - 1)),
+        };
+        var command = new Command("reset", "Sets the offsets of a consumer group in a topic.") { group, name, to, only };
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+        {
+            var (queue, consumers) = (new QueueAccess(client, cancellation), parsed.GetRequiredValue(group));
+            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
+            await queue.ReadPartitionsAsync([topic]).ConfigureAwait(false);
+            var (offsets, lag) = (new List<CommittedOffset>(), 0L);
+            foreach (var partition in PartitionsOf(topic, parsed.GetValue(only)))
+            {
+                if (queue.Find(topic, partition) is not { } status)
+                {
+                    return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+                }
+
+                offsets.Add(new(partition, FindOffset(parsed.GetRequiredValue(to), partition, status), string.Empty));
+                lag += LagOf(offsets[^1], status);
+            }
+
+            Require(await queue.ProposeAsync(
+                new CommitOffsets(consumers, Generation: -1, [new(topic.Name, [.. offsets])])).ConfigureAwait(false));
+            var place = parsed.GetValue(only) is { } one ? $"partition {one} of {topic.Name}" : topic.Name;
+            return await RegionCommand.SayAsync(
+                parsed, $"Reset {PlainText.Line(consumers)}. Its lag in {place} is {QueueAccess.Number(lag)}.")
+                .ConfigureAwait(false);
+        }));
+        return command;
+    }
+
+    private static IEnumerable<int> PartitionsOf(Topic topic, int? only) =>
+        only is not { } partition ? Enumerable.Range(0, topic.Partitions)
+        : partition < topic.Partitions ? [partition]
+        : throw new CommandException($"--partition is {partition}; it must be 0 to {topic.Partitions - 1}");
+
+    private static long FindOffset(string position, int partition, PartitionStatus status) =>
+        position is Earliest ? status.StartOffset
+        : position is Latest ? status.EndOffset
+        : long.TryParse(position, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+            && offset >= status.StartOffset && offset <= status.EndOffset ? offset
+        : throw new CommandException(
+            $"--to is '{position}'; for partition {partition} it must be {Earliest}, {Latest}, or an offset from "
+            + $"{status.StartOffset} to {status.EndOffset}");
+
+    private static void Require(ConsumerError[] outcomes)
+    {
+        if (Array.Find(outcomes, outcome => outcome != ConsumerError.None) is not ConsumerError.None and var error)
+        {
+            throw new CommandException(error switch
+            {
+                ConsumerError.UnknownMemberId =>
+                    "Nothing was changed: the group has members, which would overwrite the offsets. Stop them first",
+                ConsumerError.InvalidGroupId => "Nothing was changed: a consumer group cannot have this name",
+                ConsumerError.UnknownTopicOrPartition => "The topic was deleted meanwhile",
+                _ => "Not all offsets were set: the cluster has reached its limit of consumer groups or offsets",
+            });
+        }
+    }
+}

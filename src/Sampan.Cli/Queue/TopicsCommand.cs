@@ -1,0 +1,180 @@
+using System.CommandLine;
+using Sampan.Cli.Commands;
+using Sampan.Cli.Connections;
+using Sampan.Cli.Output;
+using Sampan.Cli.Regions;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Catalog.Commands;
+
+namespace Sampan.Cli.Queue;
+
+/// <summary><c>sampan topics</c>: lists and changes the topics of the message queue.</summary>
+internal static class TopicsCommand
+{
+    private const int DefaultPartitions = 3;
+
+    private static readonly (int, int) _partitionBounds = (1, CatalogState.PartitionsMax);
+
+    /// <summary>Creates the command.</summary>
+    public static Command Create()
+    {
+        var connection = ConnectionOptions.ForKeyValues();
+        var list = new Command("list", "Lists the topics with their sizes and settings.");
+        var command = new ExplainedCommand(
+            "topics",
+            "Lists, creates, changes and deletes topics.",
+            """
+            Settings have the names that they have in Kafka. These have an effect:
+            retention.ms, retention.bytes, cleanup.policy and max.message.bytes.
+
+            Examples:
+              sampan topics
+              sampan topics create orders --partitions 12
+              sampan topics set orders retention.ms=86400000
+            """)
+        {
+            list, Add(connection), Set(connection), Delete(connection),
+        };
+        foreach (var listing in (Command[])[command, list])
+        {
+            listing.SetAction((parsed, cancellation) => connection.RunClientAsync(
+                parsed, client => ListAsync(parsed, new QueueAccess(client, cancellation))));
+        }
+
+        connection.AddTo(command);
+        return command;
+    }
+
+    /// <summary>Creates the argument for the name of a topic.</summary>
+    public static Argument<string> Name() => new("TOPIC") { Description = "The name of the topic." };
+
+    private static async Task<int> ListAsync(ParseResult parsed, QueueAccess queue)
+    {
+        var topics = await queue.ReadTopicsAsync().ConfigureAwait(false);
+        if (topics.Length == 0)
+        {
+            return await RegionCommand.SayAsync(parsed, "There are no topics.").ConfigureAwait(false);
+        }
+
+        await queue.ReadPartitionsAsync(topics).ConfigureAwait(false);
+        var table = Printing.Table("topic", "partitions", "messages", "size", "settings");
+        foreach (var topic in topics)
+        {
+            table.AddTexts(
+                topic.Name,
+                QueueAccess.Number(topic.Partitions),
+                QueueAccess.Number(queue.Sum(topic, (_, status) => status.EndOffset - status.StartOffset)),
+                queue.Sum(topic, (_, status) => status.SizeBytes) is { } size ? Amounts.Bytes(size) : "unknown",
+                SettingsOf(topic));
+        }
+
+        Printing.Console(parsed.InvocationConfiguration.Output).Write(table);
+        return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+    }
+
+    private static Command Add(ConnectionOptions connection)
+    {
+        var (name, settings) = (Name(), Settings("The settings, such as retention.ms=86400000."));
+        var partitions = Numbers.Option(
+            "--partitions", "The number of partitions.", DefaultPartitions, _partitionBounds);
+        var command = new Command("create", "Creates a topic.") { name, settings, partitions };
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+        {
+            // The dry run makes the cluster create its queue regions, if this is the first topic.
+            var queue = new QueueAccess(client, cancellation);
+            var trial = new CreateTopic(
+                parsed.GetRequiredValue(name),
+                parsed.GetValue(partitions),
+                parsed.GetValue(settings) ?? [],
+                Regions: [0],
+                IsDryRun: true);
+            QueueAccess.Require(trial.Check() ?? await queue.ProposeAsync(trial).ConfigureAwait(false));
+            var regions = await queue.ReadReadyRegionsAsync().ConfigureAwait(false);
+            var topic = await queue.ChangeAsync(trial with { Regions = regions, IsDryRun = false })
+                .ConfigureAwait(false);
+            return await RegionCommand.SayAsync(parsed, $"Created the topic {topic.Name} with {Describe(topic)}.")
+                .ConfigureAwait(false);
+        }));
+        return command;
+    }
+
+    private static Command Set(ConnectionOptions connection)
+    {
+        var (name, settings) = (Name(), Settings("The settings to change. Without a value, a setting is reset."));
+        var partitions = new Option<int?>("--partitions")
+        {
+            Description = "The new number of partitions. It can only rise, and most keys then get another partition.",
+            HelpName = "number",
+            CustomParser = parsed => Numbers.Parse(parsed, "--partitions", _partitionBounds),
+        };
+        var command = new Command("set", "Changes settings of a topic, or adds partitions.")
+        {
+            name, settings, partitions,
+        };
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+        {
+            var (changed, count) = (parsed.GetValue(settings) ?? [], parsed.GetValue(partitions));
+            if (changed.Length == 0 && count is null)
+            {
+                throw new CommandException("Name a setting such as retention.ms=86400000, or pass --partitions");
+            }
+
+            var queue = new QueueAccess(client, cancellation);
+            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
+            var change = new ChangeSettings(topic.Name, [.. changed.Select(ChangeOf)]);
+            if (count is { } wanted && wanted != topic.Partitions)
+            {
+                // Partitions cannot be removed again, so the settings are checked before.
+                await queue.ChangeAsync(change with { IsDryRun = true }).ConfigureAwait(false);
+                var regions = await queue.ReadReadyRegionsAsync().ConfigureAwait(false);
+                await queue.ChangeAsync(new AddPartitions(topic.Name, wanted, regions)).ConfigureAwait(false);
+            }
+
+            topic = await queue.ChangeAsync(change).ConfigureAwait(false);
+            return await RegionCommand.SayAsync(parsed, $"The topic {topic.Name} has {Describe(topic)}.")
+                .ConfigureAwait(false);
+        }));
+        return command;
+    }
+
+    private static Command Delete(ConnectionOptions connection)
+    {
+        var name = Name();
+        var command = new Command("delete", "Deletes a topic with its messages and committed offsets.") { name };
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+        {
+            var queue = new QueueAccess(client, cancellation);
+            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
+            await queue.ChangeAsync(new DeleteTopic(topic.Name, topic.Id)).ConfigureAwait(false);
+            return await RegionCommand.SayAsync(parsed, $"Deleted the topic {topic.Name}.").ConfigureAwait(false);
+        }));
+        return command;
+    }
+
+    private static Argument<TopicSetting[]> Settings(string description) => new("SETTING=VALUE")
+    {
+        Description = description,
+        Arity = ArgumentArity.ZeroOrMore,
+        CustomParser = parsed =>
+        {
+            var parts = parsed.Tokens.Select(token => token.Value.Split('=', 2)).ToArray();
+            if (Array.Find(parts, part => part.Length < 2) is [var wrong])
+            {
+                parsed.AddError($"'{wrong}' is not a setting such as retention.ms=86400000.");
+                return [];
+            }
+
+            return [.. parts.Select(part => new TopicSetting(part[0], part[1]))];
+        },
+    };
+
+    private static SettingChange ChangeOf(TopicSetting setting) =>
+        new(setting.Name, setting.Value.Length == 0 ? SettingOperation.Delete : SettingOperation.Set, setting.Value);
+
+    private static string Describe(Topic topic) =>
+        $"{QueueAccess.Number(topic.Partitions)} partition{(topic.Partitions == 1 ? string.Empty : "s")} and "
+        + (topic.Settings.Length == 0 ? "the default settings" : SettingsOf(topic));
+
+    private static string SettingsOf(Topic topic) =>
+        string.Join(' ', topic.Settings.Select(setting => $"{setting.Name}={PlainText.Line(setting.Value)}"));
+}

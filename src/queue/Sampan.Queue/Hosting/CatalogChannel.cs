@@ -1,0 +1,43 @@
+using Sampan.Composition;
+using Sampan.GroupAccess;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Sessions;
+
+namespace Sampan.Queue.Hosting;
+
+/// <summary>
+/// Passes the requests of administrators to the catalog. A command before the first topic makes the cluster create the
+/// catalog and the queue regions, as a request of a Kafka client does.
+/// </summary>
+internal sealed class CatalogChannel(QueueStore queue, StoreHost host) : IGroupChannel
+{
+    private readonly LocalChannel _channel = new(CatalogAccess.Id, host);
+
+    /// <inheritdoc/>
+    public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
+        ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)
+    {
+        if (queue.Catalog.View is { Topics.Count: 0 } view)
+        {
+            // Without such a member, no queue region could have a leader.
+            if (queue.Options.Address is null && view.Members.Count == 0)
+            {
+                throw new RaftException(
+                    RaftErrorCode.InvalidRequest,
+                    RequestOutcome.NotApplied,
+                    "This member has no listen-kafka-address. Set it, or create the first topic through a member that "
+                    + "has one.");
+            }
+
+            await queue.EnsureAsync(cancellation).ConfigureAwait(false);
+            await queue.Regions.Queue.DemandAsync(host, cancellation).ConfigureAwait(false);
+        }
+
+        return await _channel.ProposeAsync(command, term, cancellation).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<ReadResult> ReadAsync(
+        ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation) =>
+        _channel.ReadAsync(query, consistency, cancellation);
+}

@@ -1,0 +1,114 @@
+using System.Text.RegularExpressions;
+using Confluent.Kafka;
+using Sampan.TestSupport;
+
+namespace Sampan.Cli.Tests.Queue;
+
+/// <summary>Purpose: administrators see and change topics, consumer groups and queue regions.</summary>
+public sealed partial class QueueCommandTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-queue-").FullName;
+    private readonly string _kafka = $"127.0.0.1:{Ports.Take(1)[0]}";
+    private string _endpoint = string.Empty;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Topics_are_created_changed_and_deleted()
+    {
+        await using var store = await RunningStore.StartAsync(_folder, ("listen-kafka-address", _kafka));
+        _endpoint = store.Endpoint;
+        Assert.Equal("There are no topics.", await RunAsync("topics"));
+        Assert.Equal("There are no consumer groups.", await RunAsync("consumers"));
+        Assert.Contains("no setting color", await FailAsync("topics create orders color=red"));
+        Assert.Contains("never used", await RunAsync("region list"));
+
+        Assert.Equal(
+            "Created the topic orders with 2 partitions and retention.ms=1000.",
+            await RunAsync("topics create orders retention.ms=1000 --partitions 2"));
+        Assert.Contains("already exists", await FailAsync("topics create orders"));
+        Assert.Contains("retention.ms", await FailAsync("topics set orders retention.ms=soon --partitions 9"));
+        Assert.Contains("can only rise", await FailAsync("topics set orders --partitions 1"));
+        Assert.Contains("orders 2 0 0 B retention.ms=1000", await RunAsync("topics list"));
+        Assert.Equal(
+            "The topic orders has 5 partitions and the default settings.",
+            await RunAsync("topics set orders retention.ms= --partitions 5"));
+        Assert.Equal("Deleted the topic orders.", await RunAsync("topics delete orders"));
+        Assert.Contains("There is no topic orders.", await FailAsync("topics delete orders"));
+
+        // The queue has created no region of keys. The first key does.
+        var regions = await RunAsync("region list");
+        Assert.Contains("q4 (messages) 0 B single single", regions);
+        Assert.DoesNotContain("(first)", regions);
+        Assert.Contains("q1 change its members to single", await RunAsync("region history q1"));
+        Assert.Contains("belongs to the message queue", await FailAsync("region split q1"));
+        Assert.Contains("There is no region q5.", await FailAsync("region lead q5 --to single"));
+        Assert.Contains("region q1 has 1 copies", await FailAsync("member drain single"));
+        Assert.Contains("still has 4 regions", await FailAsync("member remove single"));
+        await RunAsync("kv put a b");
+        Assert.Equal("b", await RunAsync("kv get a"));
+    }
+
+    [Fact]
+    public async Task Lag_is_shown_and_offsets_are_reset()
+    {
+        await using var store = await RunningStore.StartAsync(_folder, ("listen-kafka-address", _kafka));
+        _endpoint = store.Endpoint;
+        await RunAsync("topics create orders --partitions 2");
+        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = _kafka }).Build();
+        foreach (var (partition, value) in ((int, string)[])[(0, "a"), (0, "b"), (0, "c"), (1, "d")])
+        {
+            await producer.ProduceAsync(new TopicPartition("orders", partition), new() { Value = value });
+        }
+
+        Assert.Contains("orders 2 4 ", await RunAsync("topics"));
+        Assert.Contains("or an offset from 0 to 1", await FailAsync("consumers reset packing orders --to 2"));
+        Assert.Contains("must be 0 to 1", await FailAsync("consumers reset packing orders --to 0 --partition 2"));
+        Assert.Contains("There is no consumer group packing.", await FailAsync("consumers lag packing"));
+        Assert.Equal(
+            "Reset packing. Its lag in partition 0 of orders is 1.",
+            await RunAsync("consumers reset packing orders --to 2 --partition 0"));
+        Assert.Contains("packing 0 orders 2", await RunAsync("consumers"));
+        Assert.Contains("orders 0 0 2 3 1 orders 1 0 none 1 1", await RunAsync("consumers lag packing"));
+
+        var config = new ConsumerConfig { BootstrapServers = _kafka, GroupId = "packing", EnableAutoCommit = false };
+        using (var consumer = new ConsumerBuilder<Null, string>(config).Build())
+        {
+            consumer.Subscribe("orders");
+            Assert.Equal("c", consumer.Consume().Message.Value);
+            Assert.Contains("the group has members", await FailAsync("consumers reset packing orders --to latest"));
+            consumer.Close();
+        }
+
+        Assert.EndsWith("orders is 4.", await RunAsync("consumers reset shipping orders --to earliest"));
+        Assert.EndsWith("orders is 0.", await RunAsync("consumers reset shipping orders --to latest"));
+    }
+
+    [Fact]
+    public async Task First_topic_needs_a_member_with_an_address()
+    {
+        await using var store = await RunningStore.StartAsync(_folder);
+        _endpoint = store.Endpoint;
+        Assert.Contains("has no listen-kafka-address", await FailAsync("topics create orders"));
+        Assert.Contains("Name a setting", await FailAsync("topics set orders"));
+        Assert.Contains("'soon' is not a setting", await FailAsync("topics set orders soon"));
+    }
+
+    // Tables become their words.
+    [GeneratedRegex(@"[\s\u2500-\u257f|]+", RegexOptions.None, matchTimeoutMilliseconds: 60_000)]
+    private static partial Regex Borders { get; }
+
+    private async Task<string> RunAsync(string line)
+    {
+        var run = await CommandRun.OfAsync([.. line.Split(' '), "--endpoints", _endpoint]);
+        Assert.Equal((0, string.Empty), (run.Code, run.Error));
+        return Borders.Replace(run.Output, " ").Trim();
+    }
+
+    private async Task<string> FailAsync(string line)
+    {
+        var run = await CommandRun.OfAsync([.. line.Split(' '), "--endpoints", _endpoint]);
+        Assert.Equal(1, run.Code);
+        return run.Error;
+    }
+}
