@@ -1,5 +1,7 @@
 using Sampan.Base;
+using Sampan.Simulation.Consumers;
 using Sampan.Simulation.Faults;
+using Sampan.Simulation.Messages;
 using Sampan.Simulation.Regions;
 using Sampan.Simulation.Workloads;
 
@@ -18,6 +20,7 @@ public sealed class ClusterSimulation
     private readonly RegisterClients _clients;
     private readonly LeaseHolders? _holders;
     private readonly RegionWorkload? _regions;
+    private readonly IFinishingClients? _queue;
     private readonly FaultPlan _faults;
 
     private ClusterSimulation(SimulationOptions options)
@@ -34,6 +37,11 @@ public sealed class ClusterSimulation
             : null;
         _regions = _world.Regions is { } stores
             ? new RegionWorkload(_world, stores, _clients, new Prng(options.Seed + 0x4E7))
+            : null;
+        _queue = _world.Queue is { } queue
+            ? new QueueWorkload(_world, queue, _clients, new Prng(options.Seed + 0x4E9))
+            : options.Machine is null && _world.Shape.Workload == SimulatedWorkload.ConsumerGroups
+            ? new ConsumerWorkload(_world, _clients, new Prng(options.Seed + 0x4E9))
             : null;
         _world.StoreStarted = store =>
         {
@@ -85,6 +93,7 @@ public sealed class ClusterSimulation
         _clients.Start(_world.Shape.Clients);
         _holders?.Start();
         _regions?.Start();
+        _queue?.Start();
         if (_options.HasFaults)
         {
             _faults.Start();
@@ -105,8 +114,10 @@ public sealed class ClusterSimulation
         _clients.Stop();
         _holders?.Stop();
         _regions?.Stop();
+        _queue?.Stop();
         SitOutPauses();
-        new Recovery(_world, _clients, _holders, _regions).Run();
+        new Recovery(_world, _clients, _holders, _regions, _queue).Run();
+        _queue?.Check();
         var isJudged = _clients.Check() & _regions?.Check() != false;
         return new SimulationReport
         {
@@ -119,6 +130,7 @@ public sealed class ClusterSimulation
             Reads = _clients.Reads,
             Failures = _clients.Failures,
             Moves = _world.Regions?.Checker.Moves ?? 0,
+            QueueSuccesses = _queue?.Successes ?? 0,
             Crashes = _world.Crashes,
             IsJudged = isJudged,
             Faults = _world.FaultCounts.Counts,

@@ -38,6 +38,9 @@ public sealed record MachineUnderTest
     /// <summary>Deletes the data of a replica that was removed; null if it has none on the disk.</summary>
     internal Action<StoreId, GroupId>? DeleteReplica { get; init; }
 
+    /// <summary>Returns the attached files of a store's snapshots; null if they have none.</summary>
+    internal Func<StoreId, IAttachedFiles>? AttachedOf { get; init; }
+
     /// <summary>
     /// Whether the commands are typed ones (<see cref="Sessions.RequestFormat"/>). Callers with sessions then set their
     /// positions and repeat them.

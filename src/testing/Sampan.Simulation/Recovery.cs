@@ -21,14 +21,21 @@ internal sealed class Recovery
     private readonly RegisterClients _clients;
     private readonly LeaseHolders? _holders;
     private readonly RegionWorkload? _regions;
+    private readonly IFinishingClients? _queue;
     private readonly TimeSpan _timeLimit;
     private readonly SortedDictionary<GroupId, ulong> _committed = [];
     private Instant _end;
     private long _backlog;
 
     /// <summary>Creates the checks.</summary>
-    public Recovery(SimulationWorld world, RegisterClients clients, LeaseHolders? holders, RegionWorkload? regions)
+    public Recovery(
+        SimulationWorld world,
+        RegisterClients clients,
+        LeaseHolders? holders,
+        RegionWorkload? regions,
+        IFinishingClients? queue)
     {
+        _queue = queue;
         _regions = regions;
         _holders = holders;
         _world = world;
@@ -54,15 +61,12 @@ internal sealed class Recovery
 
         if (_regions is not null)
         {
-            foreach (var group in _world.Groups.Keys)
-            {
-                _committed[group] = StatusesOf(group).Select(status => status.CommitIndex).Append(0UL).Max();
-            }
+            AwaitClients(_regions.HaveAllEnded, _regions.Describe);
+        }
 
-            _backlog = CountBacklog();
-            BeginWait(times: 3);
-            Await(_regions.HaveAllEnded, _regions.Describe);
-            BeginWait();
+        if (_queue is not null)
+        {
+            AwaitClients(_queue.HaveAllEnded, _queue.Describe);
         }
 
         Await(AreAnswered, DescribeOpen);
@@ -91,6 +95,19 @@ internal sealed class Recovery
         BeginWait();
         Await(AreAnswered, DescribeOpen);
         Await(AreEqual, () => "replicas are not equal");
+    }
+
+    private void AwaitClients(Func<bool> haveAllEnded, Func<string> complaint)
+    {
+        foreach (var group in _world.Groups.Keys)
+        {
+            _committed[group] = StatusesOf(group).Select(status => status.CommitIndex).Append(0UL).Max();
+        }
+
+        _backlog = CountBacklog();
+        BeginWait(times: 3);
+        Await(haveAllEnded, complaint);
+        BeginWait();
     }
 
     /// <summary>
@@ -140,7 +157,7 @@ internal sealed class Recovery
     private bool MaybeWaitForBacklog()
     {
         var before = _backlog;
-        _backlog = _regions is null ? 0 : CountBacklog();
+        _backlog = CountBacklog();
         if (_backlog < before)
         {
             BeginWait();

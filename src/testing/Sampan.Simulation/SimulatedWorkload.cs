@@ -30,4 +30,14 @@ public enum SimulatedWorkload
     /// The registers beside regions of a key-value store, whose clients write while its keys move between the groups.
     /// </summary>
     Regions = 5,
+
+    /// <summary>
+    /// The registers beside regions of the message queue, with producers that retry, consumers, and retention.
+    /// </summary>
+    Queue = 6,
+
+    /// <summary>
+    /// The registers beside the catalog of the message queue, whose leaders coordinate a changing consumer group.
+    /// </summary>
+    ConsumerGroups = 7,
 }

@@ -38,6 +38,9 @@ public sealed record SimulationReport
     /// <summary>Chunks that moved to another region.</summary>
     public int Moves { get; init; }
 
+    /// <summary>Acknowledged batches of idempotent producers, or generations of the consumer group.</summary>
+    internal int QueueSuccesses { get; init; }
+
     /// <summary>Crashes of stores.</summary>
     public required int Crashes { get; init; }
 }

@@ -1,8 +1,11 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
 using Sampan.Simulation.Checks;
+using Sampan.Simulation.Consumers;
 using Sampan.Simulation.Faults;
+using Sampan.Simulation.Messages;
 using Sampan.Simulation.Network;
 using Sampan.Simulation.Regions;
 using Sampan.Simulation.Stores;
@@ -52,10 +55,14 @@ internal sealed class SimulationWorld
         Regions = options.Machine is null && Shape.Workload == SimulatedWorkload.Regions
             ? new RegionStores(this, new Prng(options.Seed + 0x4E6))
             : null;
-        Machine = options.Machine ?? Regions?.NewMachine() ?? Shape.Workload switch
+        Queue = options.Machine is null && Shape.Workload == SimulatedWorkload.Queue
+            ? new QueueStores(this, new Prng(options.Seed + 0x4E8))
+            : null;
+        Machine = options.Machine ?? Regions?.NewMachine() ?? Queue?.NewMachine() ?? Shape.Workload switch
         {
             SimulatedWorkload.Commands => Ledger.NewMachine(Shape.SessionLifetime),
             SimulatedWorkload.Leases or SimulatedWorkload.Sagas => LeaseHolders.NewMachine(this),
+            SimulatedWorkload.ConsumerGroups => SimulatedCatalog.NewMachine(this, CatalogCommands.CreateSet()),
             _ => null,
         };
 
@@ -91,6 +98,9 @@ internal sealed class SimulationWorld
 
     /// <summary>The regions of a key-value store; null if there are none.</summary>
     public RegionStores? Regions { get; }
+
+    /// <summary>The regions of the message queue; null if there are none.</summary>
+    public QueueStores? Queue { get; }
 
     /// <summary>Simulated time and scheduled events.</summary>
     public SimulatedTimeline Timeline { get; }

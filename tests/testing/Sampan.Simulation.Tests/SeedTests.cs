@@ -77,6 +77,31 @@ public sealed class SeedTests
         Assert.True(total.Moves >= RegionSeedsMax, $"only {total.Moves} chunks moved");
     }
 
+    [Theory]
+    [Trait("Level", "Slow")]
+    [InlineData(SimulatedWorkload.Queue)]
+    [InlineData(SimulatedWorkload.ConsumerGroups)]
+    public void The_message_queue_keeps_every_promise(SimulatedWorkload workload) =>
+        RunAll(RegionSeedsMax, seed => new SimulationOptions { Seed = seed, Events = 10_000, Workload = workload });
+
+    [Theory]
+    [InlineData(SimulatedWorkload.Queue, 50)]
+    [InlineData(SimulatedWorkload.ConsumerGroups, 3)]
+    public void Without_faults_the_clients_of_the_message_queue_succeed(SimulatedWorkload workload, int least)
+    {
+        var options = new SimulationOptions
+        {
+            Seed = 3,
+            Stores = 3,
+            Voters = 3,
+            Clients = 1,
+            HasFaults = false,
+            Events = 20_000,
+            Workload = workload,
+        };
+        Assert.InRange(Run(options).QueueSuccesses, least, int.MaxValue);
+    }
+
     /// <summary>Learners that are far behind, an unreadable snapshot and a late move are no violations.</summary>
     [Theory]
     [Trait("Level", "Slow")]
@@ -118,6 +143,8 @@ public sealed class SeedTests
     [InlineData(27, SimulatedWorkload.Leases)]
     [InlineData(13, SimulatedWorkload.Sagas)]
     [InlineData(9, SimulatedWorkload.Regions)]
+    [InlineData(11, SimulatedWorkload.Queue)]
+    [InlineData(12, SimulatedWorkload.ConsumerGroups)]
     public void A_seed_twice_is_the_same_history(int seed, SimulatedWorkload? workload)
     {
         var options = new SimulationOptions { Seed = (ulong)seed, Workload = workload };

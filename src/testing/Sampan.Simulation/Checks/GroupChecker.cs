@@ -35,6 +35,7 @@ internal sealed class GroupChecker
         _reads = new ReadChecker(History, hasLeases);
         Applies = new ApplyChecker(History);
         Machines = new MachineChecker(History);
+        Generations = new GenerationChecker(History);
         Revisions = new RevisionChecker(History, prng);
     }
 
@@ -49,6 +50,9 @@ internal sealed class GroupChecker
 
     /// <summary>Checks a user's state machine.</summary>
     public MachineChecker Machines { get; }
+
+    /// <summary>Checks the consumer group, if the state machine is the catalog of the queue.</summary>
+    public GenerationChecker Generations { get; }
 
     /// <summary>
     /// A batch with writes of a replica is about to be made durable: one write, or several in their order.

@@ -48,7 +48,7 @@ internal sealed class SimulatedStore
     public string? Refusal { get; private set; }
 
     /// <summary>Whether its disk was damaged: it may be refused, or fail, at any time.</summary>
-    public bool IsDamaged { get; private set; }
+    public bool IsDamaged { get; set; }
 
     /// <summary>Its groups; null while it is down or starts.</summary>
     public IGroupDirectory? Groups => _processRun?.Groups;
@@ -61,6 +61,9 @@ internal sealed class SimulatedStore
 
     /// <summary>The data of durable state machines on its disk.</summary>
     public MachineDisk MachineDisk { get; private set; } = new();
+
+    /// <summary>Its disk. Each process run has another object.</summary>
+    public SimulatedFileSystem Files => _files;
 
     /// <summary>The model of its log.</summary>
     public StoreImage Image => _image;
@@ -275,6 +278,25 @@ internal sealed class SimulatedStore
                 Crash(losesPower: false);
             }
         });
+    }
+
+    /// <summary>
+    /// A state machine asks the store to stop. The verdict is a separate event, because the engine catches exceptions
+    /// of state machines.
+    /// </summary>
+    public void PartFailed(string part, Exception cause)
+    {
+        if (_processRun is { } processRun)
+        {
+            var mayFail = MayFail(cause);
+            _world.PlanAfter(TimeSpan.Zero, () =>
+            {
+                if (!mayFail || _processRun == processRun)
+                {
+                    WorkerFailed(processRun, part, cause);
+                }
+            });
+        }
     }
 
     private bool MayFail(Exception cause) => cause switch

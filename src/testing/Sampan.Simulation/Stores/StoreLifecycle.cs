@@ -76,7 +76,7 @@ internal sealed class StoreLifecycle : IWorkerAlarm
         {
             GroupWorkers = prng.Chance(1, 8) ? 2 : 1,
             ApplyWorkers = (int)(owner.Id.Value % 2) + 1,
-            DiskApplyWorkers = world.Shape.HasDurableMachines ? 2 : 0,
+            DiskApplyWorkers = world.Shape.HasDurableMachines || world.Queue is not null ? 2 : 0,
             IsFused = prng.Chance(1, 2),
         };
         _prng = prng.Fork();
@@ -240,7 +240,7 @@ internal sealed class StoreLifecycle : IWorkerAlarm
             throw contradiction;
         }
 
-        if (!failure.Contains("was removed", StringComparison.Ordinal)
+        if (!failure.Contains("was removed", StringComparison.Ordinal) && _world.Queue?.IsEnding(_owner) != true
             && !failure.StartsWith("the store has failed", StringComparison.Ordinal))
         {
             throw new SimulationFailedException($"group {group} at store {_owner.Id} stopped: {failure}");
@@ -256,8 +256,9 @@ internal sealed class StoreLifecycle : IWorkerAlarm
         _ => prng.NextBetween(-ppmMax, ppmMax),
     };
 
-    // An entry has all keys that move.
-    private static int CommandBytesOf(SimulationWorld world) => world.Regions is null ? 1024 : 8192;
+    // An entry has all keys that move, two batches of messages, or the members of a consumer group.
+    private static int CommandBytesOf(SimulationWorld world) =>
+        world.Regions is not null ? 8192 : world.Shape.Workload >= SimulatedWorkload.Queue ? 4096 : 1024;
 
     private static StoreOptions DrawOptions(SimulationWorld world, SimulatedStore owner, Prng prng) => new()
     {

@@ -4,6 +4,7 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation.Checks;
+using Sampan.Simulation.Messages;
 using Sampan.Testing.Files;
 
 namespace Sampan.Simulation.Workloads;
@@ -147,6 +148,11 @@ internal sealed class CheckedMachine : ISimulatedMachine
 
     private ulong Digest(ulong index)
     {
+        if (_machine is SimulatedQueueRegion queue)
+        {
+            return queue.Digest;
+        }
+
         var meta = new SnapshotMeta(new LogId(0, index), new ConfigurationEntry(0, Configuration.Empty), timeTicks: 0);
         var hash = 0UL;
         Guard("BeginSnapshot", () => hash = SnapshotDigest.Of(meta, _machine.BeginSnapshot()));
@@ -166,8 +172,8 @@ internal sealed class CheckedMachine : ISimulatedMachine
             _checker.Failed(failure);
             throw;
         }
-        catch (Exception cause) when (call is not nameof(Install)
-            || cause is not (FileSystemException or SimulatedCrashException))
+        catch (Exception cause) when ((_machine as SimulatedQueueRegion)?.Process.IsEnding(cause) != true
+            && (call is not nameof(Install) || cause is not (FileSystemException or SimulatedCrashException)))
         {
             _checker.Threw(_store, LastIndex, call, cause);
         }
@@ -195,8 +201,8 @@ internal sealed class CheckedMachine : ISimulatedMachine
         }
     }
 
-    // The part of the snapshot that the user's machine wrote.
-    private sealed class Source(ISnapshotSource snapshot) : ISnapshotSource
+    /// <summary>The part of a snapshot that the user's machine wrote.</summary>
+    internal sealed class Source(ISnapshotSource snapshot) : ISnapshotSource
     {
         public SnapshotMeta Meta => snapshot.Meta;
 

@@ -1,12 +1,13 @@
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation.Checks;
+using Sampan.Simulation.Messages;
 using Sampan.Simulation.Regions;
 
 namespace Sampan.Simulation.Workloads;
 
 /// <summary>Creates the state machines of one process run of a store.</summary>
-internal sealed class SimulatedMachines : IStateMachineFactory
+internal sealed class SimulatedMachines : IStateMachineFactory, IAttachedFiles
 {
     private readonly StoreId _store;
     private readonly SimulatedWorkload _workload;
@@ -54,6 +55,8 @@ internal sealed class SimulatedMachines : IStateMachineFactory
                 new DurableMachine(machine, () => _saves.DurableIndex(group)),
             CheckedMachine { Tested: SimulatedRegion { ReplacesSnapshots: true } region } =>
                 new DurableMachine(machine, () => region.DurableIndex),
+            CheckedMachine { Tested: SimulatedQueueRegion queue } =>
+                new DurableMachine(machine, () => queue.DurableIndex),
             _ => machine,
         };
     }
@@ -65,4 +68,15 @@ internal sealed class SimulatedMachines : IStateMachineFactory
         _saves?.Save(group, null);
         _tested?.DeleteReplica?.Invoke(_store, group);
     }
+
+    /// <inheritdoc/>
+    public bool HasAttached(GroupId group) => _tested?.AttachedOf is not null;
+
+    /// <inheritdoc/>
+    public IAttachedSource? OpenAttached(GroupId group, ISnapshotSource snapshot) =>
+        _tested?.AttachedOf?.Invoke(_store).OpenAttached(group, new CheckedMachine.Source(snapshot));
+
+    /// <inheritdoc/>
+    public IAttachedSink? ReceiveAttached(GroupId group, ISnapshotSource snapshot) =>
+        _tested?.AttachedOf?.Invoke(_store).ReceiveAttached(group, new CheckedMachine.Source(snapshot));
 }

@@ -198,6 +198,15 @@ public sealed class SimulatedProcess
         }
     }
 
+    /// <summary>Lets the running thread wait until an instant, as for a lock. Has no effect outside of rounds.</summary>
+    public void WaitUntil(Instant at)
+    {
+        if (_running is not null && at > _running.LocalTime)
+        {
+            _running.Spend(at.Since(_running.LocalTime));
+        }
+    }
+
     /// <summary>Pauses the whole process, as if it got no processor time. Its clock continues.</summary>
     public void Pause(TimeSpan duration) => _threads.ForEach(thread => thread.Pause(duration));
 

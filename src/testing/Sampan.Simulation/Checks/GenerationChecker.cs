@@ -1,0 +1,50 @@
+namespace Sampan.Simulation.Checks;
+
+/// <summary>
+/// Checks that a partition has one consumer in each generation of a consumer group, and that no offset of an earlier
+/// generation is stored once a consumer has its partitions in a later one (I-96).
+/// </summary>
+internal sealed class GenerationChecker(GroupHistory history)
+{
+    /// <summary>The number of partitions of the only topic.</summary>
+    public const int Partitions = 4;
+
+    private readonly Dictionary<(int Generation, int Partition), string> _owners = [];
+    private readonly long[] _offsets = new long[Partitions];
+    private int _generation;
+    private long _commits;
+
+    /// <summary>The index of the last command that any replica has applied.</summary>
+    public ulong LastIndex { get; set; }
+
+    /// <summary>Ends the run.</summary>
+    public void Fail(string what) => history.Fail("I-96", what);
+
+    /// <summary>Returns a unique offset that tells in which generation it was committed.</summary>
+    public long NextOffset(int generation) => ((long)generation << 32) + ++_commits;
+
+    /// <summary>A coordinator has told a consumer its partitions.</summary>
+    public void Assigned(int generation, string consumer, ReadOnlySpan<byte> partitions)
+    {
+        _generation = Math.Max(_generation, generation);
+        foreach (var partition in partitions)
+        {
+            _owners.TryAdd((generation, partition), consumer);
+            if (_owners[(generation, partition)] is var owner && !string.Equals(owner, consumer, StringComparison.Ordinal))
+            {
+                Fail($"{owner} and {consumer} both have partition {partition} in generation {generation}");
+            }
+        }
+    }
+
+    /// <summary>A partition has this offset after the command at <see cref="LastIndex"/>.</summary>
+    public void Stored(int partition, long offset)
+    {
+        if (offset != _offsets[partition] && offset >> 32 < _generation)
+        {
+            Fail($"index {LastIndex} stores an offset of generation {offset >> 32} in generation {_generation}");
+        }
+
+        _offsets[partition] = offset;
+    }
+}

@@ -1,0 +1,155 @@
+using System.Buffers;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Format;
+
+namespace Sampan.Simulation.Checks;
+
+/// <summary>
+/// Compares a queue region with a model that executes each command when the first replica has applied it. It judges
+/// results (I-93, I-94), what consumers read (I-95), and the files of replicas (I-89, I-97).
+/// </summary>
+internal sealed class MessageQueueChecker(GroupHistory history)
+{
+    private readonly SortedDictionary<PartitionId, PartitionModel> _partitions = [];
+    private readonly HashSet<long> _dropped = [];
+    private ulong _lastIndex;
+
+    /// <summary>The model of a partition.</summary>
+    public PartitionModel this[PartitionId partition] => _partitions.TryGetValue(partition, out var found)
+        ? found
+        : _partitions[partition] = new PartitionModel();
+
+    /// <summary>Ends the run.</summary>
+    public void Fail(string invariant, string what) => history.Fail(invariant, what);
+
+    /// <summary>A replica has applied a command. <see cref="MachineChecker"/> compares the later ones with it.</summary>
+    public void Applied(Command command, ReadOnlySpan<byte> result)
+    {
+        var index = command.Position.Index;
+        if (index <= _lastIndex)
+        {
+            return;
+        }
+
+        _lastIndex = index;
+        var reader = new FieldReader(command.Payload.Span);
+        var kind = (QueueCommandKind)reader.Byte();
+        for (var i = 0; reader.HasMore; i++)
+        {
+            switch (kind)
+            {
+                case QueueCommandKind.Append:
+                    Appended(
+                        index,
+                        reader.Partition(),
+                        reader.Bytes(reader.Int32()).ToArray(),
+                        QueueCommands.ResultAt(result, i));
+                    break;
+                case QueueCommandKind.Trim:
+                    Trimmed(
+                        index,
+                        new PartitionTrim(reader.Partition(), reader.Int64(), reader.Flag()),
+                        QueueCommands.ResultAt(result, i));
+                    break;
+                default:
+                    Dropped(index, reader.Int64());
+                    break;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Checks that a read from an offset returned the stored batches from there on, and returns the offset after them.
+    /// </summary>
+    public long Read(string invariant, PartitionId partition, long offset, ReadOnlySpan<byte> bytes)
+    {
+        // The first batch can begin before the offset, because a trim can end within it.
+        var next = bytes.IsEmpty ? offset : Math.Min(offset, RecordBatch.BaseOffset(bytes));
+        while (!bytes.IsEmpty)
+        {
+            var stored = this[partition].Find(next) ?? [];
+            if (stored.Length == 0 || !bytes.StartsWith(stored) || next + RecordBatch.Count(stored) <= offset)
+            {
+                Fail(invariant, $"a read of {partition} from {offset} did not return the batch at offset {next}");
+            }
+
+            next += RecordBatch.Count(stored);
+            bytes = bytes[stored.Length..];
+        }
+
+        return next;
+    }
+
+    /// <summary>Checks that a replica has exactly the messages that existed after the entry with this index.</summary>
+    public void CheckAll(string invariant, string replica, QueueMachine machine, ulong index)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        foreach (var (partition, model) in _partitions)
+        {
+            var (offset, end) = model.At(index);
+            var status = machine.GetStatus(partition);
+            if ((status.StartOffset, status.EndOffset) != (offset, end))
+            {
+                Fail(invariant, $"{replica} has {status} at index {index} instead of the offsets {offset} to {end}");
+            }
+
+            var cursor = default(ReadCursor);
+            while (offset < end)
+            {
+                bytes.ResetWrittenCount();
+                var read = machine.ReadBatches(partition, offset, 4096, atLeastOne: true, ref cursor, bytes);
+                if (read.LengthBytes == 0)
+                {
+                    Fail(invariant, $"{replica} cannot read offset {offset} of {partition}: {read}");
+                }
+
+                offset = Read(invariant, partition, offset, bytes.WrittenSpan);
+            }
+        }
+    }
+
+    private void Appended(ulong index, PartitionId partition, byte[] batch, PartitionResult result)
+    {
+        var model = this[partition];
+        var expected = _dropped.Contains(partition.Topic) ? (QueueOutcome.TopicDropped, -1) : model.Expect(batch);
+        if ((result.Outcome, result.Offset) != expected)
+        {
+            Fail(
+                RecordBatch.ProducerId(batch) < 0 ? "I-93" : "I-94",
+                $"batch {RecordBatch.BaseSequence(batch)} of producer {RecordBatch.ProducerId(batch)} for {partition} "
+                + $"at index {index} got {result} instead of {expected}");
+        }
+
+        if (result.Outcome == QueueOutcome.Done)
+        {
+            model.Append(index, batch);
+        }
+    }
+
+    private void Trimmed(ulong index, PartitionTrim trim, PartitionResult result)
+    {
+        var model = this[trim.Partition];
+        var expected = _dropped.Contains(trim.Partition.Topic) ? QueueOutcome.TopicDropped
+            : trim.Offset > model.EndOffset ? QueueOutcome.OffsetOutOfRange
+            : QueueOutcome.Done;
+        if (expected == QueueOutcome.Done)
+        {
+            model.Trim(index, trim.Offset < 0 ? model.EndOffset : trim.Offset);
+        }
+
+        if (result.Outcome != expected || (expected == QueueOutcome.Done && result.StartOffset != model.StartOffset))
+        {
+            Fail("I-93", $"{trim} at index {index} got {result} instead of {expected} and {model.StartOffset}");
+        }
+    }
+
+    private void Dropped(ulong index, long topic)
+    {
+        _dropped.Add(topic);
+        foreach (var pair in _partitions.Where(pair => pair.Key.Topic == topic))
+        {
+            pair.Value.Drop(index);
+        }
+    }
+}

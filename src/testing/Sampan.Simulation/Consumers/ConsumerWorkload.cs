@@ -1,0 +1,114 @@
+using Sampan.Base;
+using Sampan.Model;
+using Sampan.Queue.Catalog;
+using Sampan.Simulation.Checks;
+using Sampan.Simulation.Stores;
+using Sampan.Simulation.Workloads;
+
+namespace Sampan.Simulation.Consumers;
+
+/// <summary>
+/// A consumer group whose members come and go, while the leaders of the catalog coordinate it. At the end, all members
+/// are in one generation and have all partitions (I-96).
+/// </summary>
+internal sealed class ConsumerWorkload : IFinishingClients
+{
+    /// <summary>More calls could not be answered in the time allowed after the faults.</summary>
+    public const int OpenMax = 30;
+
+    private readonly Prng _prng;
+    private readonly SimulatedMember[] _members;
+    private readonly List<SimulatedCoordinator> _coordinators = [];
+    private ulong _lastTerm;
+    private bool _hasEnded;
+
+    /// <summary>Creates the members.</summary>
+    public ConsumerWorkload(SimulationWorld world, RegisterClients clients, Prng prng)
+    {
+        World = world;
+        Clients = clients;
+        _prng = prng;
+        _members = [new(this, null, prng.Fork()), new(this, null, prng.Fork()), new(this, "static", prng.Fork())];
+    }
+
+    /// <summary>The group of the catalog.</summary>
+    public static GroupId Group => new(1);
+
+    /// <summary>The simulation.</summary>
+    public SimulationWorld World { get; }
+
+    /// <summary>Sends and checks the commands.</summary>
+    public RegisterClients Clients { get; }
+
+    /// <summary>The commands of the catalog.</summary>
+    public CommandSet<CatalogState> Commands { get; } = CatalogCommands.CreateSet();
+
+    /// <summary>The checker.</summary>
+    public GenerationChecker Checker => World.Checkers[Group].Generations;
+
+    /// <summary>Whether members only try to get their partitions.</summary>
+    public bool HasStopped { get; private set; }
+
+    /// <inheritdoc/>
+    public int Successes => _members.Max(member => member.Generation);
+
+    /// <summary>The term in which a store believes that it leads the catalog; 0 if it does not.</summary>
+    public static ulong LeadingTerm(SimulatedStore store) =>
+        store.Groups?.TryGet(Group, out var found) == true && found.Status.IsLeader ? found.Status.Term : 0;
+
+    /// <inheritdoc/>
+    public void Start() => World.PlanAfter(TimeSpan.FromMilliseconds(1 + _prng.NextBelow(10)), () =>
+    {
+        _coordinators.RemoveAll(coordinator => !coordinator.IsActive);
+        foreach (var store in World.Stores.Where(store => LeadingTerm(store) > _lastTerm))
+        {
+            _lastTerm = LeadingTerm(store);
+            _coordinators.Add(new SimulatedCoordinator(this, store, _lastTerm));
+            _coordinators[^1].Start();
+        }
+
+        _coordinators.ForEach(host => host.Call(static (coordinator, now) => coordinator.Tick(now)));
+        _members[_prng.NextBelow(_members.Length)].Act();
+        if (!_hasEnded)
+        {
+            Start();
+        }
+    });
+
+    /// <inheritdoc/>
+    public void Stop() => HasStopped = true;
+
+    /// <inheritdoc/>
+    public bool HaveAllEnded() => _hasEnded |=
+        Array.TrueForAll(_members, one => one.Partitions is not null && one.Generation == _members[0].Generation)
+        && _members.Sum(member => member.Partitions?.Length) == GenerationChecker.Partitions;
+
+    /// <inheritdoc/>
+    public string Describe() => "the consumer group is not stable (I-96): its members are in the generations "
+        + string.Join(", ", _members.Select(member => member.Generation));
+
+    /// <inheritdoc/>
+    public void Check()
+    {
+        // Each answer and each command was checked at once.
+    }
+
+    /// <summary>Returns a coordinator, which may be a former one; null if none is ready.</summary>
+    public SimulatedCoordinator? FindCoordinator() =>
+        _coordinators.FindAll(coordinator => coordinator.IsReady) is { Count: > 0 } ready
+            ? ready[_prng.NextBelow(ready.Count)]
+            : null;
+
+    /// <summary>Draws the time of a message or of a busy thread.</summary>
+    public TimeSpan DrawDelay() =>
+        TimeSpan.FromMicroseconds(_prng.NextBelow(!HasStopped && _prng.Chance(1, 10) ? 150_000 : 1000));
+
+    /// <summary>Delivers a request or an answer later, or loses it.</summary>
+    public void Deliver(Action action)
+    {
+        if (HasStopped || !_prng.Chance(1, 100))
+        {
+            World.PlanAfter(DrawDelay(), action);
+        }
+    }
+}

@@ -1,0 +1,124 @@
+using Sampan.Base;
+using Sampan.Model;
+using Sampan.Queue.Machine;
+using Sampan.Simulation.Stores;
+using Sampan.Simulation.Workloads;
+
+namespace Sampan.Simulation.Messages;
+
+/// <summary>
+/// Producers, consumers and retention of queue regions. At the end, all batches are acknowledged, the consumers have
+/// read them, and each replica has the messages of its index.
+/// </summary>
+internal sealed class QueueWorkload : IFinishingClients
+{
+    // More calls could not be answered in the time allowed after the faults.
+    private const int OpenMax = 40;
+
+    private readonly Prng _prng;
+    private readonly List<SimulatedProducer> _producers = [];
+    private readonly List<SimulatedConsumer> _consumers = [];
+    private bool _hasEnded;
+
+    /// <summary>Creates the clients.</summary>
+    public QueueWorkload(SimulationWorld world, QueueStores stores, RegisterClients clients, Prng prng)
+    {
+        World = world;
+        Stores = stores;
+        Clients = clients;
+        _prng = prng;
+        for (var i = 0; i < 4; i++)
+        {
+            var (group, partition) = (world.AnyGroup(prng), QueueStores.Partitions[i % QueueStores.Partitions.Count]);
+            _producers.Add(new SimulatedProducer(this, group, partition, id: i, prng.Fork()));
+            _consumers.Add(new SimulatedConsumer(this, group, partition, prng.Fork()));
+        }
+    }
+
+    /// <summary>The simulation.</summary>
+    public SimulationWorld World { get; }
+
+    /// <summary>The regions.</summary>
+    public QueueStores Stores { get; }
+
+    /// <summary>Sends and checks all requests.</summary>
+    public RegisterClients Clients { get; }
+
+    /// <summary>Whether clients only finish what they have begun.</summary>
+    public bool HasStopped { get; private set; }
+
+    /// <inheritdoc/>
+    public int Successes { get; set; }
+
+    /// <inheritdoc/>
+    public void Start()
+    {
+        _producers.ForEach(producer => Repeat(producer.Act, millisecondsMax: 30));
+        _consumers.ForEach(consumer => Repeat(consumer.Act, millisecondsMax: 60));
+        Repeat(TrimByRetention, millisecondsMax: 200);
+        Repeat(Stores.MaybeDamage, millisecondsMax: 1000);
+    }
+
+    /// <inheritdoc/>
+    public void Stop() => HasStopped = true;
+
+    /// <inheritdoc/>
+    public bool HaveAllEnded() => _hasEnded |=
+        _producers.TrueForAll(producer => producer.IsDone) && _consumers.TrueForAll(consumer => consumer.IsDone);
+
+    /// <inheritdoc/>
+    public string Describe() => _producers.TrueForAll(producer => producer.IsDone)
+        ? "a consumer has not read all messages (I-95)"
+        : "a batch is not acknowledged (I-94)";
+
+    /// <summary>Reads all messages of every running replica.</summary>
+    public void Check()
+    {
+        foreach (var store in World.Stores)
+        {
+            foreach (var group in World.GroupIds)
+            {
+                if (QueueStores.Find(store, group) is { } region && store.Machines?.Find(group) is { } machine)
+                {
+                    var checker = Stores.CheckerOf(group);
+                    region.Run(
+                        "fetch", () => checker.CheckAll("I-93", $"store {store.Id}", region.Machine, machine.LastIndex));
+                }
+            }
+        }
+    }
+
+    /// <summary>Sends a command through some store; false if that is impossible now.</summary>
+    public bool TrySend(GroupId group, byte[] command, Action<ClientCall> then) =>
+        Clients.Open.Count(call => call.Group == group) < OpenMax
+        && Clients.TrySend(AnyStore(group), group, command, term: null, then);
+
+    /// <summary>Draws a store. Clients mostly know the leader.</summary>
+    public SimulatedStore AnyStore(GroupId group) => _prng.Chance(2, 3) && World.TryGetLeader(group, out var leader)
+        ? leader.Store
+        : World.Stores[_prng.NextBelow(World.Stores.Count)];
+
+    private void Repeat(Action act, int millisecondsMax) => World.PlanAfter(
+        TimeSpan.FromMilliseconds(1 + _prng.NextBelow(millisecondsMax)),
+        () =>
+        {
+            if (!_hasEnded)
+            {
+                act();
+                Repeat(act, millisecondsMax);
+            }
+        });
+
+    private void TrimByRetention()
+    {
+        var group = World.AnyGroup(_prng);
+        var partition = QueueStores.Partitions[_prng.NextBelow(QueueStores.Partitions.Count)];
+        var limits = new RetentionLimits(AgeMilliseconds: _prng.NextBelow(2000), SizeBytes: _prng.NextBelow(20_000));
+        if (!HasStopped && QueueStores.Find(AnyStore(group), group) is { } region
+            && region.Machine.PlanRetention(partition, limits, region.Process.Process.Clock.GetUtcNow().UtcTicks)
+                is { } trim)
+        {
+            TrySend(group, QueueCommands.Trim(trim), static _ => { });
+        }
+    }
+}

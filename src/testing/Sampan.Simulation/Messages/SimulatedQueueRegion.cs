@@ -1,0 +1,127 @@
+using System.Buffers;
+using Sampan.Io;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.State;
+using Sampan.Simulation.Checks;
+
+namespace Sampan.Simulation.Messages;
+
+/// <summary>The state machine of a queue region, which reports to the checker.</summary>
+internal sealed class SimulatedQueueRegion(
+    QueueProcess process, GroupId group, QueueMachine machine, MessageQueueChecker checker) : IDurableStateMachine
+{
+    private QueueCheckpoint? _checkpoint;
+
+    /// <inheritdoc/>
+    public ulong AppliedIndex => machine.AppliedIndex;
+
+    /// <inheritdoc/>
+    public ulong DurableIndex => process.Call(() => machine.DurableIndex);
+
+    /// <summary>Its process.</summary>
+    public QueueProcess Process => process;
+
+    /// <summary>The production code.</summary>
+    public QueueMachine Machine => machine;
+
+    /// <summary>
+    /// A hash of the state after its applied index. Writing a snapshot for it would sync the files, and so hide bugs.
+    /// </summary>
+    public ulong Digest => Fingerprint.Of(QueueState.Join(machine.State.Freeze().Parts).AsSpan(16..^4));
+
+    /// <inheritdoc/>
+    public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)
+    {
+        var copy = commands.ToArray();
+        var applied = process.Call(() => machine.Apply(context, copy));
+        for (var i = 0; i < applied; i++)
+        {
+            checker.Applied(commands[i], context.ResultOf(i).Span);
+        }
+
+        return applied;
+    }
+
+    /// <inheritdoc/>
+    public void Read(ReadContext context, ReadOnlyMemory<byte> query) => machine.Read(context, query);
+
+    /// <inheritdoc/>
+    public ISnapshotWriter BeginSnapshot() => new Writer(process, machine.BeginSnapshot());
+
+    /// <inheritdoc/>
+    public void Install(ISnapshotSource snapshot)
+    {
+        process.MaybeCheckDisk(group, checker, "I-97", copy =>
+        {
+            if (copy.AppliedIndex < snapshot.Meta.Last.Index)
+            {
+                copy.Install(snapshot);
+                checker.CheckAll("I-97", "after a power failure, a receiver", copy, snapshot.Meta.Last.Index);
+            }
+        });
+        process.Call(() => machine.Install(snapshot));
+    }
+
+    /// <summary>Prepares a checkpoint, or writes the prepared one, so that commands are applied in between.</summary>
+    public void StepCheckpoint()
+    {
+        if (_checkpoint is not { } prepared)
+        {
+            _checkpoint = process.Call(machine.PrepareCheckpoint);
+            return;
+        }
+
+        _checkpoint = null;
+        process.Call(prepared.Write);
+        process.MaybeCheckDisk(group, checker, "I-89", copy =>
+        {
+            if (copy.AppliedIndex < machine.DurableIndex)
+            {
+                checker.Fail(
+                    "I-89",
+                    $"index {machine.DurableIndex} counts as durable, but after a power failure the replica would "
+                    + $"start at {copy.AppliedIndex}: {copy.StartProblem ?? "its state is older"}");
+            }
+
+            checker.CheckAll("I-89", "after a power failure, a replica", copy, copy.AppliedIndex);
+        });
+    }
+
+    /// <summary>Reads as a fetch does, and checks the batches. Returns null if the disk fails.</summary>
+    public BatchRead? Fetch(PartitionId partition, long offset, int bytesMax, ref ReadCursor cursor)
+    {
+        var (bytes, used, read) = (new ArrayBufferWriter<byte>(), cursor, (BatchRead?)null);
+        Run("fetch", () => read = machine.ReadBatches(partition, offset, bytesMax, atLeastOne: true, ref used, bytes));
+        cursor = used;
+        if (read is { Outcome: QueueOutcome.Done } done
+            && checker.Read("I-95", partition, offset, bytes.WrittenSpan) != done.NextOffset)
+        {
+            checker.Fail("I-95", $"a read of {partition} from {offset} reports a wrong next offset: {done}");
+        }
+
+        return read;
+    }
+
+    /// <summary>Runs code on a thread of the process. A failure of the disk only ends this code.</summary>
+    public void Run(string thread, Action action) => process.Process.Run(thread, () =>
+    {
+        try
+        {
+            action();
+        }
+        catch (Exception cause) when (cause is FileSystemException
+            || (cause is StorageDamagedException && process.HasFailed))
+        {
+            // A fetch returns an error, which the client retries.
+        }
+    });
+
+    private sealed class Writer(QueueProcess process, ISnapshotWriter writer) : ISnapshotWriter
+    {
+        public bool WriteNext(ISnapshotSink sink) => process.Call(() => writer.WriteNext(sink));
+
+        public void Dispose() => writer.Dispose();
+    }
+}
