@@ -124,6 +124,21 @@ public sealed class AttachedFilesTests
         Assert.Contains("CRC", Assert.Single(_aborts), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_replica_that_starts_with_a_damaged_attached_file_gets_it_again()
+    {
+        Start();
+        CatchUp();
+        _away.Stop();
+        _received.Files.Remove("a");
+        _away.InstallFault = new StorageDamagedException("a is missing");
+        _away.Start();
+        _away.Machines[new GroupId(1)].OnInstall = null;
+        _cluster.RunUntil(() => _away.Commands(1).Count == 100);
+        Assert.Equal(TotalBytes + 1000, _received.ReceivedBytes);
+        Assert.Contains(_away.Remarks, remark => remark.Contains("a is missing", StringComparison.Ordinal));
+    }
+
     private static SnapshotFrame With(SnapshotFrame frame, int file, long offsetBytes, byte[] bytes) => new()
     {
         Kind = frame.Kind,

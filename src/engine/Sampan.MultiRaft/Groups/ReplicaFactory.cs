@@ -57,7 +57,22 @@ internal sealed class ReplicaFactory
         var taken = sound
             .Select(snapshot => new TakenSnapshot(snapshot, _snapshots.HasState(found.Group, snapshot.Last)))
             .ToArray();
-        var recovery = ReplicaRecovery.From(found, taken, CreateMachine(found.Group));
+        var machine = CreateMachine(found.Group);
+        var recovery = ReplicaRecovery.From(found, taken, machine);
+        var (thrown, snapshotBytes) = Install(found.Group, recovery);
+        if (thrown is StorageDamagedException && (_machines as IAttachedFiles)?.HasAttached(found.Group) == true)
+        {
+            // Attached files are missing or damaged, so the snapshots count as if they had no state.
+            warnings.Add($"group {found.Group}: its snapshot cannot be used: {thrown.Message}");
+            recovery = ReplicaRecovery.From(found, [.. sound.Select(meta => new TakenSnapshot(meta, false))], machine);
+            snapshotBytes = 0;
+        }
+        else if (thrown is not null)
+        {
+            var failure = $"the state machine failed to install {recovery.Applied}: {thrown.Message}";
+            recovery = recovery with { Machine = recovery.Machine with { Failure = failure } };
+        }
+
         if (recovery.Warning is { } warning)
         {
             warnings.Add($"group {found.Group}: {warning}");
@@ -65,6 +80,7 @@ internal sealed class ReplicaFactory
 
         var host = Make(found.Group, found.Replica, recovery, mailbox);
         Invariant.Holds(host.Queue is not null);
+        host.Queue.SnapshotBytes = snapshotBytes;
         host.Queue.RecordedSnapshotIndex = sound.Count > 0 ? sound[^1].Last.Index : 0;
         foreach (var snapshot in sound)
         {
@@ -144,24 +160,26 @@ internal sealed class ReplicaFactory
 
     private CreatedMachine CreateMachine(GroupId group) => CreatedMachine.By(_machines, group);
 
+    // Installs the snapshot that the recovery names, if any. Returns the state machine's exception and the size.
+    private (Exception? Thrown, long LengthBytes) Install(GroupId group, ReplicaRecovery recovery)
+    {
+        if (recovery is not { Install: { } installed, Machine.Failure: null })
+        {
+            return (null, 0);
+        }
+
+        using var source = new GuardedSource(_snapshots.Open(group, installed.Last));
+        var thrown = MachineCall.Try(
+            (recovery.Machine.Machine, source), static given => given.Machine.Install(given.source));
+        source.Fault.ThrowIfAny();
+        return (thrown, source.Files.Sum(file => file.LengthBytes));
+    }
+
     private ReplicaHost Make(GroupId group, ReplicaId replica, ReplicaRecovery recovery, GroupMailbox mailbox)
     {
         var state = recovery.State;
         var machine = recovery.Machine;
         var failure = machine.Failure;
-        var snapshotBytes = 0L;
-        if (recovery.Install is { } installed && failure is null)
-        {
-            using var source = new GuardedSource(_snapshots.Open(group, installed.Last));
-            var thrown = MachineCall.Try(
-                (machine.Machine, source), static given => given.Machine.Install(given.source));
-            source.Fault.ThrowIfAny();
-            failure = thrown is null
-                ? null
-                : $"the state machine failed to install {installed.Last}: {thrown.Message}";
-            snapshotBytes = source.Files.Sum(file => file.LengthBytes);
-        }
-
         var options = _store.Options.OfReplica(group, replica, _storedElectionTimeout);
         var host = new ReplicaHost(_store, mailbox, _share, options, state, _prng.Fork());
         host.Queue = new ApplyQueue(
@@ -169,7 +187,6 @@ internal sealed class ReplicaFactory
         {
             // A state machine with its own data does not tell the time. A later one is safe in snapshots (I-10).
             TimeTicks = recovery.Install?.TimeTicks ?? (recovery.Applied.Index > 0 ? state.TimeTicks : 0),
-            SnapshotBytes = snapshotBytes,
             CompleteSnapshotIndex = state.Snapshot?.Last.Index ?? 0,
             IsFailed = failure is not null,
         };
