@@ -117,7 +117,8 @@ Finding Look(Process hunter, Bug bug, int number)
 {
     var first = Read("--base", 1);
     hunter.StandardInput.WriteLine($"{number} {first} {Read("--seeds", 2000)} {Read("--events", 10_000)} "
-        + (bug.Name is "R11" or "R12" or "R13" ? 9 : bug.Name[0] == 'R' ? 5 : bug.Name[0] == 'Y' ? 4 : 0));
+        + (bug.Name is "R11" or "R12" or "R13" ? 9 : bug.Name[0] == 'Q' ? (bug.Name[1] == '2' ? 7 : 6)
+            : bug.Name[0] == 'R' ? 5 : bug.Name[0] == 'Y' ? 4 : 0));
     var answer = hunter.StandardOutput.ReadLine()
         ?? throw new InvalidOperationException($"{bug.Name}: the search process crashed, see above");
     return answer.Length == 0
@@ -307,7 +308,7 @@ internal static class Sources
         {
             private const SimulatedWorkload Placement = (SimulatedWorkload)9;
 
-            // Plain seeds draw neither sagas, which take several times as long, nor regions.
+            // Plain seeds draw neither sagas, which take several times as long, nor regions or the queue.
             private static SimulatedWorkload? _workload;
 
             public static int Run()
