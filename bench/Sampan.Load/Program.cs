@@ -3,6 +3,7 @@ using System.Globalization;
 using Sampan.Load;
 using Sampan.Load.Churn;
 using Sampan.Load.Kit;
+using Sampan.Load.Queues;
 using Sampan.Load.Regions;
 using Sampan.Load.Replicas;
 using Sampan.Load.Scheduling;
@@ -121,6 +122,7 @@ root.Add(Jobs.Command(runs, seconds));
 root.Add(JobFaults.Command());
 root.Add(KitCommand.Command());
 root.Add(RegionsCommand.Command(runs, seconds));
+root.Add(QueueCommand.Command(runs, seconds));
 root.Add(ShardsCommand.Command());
 root.Add(LockFaults.Command());
 root.SetAction(async (parsed, cancellation) =>
