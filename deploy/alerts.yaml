@@ -80,14 +80,14 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A region of the key-value store, or its placement group, has no majority"
+          summary: "A region of keys or messages, or the placement group, has no majority"
           description: "Start the members that are down. `sampan region list` names them."
       - alert: SampanRegionWarnings
         expr: max by (job) (sampan_regions_warnings) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The key-value store has {{ $value }} warnings that need an administrator"
+          summary: "The regions have {{ $value }} warnings that need an administrator"
           description: "`sampan region list` shows them."
       - alert: SampanRegionRequestsFail
         expr: |
@@ -104,7 +104,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Only {{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} is free"
-          description: "Below 5 %, the key-value store only accepts deletions. Free space on the disk, or delete keys."
+          description: "Below 5 %, the key-value store only accepts deletions, and the queue refuses messages. Free space on the disk, or delete keys or topics."
       - alert: SampanCertificateExpires
         expr: sampan_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
@@ -176,3 +176,43 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects the newest release of its configuration"
           description: "A value is invalid, or a secret cannot be decrypted. `sampan config status` says which."
+  # For the job "sampan". The members export these metrics after the first use of the message queue.
+  - name: sampan-queue
+    rules:
+      - alert: SampanQueueNoCatalog
+        expr: max by (job) (sampan_queue_catalog_has_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The catalog of the message queue has no leader, so consumer groups do not work"
+          description: "Start the members that are down. If all run, read their logs."
+      - alert: SampanQueueRequestsFail
+        expr: |
+          sum by (job, instance, request) (rate(sampan_queue_request_failures_total{
+              error=~"RequestTimedOut|NotEnoughReplicas|KafkaStorageError|LeaderNotAvailable|NotLeaderOrFollower|CoordinatorNotAvailable|ConnectionClosed"}[5m]))
+            / sum by (job, instance, request) (rate(sampan_queue_requests_total[5m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the {{ $labels.request }} requests at {{ $labels.instance }} fail"
+          description: "The label error of sampan_queue_request_failures_total says why."
+      - alert: SampanConsumersStopped
+        expr: |
+          sum by (job, group, topic) (sampan_queue_consumer_lag) > 0
+            and sum by (job, group, topic) (sampan_queue_consumer_offset)
+              == sum by (job, group, topic) (sampan_queue_consumer_offset offset 5m)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.group }} has stopped reading {{ $labels.topic }}, where {{ $value }} messages wait"
+          description: "Start its consumers, or read their logs. `sampan consumers` shows how many run."
+      - alert: SampanConsumersFallBehind
+        expr: |
+          sum by (job, group, topic) (sampan_queue_consumer_lag) > 1000
+            and sum by (job, group, topic) (sampan_queue_consumer_lag)
+              > sum by (job, group, topic) (sampan_queue_consumer_lag offset 5m)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The lag of {{ $labels.group }} in {{ $labels.topic }} has grown to {{ $value }} messages"
+          description: "Add consumers, or make them faster. `sampan consumers lag GROUP` shows each partition."

@@ -136,3 +136,35 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="SampanConfigRejected",instance="a"}', value: 1}
+  - name: only faults of the queue and of its consumers have alerts
+    interval: 1m
+    input_series:
+      - {series: 'sampan_queue_catalog_has_leader{job="good",instance="a"}', values: "1x30"}
+      - {series: 'sampan_queue_catalog_has_leader{job="good",instance="b"}', values: "0x30"}
+      - {series: 'sampan_queue_catalog_has_leader{job="bad",instance="c"}', values: "0x30"}
+      - {series: 'sampan_queue_requests_total{job="good",request="Produce"}', values: "0+100x30"}
+      - {series: 'sampan_queue_request_failures_total{job="good",request="Produce",error="RequestTimedOut"}', values: "0+1x30"}
+      - {series: 'sampan_queue_request_failures_total{job="good",request="Produce",error="MessageTooLarge"}', values: "0+50x30"}
+      - {series: 'sampan_queue_requests_total{job="bad",request="Produce"}', values: "0+100x30"}
+      - {series: 'sampan_queue_requests_total{job="bad",request="Fetch"}', values: "0+9000x30"}
+      - {series: 'sampan_queue_request_failures_total{job="bad",request="Produce",error="KafkaStorageError"}', values: "0+10x30"}
+      - {series: 'sampan_queue_consumer_lag{job="good",instance="a",group="idle",topic="t"}', values: "0x30"}
+      - {series: 'sampan_queue_consumer_offset{job="good",instance="a",group="idle",topic="t"}', values: "7x30"}
+      - {series: 'sampan_queue_consumer_lag{job="good",instance="a",group="busy",topic="t"}', values: "5000x30"}
+      - {series: 'sampan_queue_consumer_offset{job="good",instance="a",group="busy",topic="t"}', values: "0+9000x30"}
+      - {series: 'sampan_queue_consumer_lag{job="good",instance="b",group="busy",topic="t"}', values: "1x30"}
+      - {series: 'sampan_queue_consumer_offset{job="good",instance="b",group="busy",topic="t"}', values: "7x30"}
+      - {series: 'sampan_queue_consumer_lag{job="good",instance="a",group="catching-up",topic="t"}', values: "90000-100x30"}
+      - {series: 'sampan_queue_consumer_offset{job="good",instance="a",group="catching-up",topic="t"}', values: "0+900x30"}
+      - {series: 'sampan_queue_consumer_lag{job="bad",instance="c",group="stopped",topic="t"}', values: "3x30"}
+      - {series: 'sampan_queue_consumer_offset{job="bad",instance="c",group="stopped",topic="t"}', values: "7x30"}
+      - {series: 'sampan_queue_consumer_lag{job="bad",instance="c",group="slow",topic="t"}', values: "0+500x30"}
+      - {series: 'sampan_queue_consumer_offset{job="bad",instance="c",group="slow",topic="t"}', values: "0+10x30"}
+    promql_expr_test:
+      - expr: 'count by (alertname, job, group) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="SampanQueueNoCatalog",job="bad"}', value: 1}
+          - {labels: '{alertname="SampanQueueRequestsFail",job="bad"}', value: 1}
+          - {labels: '{alertname="SampanConsumersStopped",job="bad",group="stopped"}', value: 1}
+          - {labels: '{alertname="SampanConsumersFallBehind",job="bad",group="slow"}', value: 1}

@@ -122,7 +122,7 @@ internal static class ConsumersCommand
 
     // Without an offset, all messages count. Otherwise a consumer that hangs at its first message would have no lag.
     private static long LagOf(CommittedOffset? committed, PartitionStatus status) =>
-        status.EndOffset - Math.Clamp(committed?.Offset ?? 0, status.StartOffset, status.EndOffset);
+        status.CountFrom(committed?.Offset ?? 0);
 
     private static Command Reset(ConnectionOptions connection)
     {

@@ -7,4 +7,8 @@ namespace Sampan.Queue.Machine;
 /// <param name="SizeBytes">The size of its files.</param>
 /// <param name="MaxTimestamp">The highest timestamp in its files, as the producers have set it; -1 for none.</param>
 internal readonly record struct PartitionStatus(
-    PartitionId Partition, long StartOffset, long EndOffset, long SizeBytes, long MaxTimestamp);
+    PartitionId Partition, long StartOffset, long EndOffset, long SizeBytes, long MaxTimestamp)
+{
+    /// <summary>Counts the stored messages from an offset on: the lag of a consumer that continues there.</summary>
+    public long CountFrom(long offset) => EndOffset - Math.Clamp(offset, StartOffset, EndOffset);
+}

@@ -357,6 +357,8 @@ public sealed class StoreServer : IAsyncDisposable
             Peers = _host.Transport,
             Regions = regions,
             KeyValues = keyValues,
+            Kafka = _kafka?.Metrics,
+            Queue = new QueueMetrics(_queue),
             Store = _host.Store,
             RoundTrips = _roundTrips,
             DataSyncs = _dataSyncs,

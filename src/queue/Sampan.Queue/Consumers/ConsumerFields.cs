@@ -36,7 +36,8 @@ internal static class ConsumerFields
     }
 
     /// <summary>Writes an error code.</summary>
-    public static void WriteError(this KafkaWriter response, ConsumerError error) => response.WriteInt16((short)error);
+    public static void WriteError(this KafkaWriter response, ConsumerError error) =>
+        response.WriteError((KafkaError)error);
 
     /// <summary>Returns why the caller may not change a consumer group on this member, or no error.</summary>
     public static ConsumerError CheckUse(this KafkaCall call, string group, CoordinatorTerm? coordinator) =>

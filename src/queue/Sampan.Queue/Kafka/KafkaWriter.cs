@@ -23,6 +23,9 @@ internal sealed class KafkaWriter(bool isFlexible)
     /// <summary>The number of bytes that were written.</summary>
     public int Length => _fields.WrittenCount + _inserted.Sum(part => part.Bytes.Length);
 
+    /// <summary>The first error that was written, for the metrics.</summary>
+    public KafkaError FirstError { get; private set; }
+
     /// <summary>Writes a <c>bool</c>.</summary>
     public void WriteBool(bool value) => Next(1)[0] = value ? (byte)1 : (byte)0;
 
@@ -42,7 +45,11 @@ internal sealed class KafkaWriter(bool isFlexible)
     public void WriteUuid(UInt128 value) => BinaryPrimitives.WriteUInt128BigEndian(Next(16), value);
 
     /// <summary>Writes an error code.</summary>
-    public void WriteError(KafkaError error) => WriteInt16((short)error);
+    public void WriteError(KafkaError error)
+    {
+        FirstError = FirstError == KafkaError.None ? error : FirstError;
+        WriteInt16((short)error);
+    }
 
     /// <summary>Writes the field <c>ThrottleTimeMs</c>. It is always 0, because there are no quotas.</summary>
     public void WriteThrottleTime() => WriteInt32(0);

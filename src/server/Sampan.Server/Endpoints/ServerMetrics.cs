@@ -14,6 +14,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Protocol.Etcd;
+using Sampan.Server.Queue;
 using Sampan.Server.Stores;
 using Sampan.Store;
 using Sampan.Transport;
@@ -105,6 +106,12 @@ internal sealed class ServerMetrics
     /// <summary>The requests of the key-value store. If null, they are left out.</summary>
     public KeyValues.KeyValueMetrics? KeyValues { get; init; }
 
+    /// <summary>The requests of Kafka clients. If null, they are left out.</summary>
+    public KafkaMetrics? Kafka { get; init; }
+
+    /// <summary>The topics and consumer groups. If null, they are left out.</summary>
+    public QueueMetrics? Queue { get; init; }
+
     /// <summary>Writes all metrics with their current values.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
     {
@@ -119,6 +126,12 @@ internal sealed class ServerMetrics
         AddStore(text);
         AddRegions(text);
         KeyValues?.Write(text);
+        Kafka?.Write(text);
+        if (Queue is not null)
+        {
+            await Queue.WriteAsync(text, cancellation).ConfigureAwait(false);
+        }
+
         AddPeers(text);
         AddCertificates(text);
         AddLeases(text);

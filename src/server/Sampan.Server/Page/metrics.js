@@ -7,15 +7,22 @@ export const total = (items, valueOf) => items.reduce((sum, one) => sum + valueO
 function parseMetrics(text) {
   const samples = [];
   for (const line of text.split('\n')) {
-    const match = /^([a-z_]+)(?:\{(.*)\})? (\S+)$/i.exec(line);
+    const match = /^([a-z_]+)(?:\{(.*)\})? (\S+)$/is.exec(line);
     if (match) {
-      const labels = Object.fromEntries([...(match[2] ?? '').matchAll(/(\w+)="([^"]*)"/g)].map(one => one.slice(1)));
+      const labels = Object.fromEntries([...(match[2] ?? '').matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)]
+        .map(([, name, value]) => [name, value.replace(/\\(.)/g, '$1')]));
       samples.push({ name: match[1], labels, value: parseNumber(match[3]) });
     }
   }
 
   return samples;
 }
+
+// The errors of the alert SampanQueueRequestsFail.
+const queueErrors = [
+  'RequestTimedOut', 'NotEnoughReplicas', 'KafkaStorageError', 'LeaderNotAvailable', 'NotLeaderOrFollower',
+  'CoordinatorNotAvailable', 'ConnectionClosed',
+];
 
 const isOfKeys = labels => labels.grpc_service === 'etcdserverpb.KV';
 
@@ -58,6 +65,15 @@ export function digest(text) {
     regions: value('sampan_regions'),
     regionWarnings: value('sampan_regions_warnings'),
     unavailableRegions: value('sampan_regions_unavailable'),
+    hasQueue: all('sampan_queue_catalog_has_leader').length > 0,
+    hasCatalog: value('sampan_queue_catalog_has_leader') === 1,
+    topicBytes: all('sampan_queue_topic_bytes'),
+    topicMessages: all('sampan_queue_topic_messages'),
+    lags: all('sampan_queue_consumer_lag'),
+    queueRequests: total(all('sampan_queue_requests_total'), one => one.value),
+    queueFailures: total(
+      all('sampan_queue_request_failures_total').filter(one => queueErrors.includes(one.labels.error)),
+      one => one.value),
     watchers: value('etcd_debugging_mvcc_watcher_total'),
     slowWatchers: value('etcd_debugging_mvcc_slow_watcher_total'),
     memory: value('process_resident_memory_bytes'),

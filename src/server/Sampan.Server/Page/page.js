@@ -7,6 +7,7 @@ import { pollAlarms } from './alarms.js';
 import './keys.js';
 import './leases.js';
 import './services.js';
+import { showQueue } from './queue.js';
 import { pollRegions } from './regions.js';
 
 async function poll() {
@@ -25,6 +26,7 @@ async function poll() {
   const answers = [readMembers().catch(() => {}), ...[...page.members.values()].map(readMember), pollAlarms()];
   await Promise.race([Promise.all(answers), new Promise(resolve => setTimeout(resolve, pollMs / 2))]);
   show();
+  showQueue();
   pollRegions();
 }
 

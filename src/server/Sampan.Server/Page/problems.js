@@ -3,6 +3,7 @@
 import { clock, list, number, seconds } from './text.js';
 import { growth, slowest } from './metrics.js';
 import { historyMs, isDown, isWell, lagOf, page } from './members.js';
+import { findQueueProblems } from './queue.js';
 
 // Half of the default heartbeat interval is 50 ms. In a bucket up to 64 ms, syncs can be faster than that.
 const slowSyncSeconds = 0.1;
@@ -32,7 +33,7 @@ export function findProblems() {
     ...wells.some(member => member.now.hasLeader)
       ? [...page.regionProblems, ...absent]
       : [...absent, ...page.regionProblems],
-    ...wells.flatMap(findOwn), ...page.alarms.problems, ...findShared(wells)];
+    ...wells.flatMap(findOwn), ...findQueueProblems(wells), ...page.alarms.problems, ...findShared(wells)];
   const order = ['bad', 'warn', 'note'];
   return problems.sort((one, other) => order.indexOf(one.level) - order.indexOf(other.level));
 }

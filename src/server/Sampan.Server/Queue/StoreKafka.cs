@@ -56,8 +56,12 @@ internal sealed class StoreKafka : IDisposable
             _lastFailure = reason;
             _failures.Happened();
         });
-        _service = new KafkaService(requests, queue.Time, budgetBytes);
+        Metrics = new KafkaMetrics(queue.Time);
+        _service = new KafkaService([.. requests.Select(Metrics.Measure)], queue.Time, budgetBytes);
     }
+
+    /// <summary>The counts of the requests.</summary>
+    public KafkaMetrics Metrics { get; }
 
     /// <summary>Takes the address. Throws <see cref="ServerFailedException"/> if that fails.</summary>
     public void Listen() => _sockets.Listen([_endpoint], "Kafka client", "listen-kafka-address");

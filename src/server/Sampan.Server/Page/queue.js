@@ -1,0 +1,61 @@
+// Shows the topics and the lag of consumer groups. Each member reports the partitions that it leads.
+
+import { bytes, number } from './text.js';
+import { fillRows, find, setText } from './elements.js';
+import { growth, minuteMs, total } from './metrics.js';
+import { isWell, page } from './members.js';
+
+const rowsMax = 50;
+const failedShare = 0.05;
+const failuresMin = 10;
+
+// Adds the samples of all members by their labels. The highest sum comes first.
+function sumsOf(members, name) {
+  const sums = new Map();
+  for (const { labels, value } of members.flatMap(member => member.now[name])) {
+    const key = JSON.stringify([labels.group, labels.topic]);
+    sums.set(key, { ...labels, key, value: value + (sums.get(key)?.value ?? 0) });
+  }
+
+  return [...sums.values()].sort((one, other) => other.value - one.value || one.key.localeCompare(other.key));
+}
+
+export function showQueue() {
+  const members = [...page.members.values()];
+  const users = members.filter(member => isWell(member) && member.now.hasQueue);
+  find('queue').hidden = users.length === 0;
+  find('queue-link').hidden = users.length === 0;
+  const [topics, lags] = [sumsOf(users, 'topicBytes'), sumsOf(users, 'lags')];
+  const messages = new Map(sumsOf(users, 'topicMessages').map(one => [one.topic, one.value]));
+  setText(find('queue-note'), [
+    `${number(topics.length)} topic${topics.length === 1 ? '' : 's'} with ${bytes(total(topics, one => one.value))}.`,
+    ...users.length < members.length ? ['Partitions are missing if their leader does not answer.'] : [],
+    ...Math.max(topics.length, lags.length) > rowsMax
+      ? [`The tables have the ${rowsMax} highest values. \`sampan topics\` and \`sampan consumers\` show all.`]
+      : [],
+  ].join(' '));
+  find('topics-table').hidden = topics.length === 0;
+  find('lags-table').hidden = lags.length === 0;
+  fillRows(find('topic-rows'), topics.slice(0, rowsMax)
+    .map(({ topic, value }) => [topic, number(messages.get(topic) ?? 0), bytes(value)]));
+  fillRows(find('lag-rows'), lags.slice(0, rowsMax).map(({ group, topic, value }) => [group, topic, number(value)]));
+}
+
+// An election takes a moment, so one sample without a leader is no problem.
+export function findQueueProblems(wells) {
+  const lacksLeader = ({ history }) => history.slice(-3).filter(one => one.hasQueue && !one.hasCatalog).length === 3;
+  const [requests, failures] = ['queueRequests', 'queueFailures']
+    .map(name => total(wells, member => growth(member, name, minuteMs)));
+  return [
+    ...wells.every(lacksLeader) ? [{
+      level: 'bad',
+      text: 'The catalog of the message queue has no leader: consumer groups do not work.',
+      advice: 'Start the members that are down. If all run, read their logs.',
+    }] : [],
+    ...failures >= failuresMin && failures > failedShare * requests ? [{
+      level: 'warn',
+      text: `${number(failures)} of ${number(requests)} requests of Kafka clients failed in the last minute.`,
+      advice: 'The label error of the metric sampan_queue_request_failures_total says why.',
+    }] : [],
+  ];
+}
