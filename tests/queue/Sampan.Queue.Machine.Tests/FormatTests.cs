@@ -14,8 +14,8 @@ public sealed class FormatTests
         + "00000000000000000000000002000000000000000200000000000000000000000000F8B4C848DE080100000000000000"
         + "0000F8B4C848DE08E8030000000000004600000066000000D558145701000000000000000000F8B4C848DE0802000000"
         + "000000000000F8B4C848DE08E803000000000000460000004600000005F96AED01000000010000000000000000000000"
-        + "E803000000000000FFFFFFFFFFFFFFFF010000000500000000000000010000000000F8B4C848DE080100000000000000"
-        + "010000000000000000000000FE0FDB33";
+        + "E80300000000000000000000FFFFFFFFFFFFFFFF010000000500000000000000010000000000F8B4C848DE0801000000"
+        + "0000000001000000000000000000000085F1AD72";
 
     private const string ClosedFixture =
         "00000000000000000000003AFFFFFFFF027C5ED80700000000000000000000000003E800000000000003E80000000000"
@@ -39,6 +39,16 @@ public sealed class FormatTests
             Convert.ToHexString(QueueCommands.Trim(new PartitionTrim(new(7, 3), 9, ClosesFile: true))));
         Assert.Equal("03" + "0700000000000000", Convert.ToHexString(QueueCommands.Drop(7)));
         Assert.Equal(
+            "04" + "0700000000000000" + "03000000" + "0800000000000000" + "0900000000000000"
+            + "0700000000000000" + "04000000" + "01000000" + "AA",
+            Convert.ToHexString(
+                QueueCommands.Move(new(7, 3), 8, 9, new PartitionBatch(new(7, 4), new byte[] { 0xAA }))));
+        Assert.Equal(
+            "05" + "0700000000000000" + "03000000"
+            + "0600000000000000" + "04000000" + "0800000000000000" + "0900000000000000" + "01000000" + "AA",
+            Convert.ToHexString(
+                QueueCommands.Deliver(new(7, 3), new DeliveredBatch(new(6, 4), 8, 9, new byte[] { 0xAA }))));
+        Assert.Equal(
             new PartitionResult(QueueOutcome.Duplicate, 9, 4),
             QueueCommands.ResultAt(Convert.FromHexString("01" + "0900000000000000" + "0400000000000000"), 0));
     }
@@ -56,6 +66,22 @@ public sealed class FormatTests
             [ClosedFixture, OpenFixture, StateFixture],
             replica.Names.Select(name => Convert.ToHexString(replica.Disk.Peek("/queue/q1/" + name))),
             StringComparer.Ordinal);
+    }
+
+    [Fact]
+    public void Sources_of_a_partition_keep_their_bytes()
+    {
+        var command = QueueCommands.Deliver(
+            new(6, 4), new DeliveredBatch(TestReplica.First, 8, 9, new TestBatch(1).Encode()));
+        using var replica = new TestReplica();
+        replica.Apply(command);
+        replica.Checkpoint();
+        Assert.Contains(
+            "01000000" + "0600000000000000" + "04000000" + "0900000000000000" + "FFFFFFFFFFFFFFFF" + "00000000",
+            Convert.ToHexString(replica.Disk.Peek("/queue/q1/state")),
+            StringComparison.Ordinal);
+        using var restarted = replica.AfterPowerCut();
+        Assert.Equal(new(QueueOutcome.Duplicate, 9, 0), QueueCommands.ResultAt(restarted.Apply(command).Span, 0));
     }
 
     [Fact]

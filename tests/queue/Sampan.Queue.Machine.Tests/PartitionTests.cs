@@ -162,8 +162,8 @@ public sealed class PartitionTests
         Assert.Empty(replica.Names);
 
         Assert.Null(replica.Factory.NameOf(TestReplica.Group, command));
-        Assert.Equal("queue-4", replica.Factory.NameOf(TestReplica.Group, new byte[] { 4 }));
-        Assert.Throws<InvalidDataException>(() => replica.Apply([4]));
+        Assert.Equal("queue-99", replica.Factory.NameOf(TestReplica.Group, new byte[] { 99 }));
+        Assert.Throws<InvalidDataException>(() => replica.Apply([99]));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
 
@@ -26,6 +27,12 @@ internal sealed class ProduceRequest(QueueStore store)
             (batch.Error, batch.Message) = acks is < -1 or > 1 ? (KafkaError.InvalidRequiredAcks, null)
                 : isTransactional ? (KafkaError.TransactionalIdAuthorizationFailed, NoTransactions)
                 : Check(batch);
+            if (batch is { Error: KafkaError.None, Topic: { } topic } && DelayedTopic.Is(topic.Name))
+            {
+                // The connection's next request waits for Proposed, so a wait here keeps the order.
+                (batch.Error, batch.Message, batch.Bytes) =
+                    await DelayAdmission.CheckAsync(store, call.Rights, batch.Bytes, cancellation).ConfigureAwait(false);
+            }
         }
 
         Task[] appends =
@@ -161,7 +168,7 @@ internal sealed class ProduceRequest(QueueStore store)
 
     private sealed class Batch(int number, ReadOnlyMemory<byte> bytes) : RequestedPartition(number)
     {
-        public ReadOnlyMemory<byte> Bytes => bytes;
+        public ReadOnlyMemory<byte> Bytes { get; set; } = bytes;
 
         public string? Message { get; set; }
     }
