@@ -45,7 +45,12 @@ internal sealed class StoreKafka : IDisposable
 
     /// <summary>Creates it for a store that has an address for Kafka clients.</summary>
     public StoreKafka(
-        ServerOptions options, IPEndPoint endpoint, QueueStore queue, KafkaUsers users, long memoryBytes, ILogger logger)
+        ServerOptions options,
+        IPEndPoint endpoint,
+        QueueStore queue,
+        KafkaUsers users,
+        long memoryBytes,
+        ILogger logger)
     {
         (_options, _endpoint, _users, _logger) = (options, endpoint, users, logger);
         _refusals = new RateLimitedLog(queue.Time, count => Log.KafkaClientsRefused(logger, count, _lastRefusal));

@@ -81,7 +81,7 @@ public sealed class ConsumerGroupTests : IDisposable
         var described = (await admin.DescribeConsumerGroupsAsync([Group])).ConsumerGroupDescriptions[0];
         Assert.Equal(ConsumerGroupState.Stable, described.State);
         Assert.Equal(Partitions, Assert.Single(described.Members).Assignment.TopicPartitions.Count);
-        Assert.Equal([1, 1, 1], await ListOffsetsAsync());
+        Assert.Equal("1 1 1", await ListOffsetsAsync());
         await Assert.ThrowsAsync<AlterConsumerGroupOffsetsException>(() => admin.AlterConsumerGroupOffsetsAsync(reset));
         var refusal = await Assert.ThrowsAsync<DeleteGroupsException>(() => admin.DeleteGroupsAsync([Group]));
         Assert.Equal(ErrorCode.NonEmptyGroup, refusal.Results[0].Error.Code);
@@ -90,16 +90,15 @@ public sealed class ConsumerGroupTests : IDisposable
         await QueueMembers.UntilAsync(() => admin.ListGroup(Group, _limit).State is "Empty");
         await admin.AlterConsumerGroupOffsetsAsync(reset);
         await admin.DeleteConsumerGroupOffsetsAsync(Group, [new TopicPartition(Orders, 2)]);
-        Assert.Equal([0, 1], await ListOffsetsAsync());
+        Assert.Equal("0 1", await ListOffsetsAsync());
         Assert.Equal(Group, Assert.Single((await admin.ListConsumerGroupsAsync()).Valid).GroupId);
         await admin.DeleteGroupsAsync([Group]);
         Assert.Empty((await admin.ListConsumerGroupsAsync()).Valid);
 
-        async Task<long[]> ListOffsetsAsync() =>
-        [
-            .. (await admin.ListConsumerGroupOffsetsAsync([new(Group, null)]))[0].Partitions
-                .Select(partition => partition.Offset.Value),
-        ];
+        async Task<string> ListOffsetsAsync() => string.Join(
+            ' ',
+            (await admin.ListConsumerGroupOffsetsAsync([new(Group, null)]))[0].Partitions
+                .Select(partition => partition.Offset.Value));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

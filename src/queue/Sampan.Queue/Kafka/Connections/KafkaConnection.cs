@@ -18,10 +18,13 @@ namespace Sampan.Queue.Kafka.Connections;
 /// </remarks>
 internal sealed class KafkaConnection : IDisposable
 {
-    /// <summary>The largest request, as in Kafka.</summary>
+    /// <summary>The largest Produce, as in Kafka.</summary>
     public const int RequestBytesMax = 100 << 20;
 
-    /// <summary>The size of a connection's requests in progress. A larger request is handled alone.</summary>
+    /// <summary>
+    /// The size of a connection's requests in progress. Only a Produce can be larger, and is then handled alone. The
+    /// fields of other requests become objects and parts of the response, which need several times their size.
+    /// </summary>
     public const int WaitingBytesMax = 8 << 20;
 
     /// <summary>The number of a connection's requests in progress.</summary>
@@ -106,6 +109,63 @@ internal sealed class KafkaConnection : IDisposable
         return _refusal.Task.IsCompleted ? await _refusal.Task.ConfigureAwait(false) : null;
     }
 
+    /// <summary>
+    /// Runs the handler of one request, which is given without its size. Throws an <see cref="InvalidDataException"/>
+    /// if it is malformed, or if the caller must log in first.
+    /// </summary>
+    public async ValueTask<KafkaCall> HandleAsync(ReadOnlyMemory<byte> bytes, TaskCompletionSource? proposed)
+    {
+        var cancellation = proposed is null ? _ended.Token : _stopping;
+        var header = new KafkaReader(bytes, isFlexible: false);
+        var plain = new KafkaWriter(isFlexible: false);
+        plain.WriteInt32(0);
+        if (_session.ExpectsBareLogin)
+        {
+            return await _session.LogInAsync(bytes, cancellation).ConfigureAwait(false) is { } refusal
+                ? throw new InvalidDataException(refusal)
+                : new KafkaCall(0, header, plain) { Rights = KafkaRights.None };
+        }
+
+        var (key, version, correlation) = (header.ReadInt16(), header.ReadInt16(), header.ReadInt32());
+        if (_session.Find(key) is not { } api || version < api.VersionMin || version > api.VersionMax)
+        {
+            // A newer client reads this response as version 0, and asks again with a version from the list.
+            plain.WriteInt32(correlation);
+            _session.WriteVersions(plain, 0, KafkaError.UnsupportedVersion);
+            return key == KafkaSession.ApiVersionsKey
+                ? new KafkaCall(0, header, plain) { Rights = KafkaRights.None }
+                : throw new InvalidDataException($"the request with API key {key} in version {version} is unknown");
+        }
+
+        var rights = KafkaRights.None;
+        if (!KafkaSession.NeedsNoUser(key))
+        {
+            await _caller.WaitForUsersAsync(cancellation).ConfigureAwait(false);
+            rights = _caller.FindRights() ?? throw NoUser();
+        }
+
+        var (clientId, isFlexible) = (header.ReadNullableString(), version >= api.FlexibleFrom);
+        var call = new KafkaCall(version, new KafkaReader(header.Rest, isFlexible), new KafkaWriter(isFlexible))
+        {
+            Rights = rights,
+            ClientId = clientId ?? string.Empty,
+            ClientHost = _host,
+            Cursors = _cursors,
+            Proposed = proposed,
+        };
+        call.Request.SkipTags();
+        call.Response.WriteInt32(0);
+        call.Response.WriteInt32(correlation);
+        if (key != KafkaSession.ApiVersionsKey)
+        {
+            call.Response.WriteTags();
+        }
+
+        await api.AnswerAsync(call, cancellation).ConfigureAwait(false);
+        call.Response.WriteTags();
+        return call;
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -114,7 +174,8 @@ internal sealed class KafkaConnection : IDisposable
         _writeLimit.Dispose();
     }
 
-    private async ValueTask CheckSizeAsync(int size)
+    // Returns the number of bytes of the request that it has read. They are all zero.
+    private async ValueTask<int> CheckSizeAsync(int size)
     {
         if (size is < 0 or > RequestBytesMax)
         {
@@ -131,11 +192,25 @@ internal sealed class KafkaConnection : IDisposable
                 throw NoUser();
             }
         }
+
+        if (size <= WaitingBytesMax)
+        {
+            return 0;
+        }
+
+        var key = new byte[2];
+        _readLimit.CancelAfter(_transferTime);
+        await _stream.ReadExactlyAsync(key, _readLimit.Token).ConfigureAwait(false);
+        _readLimit.CancelAfter(Timeout.InfiniteTimeSpan);
+        return BinaryPrimitives.ReadInt16BigEndian(key) == ProduceKey
+            ? key.Length
+            : throw new InvalidDataException(
+                $"a request has {size} bytes, and only Produce can have more than {WaitingBytesMax}");
     }
 
     private async ValueTask ReadRequestAsync(int size)
     {
-        await CheckSizeAsync(size).ConfigureAwait(false);
+        var begin = await CheckSizeAsync(size).ConfigureAwait(false);
         var ownBytes = Math.Max(size, WaitingBytesMax / WaitingRequestsMax);
         await _waiting.TakeAsync(ownBytes, _ended.Token).ConfigureAwait(false);
         var sharedBytes = size <= SmallRequestBytesMax && _answered.IsCompleted ? 0 : size;
@@ -153,7 +228,8 @@ internal sealed class KafkaConnection : IDisposable
         try
         {
             _readLimit.CancelAfter(_transferTime);
-            await _stream.ReadExactlyAsync(frame.Buffer.AsMemory(0, size), _readLimit.Token).ConfigureAwait(false);
+            frame.Buffer.AsSpan(0, begin).Clear();
+            await _stream.ReadExactlyAsync(frame.Buffer.AsMemory(begin..size), _readLimit.Token).ConfigureAwait(false);
             isRead = true;
         }
         finally
@@ -219,59 +295,6 @@ internal sealed class KafkaConnection : IDisposable
         {
             await _ended.CancelAsync().ConfigureAwait(false);
         }
-    }
-
-    private async ValueTask<KafkaCall> HandleAsync(ReadOnlyMemory<byte> bytes, TaskCompletionSource? proposed)
-    {
-        var cancellation = proposed is null ? _ended.Token : _stopping;
-        var header = new KafkaReader(bytes, isFlexible: false);
-        var plain = new KafkaWriter(isFlexible: false);
-        plain.WriteInt32(0);
-        if (_session.ExpectsBareLogin)
-        {
-            return await _session.LogInAsync(bytes, cancellation).ConfigureAwait(false) is { } refusal
-                ? throw new InvalidDataException(refusal)
-                : new KafkaCall(0, header, plain) { Rights = KafkaRights.None };
-        }
-
-        var (key, version, correlation) = (header.ReadInt16(), header.ReadInt16(), header.ReadInt32());
-        if (_session.Find(key) is not { } api || version < api.VersionMin || version > api.VersionMax)
-        {
-            // A newer client reads this response as version 0, and asks again with a version from the list.
-            plain.WriteInt32(correlation);
-            _session.WriteVersions(plain, 0, KafkaError.UnsupportedVersion);
-            return key == KafkaSession.ApiVersionsKey
-                ? new KafkaCall(0, header, plain) { Rights = KafkaRights.None }
-                : throw new InvalidDataException($"the request with API key {key} in version {version} is unknown");
-        }
-
-        var rights = KafkaRights.None;
-        if (!KafkaSession.NeedsNoUser(key))
-        {
-            await _caller.WaitForUsersAsync(cancellation).ConfigureAwait(false);
-            rights = _caller.FindRights() ?? throw NoUser();
-        }
-
-        var (clientId, isFlexible) = (header.ReadNullableString(), version >= api.FlexibleFrom);
-        var call = new KafkaCall(version, new KafkaReader(header.Rest, isFlexible), new KafkaWriter(isFlexible))
-        {
-            Rights = rights,
-            ClientId = clientId ?? string.Empty,
-            ClientHost = _host,
-            Cursors = _cursors,
-            Proposed = proposed,
-        };
-        call.Request.SkipTags();
-        call.Response.WriteInt32(0);
-        call.Response.WriteInt32(correlation);
-        if (key != KafkaSession.ApiVersionsKey)
-        {
-            call.Response.WriteTags();
-        }
-
-        await api.AnswerAsync(call, cancellation).ConfigureAwait(false);
-        call.Response.WriteTags();
-        return call;
     }
 
     private async ValueTask WriteAsync(KafkaCall call)

@@ -48,7 +48,8 @@ internal sealed class ConfigRequests(QueueStore store)
         response.WriteStructs([.. resources.DistinctBy(resource => (resource.Type, resource.Name))], resource =>
         {
             var (type, name, keys) = resource;
-            var isMember = type == MemberResource && name.Length <= 10;
+            var isMember = type == MemberResource && (name.Length == 0 || view.Members.Any(
+                one => name.Equals(one.KafkaId.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)));
             var outcome = isMember ? default
                 : type != TopicResource ? new(KafkaError.InvalidRequest, "only topics and members have settings")
                 : !call.Rights.MaySee(name) ? new(KafkaError.TopicAuthorizationFailed, null)

@@ -56,7 +56,7 @@ internal sealed class OffsetRequests(QueueStore store)
     {
         var (request, response) = (call.Request, call.Response);
         var topics = Partitions.Read(
-            request, () => new RequestedPartition(request.ReadInt32()) { Offset = request.ReadInt64() });
+            request, () => new Named(request.ReadInt32()) { Offset = request.ReadInt64() });
         _ = request.ReadInt32();
         var led = await Partitions.FindLedAsync(store, topics, call.Rights.MayChange, cancellation)
             .ConfigureAwait(false);
@@ -82,10 +82,10 @@ internal sealed class OffsetRequests(QueueStore store)
             .ToHashSet();
         var topics = store.Catalog.View.Topics
             .Where(topic => call.Rights.MaySee(topic.Name))
-            .Select(topic => new TopicPartitions<RequestedPartition>(topic.Name, [.. Enumerable
+            .Select(topic => new TopicPartitions<Named>(topic.Name, [.. Enumerable
                 .Range(0, topic.Partitions)
                 .Where(number => wanted?.Contains((topic.Name, number)) != false)
-                .Select(number => new RequestedPartition(number) { Topic = topic })
+                .Select(number => new Named(number) { Topic = topic })
                 .Where(partition => store.Machines.Find(partition.Region) is not null)]))
             .Where(topic => topic.Partitions.Count > 0)
             .ToList();
@@ -187,6 +187,8 @@ internal sealed class OffsetRequests(QueueStore store)
             region.ForEach(partition => partition.Error = Partitions.ErrorOf(failure));
         }
     }
+
+    private sealed class Named(int number) : RequestedPartition(number);
 
     private sealed class Search(int number, long wanted) : RequestedPartition(number)
     {

@@ -30,8 +30,8 @@ internal sealed class ProduceRequest(QueueStore store)
             if (batch is { Error: KafkaError.None, Topic: { } topic } && DelayedTopic.Is(topic.Name))
             {
                 // The connection's next request waits for Proposed, so a wait here keeps the order.
-                (batch.Error, batch.Message, batch.Bytes) =
-                    await DelayAdmission.CheckAsync(store, call.Rights, batch.Bytes, cancellation).ConfigureAwait(false);
+                (batch.Error, batch.Message, batch.Bytes) = await DelayAdmission
+                    .CheckAsync(store, call.Rights, batch.Bytes, cancellation).ConfigureAwait(false);
             }
         }
 

@@ -5,7 +5,7 @@ using Sampan.Queue.Machine;
 namespace Sampan.Queue.Kafka.Requests;
 
 /// <summary>A partition that a request names, and what the response says about it.</summary>
-internal class RequestedPartition(int number)
+internal abstract class RequestedPartition(int number)
 {
     /// <summary>The number of the partition in its topic.</summary>
     public int Number => number;
