@@ -17,7 +17,9 @@ var hit = tests.MainModule.GetType("Sampan.Fuzz.Tests.Coverage").Methods.Single(
 
 // The numbers of the places. They are equal for the same code.
 var numbers = new Random(1);
-foreach (var project in (string[])["Model", "Transport", "Storage", "Grpc", "Mvcc", "Engine", "Etcd.Machine"])
+string[] projects =
+    ["Model", "Transport", "Storage", "Grpc", "Mvcc", "Engine", "Etcd.Machine", "Queue", "Queue.Machine"];
+foreach (var project in projects)
 {
     var path = Path.Combine(folder, $"Sampan.{project}.dll");
     using var assembly = AssemblyDefinition.ReadAssembly(

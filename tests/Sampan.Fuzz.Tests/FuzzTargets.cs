@@ -12,6 +12,7 @@ internal static class FuzzTargets
         LogTargets.Header, LogTargets.Records, LogTargets.Segment,
         FileTargets.Manifest, FileTargets.Identity, FileTargets.EtcdSnapshot,
         RequestTargets.Grpc, RequestTargets.Command, RequestTargets.Query,
+        KafkaTargets.Request, KafkaTargets.Batch,
     ];
 
     /// <summary>Returns the target with this name; null if there is none.</summary>
