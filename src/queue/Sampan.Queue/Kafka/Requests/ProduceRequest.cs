@@ -45,8 +45,8 @@ internal sealed class ProduceRequest(QueueStore store)
         call.Proposed?.TrySetResult();
         await Task.WhenAll(appends).ConfigureAwait(false);
         call.IsOneWay = acks == 0;
-        if (call.IsOneWay
-            && topics.SelectMany(topic => topic.Partitions).FirstOrDefault(batch => batch.Error != 0) is { } refused)
+        if (call.IsOneWay && topics.SelectMany(topic => topic.Partitions)
+            .FirstOrDefault(batch => batch.Error != KafkaError.None) is { } refused)
         {
             // Only the end of the connection makes such a producer look for the leader again.
             call.CloseReason = $"a batch that was sent with acks=0 was refused: {refused.Error}";
