@@ -83,6 +83,7 @@ public sealed class HelpTests
     [InlineData("rule")]
     [InlineData("topics")]
     [InlineData("consumers")]
+    [InlineData("dead")]
     [InlineData("snapshot")]
     [InlineData("config")]
     [InlineData("services")]

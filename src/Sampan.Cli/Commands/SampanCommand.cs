@@ -39,7 +39,7 @@ internal static class SampanCommand
                     SnapshotCommand.Create(), AlarmsCommand.Create(),
                 ]),
             new("Use the key-value store", [KvCommand.Create(), RegionCommand.Create(), RuleCommand.Create()]),
-            new("Use the message queue", [TopicsCommand.Create(), ConsumersCommand.Create()]),
+            new("Use the message queue", [TopicsCommand.Create(), ConsumersCommand.Create(), DeadCommand.Create()]),
             new(
                 "Manage .NET services",
                 [

@@ -140,7 +140,10 @@ internal static class ConsumersCommand
             HelpName = "number",
             CustomParser = parsed => Numbers.Parse(parsed, "--partition", (0, CatalogState.PartitionsMax - 1)),
         };
-        var command = new Command("reset", "Sets the offsets of a consumer group in a topic.") { group, name, to, only };
+        var command = new Command("reset", "Sets the offsets of a consumer group in a topic.")
+        {
+            group, name, to, only,
+        };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var (queue, consumers) = (new QueueAccess(client, cancellation), parsed.GetRequiredValue(group));
@@ -168,7 +171,8 @@ internal static class ConsumersCommand
         return command;
     }
 
-    private static IEnumerable<int> PartitionsOf(Topic topic, int? only) =>
+    /// <summary>Returns the partitions that the option <c>--partition</c> selects.</summary>
+    public static IEnumerable<int> PartitionsOf(Topic topic, int? only) =>
         only is not { } partition ? Enumerable.Range(0, topic.Partitions)
         : partition < topic.Partitions ? [partition]
         : throw new CommandException($"--partition is {partition}; it must be 0 to {topic.Partitions - 1}");

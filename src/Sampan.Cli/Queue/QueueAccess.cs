@@ -63,6 +63,24 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<CatalogState, TResult> command) =>
         _catalog.ProposeAsync(command, cancellation);
 
+    /// <summary>Sends one of <see cref="QueueCommands"/> that can be repeated to a region.</summary>
+    public async Task<ReadOnlyMemory<byte>> ProposeAsync(ulong region, byte[] command) =>
+        await client.Group(region).ProposeAsync(command, cancellation).ConfigureAwait(false);
+
+    /// <summary>
+    /// Reads whole batches from an offset below the end, and the offset that follows them. There are none if the
+    /// messages were deleted meanwhile.
+    /// </summary>
+    public async Task<(long Next, ReadOnlyMemory<byte> Batches)> ReadBatchesAsync(Topic topic, int number, long offset)
+    {
+        var query = QueueQueries.Batches(new PartitionId(topic.Id, number), offset, QueueQueries.BatchBytesMax / 4);
+        var answer = await client.Group(topic.Regions[number]).ReadAsync(query, cancellation).ConfigureAwait(false);
+        var read = QueueQueries.ParseBatches(answer, out var batches);
+        return Math.Max(read.NextOffset, read.StartOffset) is var next && next > offset
+            ? (next, batches)
+            : throw new CommandException($"Partition {number} of {topic.Name} was deleted or moved during the read");
+    }
+
     /// <summary>Sends a command for a topic, and returns the topic. A refusal throws.</summary>
     public async Task<Topic> ChangeAsync(ICommand<CatalogState, TopicResult> command) =>
         Require(await ProposeAsync(command).ConfigureAwait(false));

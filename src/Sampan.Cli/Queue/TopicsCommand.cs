@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -22,7 +23,7 @@ internal static class TopicsCommand
         var list = new Command("list", "Lists the topics with their sizes and settings.");
         var command = new ExplainedCommand(
             "topics",
-            "Lists, creates, changes and deletes topics.",
+            "Lists, creates, changes, deletes and reads topics.",
             """
             Settings have the names that they have in Kafka. These have an effect:
             retention.ms, retention.bytes, cleanup.policy and max.message.bytes.
@@ -31,9 +32,10 @@ internal static class TopicsCommand
               sampan topics
               sampan topics create orders --partitions 12
               sampan topics set orders retention.ms=86400000
+              sampan topics read orders --partition 0 --offset 100
             """)
         {
-            list, Add(connection), Set(connection), Delete(connection),
+            list, Add(connection), Set(connection), Delete(connection), Read(connection),
         };
         foreach (var listing in (Command[])[command, list])
         {
@@ -63,7 +65,7 @@ internal static class TopicsCommand
             table.AddTexts(
                 topic.Name,
                 QueueAccess.Number(topic.Partitions),
-                QueueAccess.Number(queue.Sum(topic, (_, status) => status.EndOffset - status.StartOffset)),
+                QueueAccess.Number(queue.Sum(topic, (_, status) => status.CountFrom(0))),
                 queue.Sum(topic, (_, status) => status.SizeBytes) is { } size ? Amounts.Bytes(size) : "unknown",
                 SettingsOf(topic));
         }
@@ -147,6 +149,43 @@ internal static class TopicsCommand
             var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
             await queue.ChangeAsync(new DeleteTopic(topic.Name, topic.Id)).ConfigureAwait(false);
             return await RegionCommand.SayAsync(parsed, $"Deleted the topic {topic.Name}.").ConfigureAwait(false);
+        }));
+        return command;
+    }
+
+    private static Command Read(ConnectionOptions connection)
+    {
+        var (name, limit) = (Name(), MessageLines.Limit());
+        var only = new Option<int?>("--partition")
+        {
+            Description = "The partition to read. [default: all]",
+            HelpName = "number",
+            CustomParser = parsed => Numbers.Parse(parsed, "--partition", (0, CatalogState.PartitionsMax - 1)),
+        };
+        var offset = new Option<long>("--offset")
+        {
+            Description = "The offset at which to start in each partition. [default: the first]",
+            HelpName = "number",
+            CustomParser = parsed =>
+            {
+                var text = parsed.Tokens[^1].Value;
+                if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+                {
+                    parsed.AddError($"--offset is '{text}'; it must be a number from 0 on.");
+                }
+
+                return number;
+            },
+        };
+        var command = new Command("read", "Shows messages of a topic as text.") { name, only, offset, limit };
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+        {
+            var queue = new QueueAccess(client, cancellation);
+            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
+            var partitions = ConsumersCommand.PartitionsOf(topic, parsed.GetValue(only));
+            return await MessageLines.PrintAsync(
+                parsed, queue, topic, partitions, parsed.GetValue(offset), parsed.GetValue(limit))
+                .ConfigureAwait(false);
         }));
         return command;
     }

@@ -65,6 +65,16 @@ public sealed class RemoteGroup
         return read.Answer;
     }
 
+    /// <summary>Sends a command in the format of the group's state machine. It must do no harm if repeated.</summary>
+    internal async Task<ReadOnlyMemory<byte>> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
+    {
+        ReadOnlyMemory<byte> result = default;
+        await RetryAsync(
+            async () => result = await _channel.ProposeAsync(command, term: null, cancellation).ConfigureAwait(false),
+            cancellation).ConfigureAwait(false);
+        return result;
+    }
+
     private Task ChangeAsync(ChangeRequest change, CancellationToken cancellation) =>
         RetryAsync(() => _channel.ChangeAsync(change, cancellation), cancellation);
 

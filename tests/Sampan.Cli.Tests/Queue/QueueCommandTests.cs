@@ -55,7 +55,8 @@ public sealed partial class QueueCommandTests : IDisposable
         await using var store = await RunningStore.StartAsync(_folder, ("listen-kafka-address", _kafka));
         _endpoint = store.Endpoint;
         await RunAsync("topics create orders --partitions 2");
-        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = _kafka }).Build();
+        var client = new ProducerConfig { BootstrapServers = _kafka };
+        using var producer = new ProducerBuilder<Null, string>(client).Build();
         foreach (var (partition, value) in ((int, string)[])[(0, "a"), (0, "b"), (0, "c"), (1, "d")])
         {
             await producer.ProduceAsync(new TopicPartition("orders", partition), new() { Value = value });
@@ -85,6 +86,46 @@ public sealed partial class QueueCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Dead_letters_raise_an_alarm_until_they_are_retried_or_deleted()
+    {
+        await using var store = await RunningStore.StartAsync(_folder, ("listen-kafka-address", _kafka));
+        _endpoint = store.Endpoint;
+        Assert.Equal("There are no dead letters.", await RunAsync("dead"));
+        var config = new ProducerConfig { BootstrapServers = _kafka, CompressionType = CompressionType.Lz4 };
+        using var producer = new ProducerBuilder<Null, string>(config).Build();
+        foreach (var value in (string[])["2 [apples]\u001b[2J\nforged", new('a', 600_000), new('b', 600_000)])
+        {
+            await SendAsync(value);
+        }
+
+        await UntilAlarmAsync(isActive: true);
+        Assert.Contains("orders packing 3", await RunAsync("dead"));
+        var listed = await RunAsync("dead orders packing");
+        Assert.Contains("key: (none) value: 2 [apples] [2J forged header sampan-error: no boxes", listed);
+        Assert.InRange(listed.Length, 4000, 5000);
+        Assert.Contains("Name the consumer group", await FailAsync("dead orders"));
+        Assert.Contains("There is no topic orders.packing.retry.", await FailAsync("dead orders packing retry"));
+
+        await RunAsync("topics create orders.packing.retry --partitions 1");
+        Assert.Equal("Sent 3 dead letters to orders.packing.retry.", await RunAsync("dead orders packing retry"));
+        Assert.Equal("Sent 0 dead letters to orders.packing.retry.", await RunAsync("dead orders packing retry"));
+        Assert.EndsWith("Showed 3 of 3 messages.", await RunAsync("topics read orders.packing.retry"));
+        Assert.Matches(
+            @"^partition 0, offset 1, .* value: a+\.\.\. .* Showed 1 of 2 messages. --limit shows more.$",
+            await RunAsync("topics read orders.packing.retry --partition 0 --offset 1 --limit 1"));
+        Assert.Contains("must be 0 to 0", await FailAsync("topics read orders.packing.retry --partition 1"));
+        await UntilAlarmAsync(isActive: false);
+
+        await SendAsync("3 pears");
+        Assert.Equal("Deleted 1 dead letter.", await RunAsync("dead orders packing delete"));
+        Assert.Equal("There are no dead letters.", await RunAsync("dead"));
+
+        Task SendAsync(string value) => producer.ProduceAsync(
+            new TopicPartition("orders.packing.dead", 1),
+            new() { Value = value, Headers = [new Header("sampan-error", "no boxes"u8.ToArray())] });
+    }
+
+    [Fact]
     public async Task First_topic_needs_a_member_with_an_address()
     {
         await using var store = await RunningStore.StartAsync(_folder);
@@ -103,6 +144,17 @@ public sealed partial class QueueCommandTests : IDisposable
         var run = await CommandRun.OfAsync([.. line.Split(' '), "--endpoints", _endpoint]);
         Assert.Equal((0, string.Empty), (run.Code, run.Error));
         return Borders.Replace(run.Output, " ").Trim();
+    }
+
+    private async Task UntilAlarmAsync(bool isActive)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3), TimeProvider.System);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200), TimeProvider.System);
+        while ((await CommandRun.OfAsync(["alarms", "--endpoints", _endpoint])).Output
+            .Contains("messages.orders.packing", StringComparison.Ordinal) != isActive)
+        {
+            await timer.WaitForNextTickAsync(limit.Token);
+        }
     }
 
     private async Task<string> FailAsync(string line)

@@ -33,7 +33,7 @@ public sealed class RemindersTests(SamplePackages packages)
         await RunUntilAsync("dead reminders mail", "down");
 
         await SetAsync("up", release: 2);
-        await RunUntilAsync("dead reminders mail retry", "1");
+        await RunUntilAsync("dead reminders mail retry", "Sent 1 dead letter");
         await service.LineAsync("Mail to ann: buy-milk");
 
         async Task PostAsync(string path)

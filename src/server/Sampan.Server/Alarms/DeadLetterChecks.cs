@@ -81,7 +81,7 @@ internal sealed class DeadLetterChecks(QueueStore queue) : IAlarmChecks
             .ConfigureAwait(false);
         var silent = regions.Where((_, position) => answers[position] is null).ToHashSet();
         var filled = answers.SelectMany(partitions => partitions ?? [])
-            .Where(status => status.EndOffset > status.StartOffset)
+            .Where(status => status.CountFrom(0) > 0)
             .Select(status => status.Partition.Topic)
             .ToHashSet();
         return topics.Where(topic => filled.Contains(topic.Id) || silent.Overlaps(topic.Regions))

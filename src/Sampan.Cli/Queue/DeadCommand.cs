@@ -1,0 +1,162 @@
+using System.CommandLine;
+using Sampan.Cli.Commands;
+using Sampan.Cli.Connections;
+using Sampan.Cli.Output;
+using Sampan.Cli.Regions;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Delays;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Records;
+
+namespace Sampan.Cli.Queue;
+
+/// <summary><c>sampan dead</c>: shows, retries and deletes the messages that consumers could not handle.</summary>
+internal static class DeadCommand
+{
+    private const string Retry = "retry", Delete = "delete", Noun = "dead letter";
+
+    /// <summary>Creates the command.</summary>
+    public static Command Create()
+    {
+        var connection = ConnectionOptions.ForKeyValues();
+        var topic = Optional("TOPIC", "The topic of the handler. [default: the totals of all handlers]");
+        var group = Optional("GROUP", "The consumer group of the handler.");
+        var action = Optional("ACTION", "Sends all its dead letters to the handler again, or deletes them.");
+        action.AcceptOnlyFromAmong(Retry, Delete);
+        var limit = MessageLines.Limit();
+        var command = new ExplainedCommand(
+            "dead",
+            "Shows, retries and deletes dead letters.",
+            """
+            A dead letter is a message that a handler could not handle. It is in the topic
+            TOPIC.GROUP.dead, and a retry moves it to the topic TOPIC.GROUP.retry.
+
+            Examples:
+              sampan dead
+              sampan dead orders packing
+              sampan dead orders packing retry
+            """)
+        {
+            topic, group, action, limit,
+        };
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+        {
+            var queue = new QueueAccess(client, cancellation);
+            if (parsed.GetValue(topic) is not { } name)
+            {
+                return await ListAsync(parsed, queue).ConfigureAwait(false);
+            }
+
+            var consumers = parsed.GetValue(group)
+                ?? throw new CommandException("Name the consumer group too. `sampan dead` lists all");
+            var dead = await queue.ReadTopicAsync(DeadLetters.TopicOf(name, consumers)).ConfigureAwait(false);
+            if (parsed.GetValue(action) is not { } chosen)
+            {
+                var all = Enumerable.Range(0, dead.Partitions);
+                return await MessageLines.PrintAsync(parsed, queue, dead, all, start: 0, parsed.GetValue(limit))
+                    .ConfigureAwait(false);
+            }
+
+            var retry = chosen is Retry
+                ? await queue.ReadTopicAsync(DeadLetters.RetryTopicOf(name, consumers)).ConfigureAwait(false)
+                : null;
+            return await RemoveAsync(parsed, queue, dead, retry).ConfigureAwait(false);
+        }));
+        connection.AddTo(command);
+        return command;
+    }
+
+    private static Argument<string?> Optional(string name, string description) =>
+        new(name) { Description = description, Arity = ArgumentArity.ZeroOrOne };
+
+    private static async Task<int> ListAsync(ParseResult parsed, QueueAccess queue)
+    {
+        var topics = Array.FindAll(
+            await queue.ReadTopicsAsync().ConfigureAwait(false), topic => DeadLetters.IsTopic(topic.Name));
+        await queue.ReadPartitionsAsync(topics).ConfigureAwait(false);
+        var table = Printing.Table("topic", "consumer group", "dead letters");
+        foreach (var dead in topics)
+        {
+            if (queue.Sum(dead, (_, status) => status.CountFrom(0)) is not 0 and var count)
+            {
+                var (topic, group) = DeadLetters.Split(dead.Name) ?? (dead.Name, string.Empty);
+                table.AddTexts(topic, group, QueueAccess.Number(count));
+            }
+        }
+
+        if (table.Rows.Count == 0)
+        {
+            return await RegionCommand.SayAsync(parsed, "There are no dead letters.").ConfigureAwait(false);
+        }
+
+        Printing.Console(parsed.InvocationConfiguration.Output).Write(table);
+        return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+    }
+
+    // Later dead letters stay. Otherwise, a handler that is still broken would keep a retry from ending.
+    private static async Task<int> RemoveAsync(ParseResult parsed, QueueAccess queue, Topic dead, Topic? retry)
+    {
+        await queue.ReadPartitionsAsync([dead]).ConfigureAwait(false);
+        var count = 0L;
+        for (var partition = 0; partition < dead.Partitions; partition++)
+        {
+            var status = queue.Find(dead, partition).GetValueOrDefault();
+            for (var offset = status.StartOffset; offset < status.EndOffset;)
+            {
+                offset = retry is null
+                    ? status.EndOffset
+                    : await CopyAsync(queue, dead, status with { StartOffset = offset }, retry).ConfigureAwait(false);
+                var trim = QueueCommands.Trim(new PartitionTrim(status.Partition, offset));
+                await queue.ProposeAsync(dead.Regions[partition], trim).ConfigureAwait(false);
+            }
+
+            count += status.CountFrom(0);
+        }
+
+        var letters = MessageLines.Count(count, Noun);
+        await RegionCommand.SayAsync(parsed, retry is null ? $"Deleted {letters}." : $"Sent {letters} to {retry.Name}.")
+            .ConfigureAwait(false);
+        return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+    }
+
+    // Copies the first messages, and returns the offset after them. If the command is interrupted and repeated, the
+    // targets skip the messages that they have.
+    private static async Task<long> CopyAsync(QueueAccess queue, Topic dead, PartitionStatus source, Topic retry)
+    {
+        var (next, batches) = await queue.ReadBatchesAsync(dead, source.Partition.Number, source.StartOffset)
+            .ConfigureAwait(false);
+        var leaving = new LeavingMessages(source.StartOffset);
+        foreach (var batch in BatchReader.Split(batches))
+        {
+            if (!leaving.TryAdd(batch))
+            {
+                break;
+            }
+        }
+
+        if (leaving.Discarded > 0)
+        {
+            throw new CommandException(
+                $"Partition {source.Partition.Number} of {dead.Name} has a dead letter that is damaged or too large "
+                + "for a retry. It and the remaining dead letters were kept");
+        }
+
+        var messages = leaving.Messages.Where(message => message.Offset < source.EndOffset)
+            .Select(message => (new PartitionId(retry.Id, KeyPartitions.Of(message, retry.Partitions)), message));
+        foreach (var delivery in Delivery.Of(source.Partition, messages, _ => retry))
+        {
+            while (!delivery.IsComplete)
+            {
+                var results = await queue.ProposeAsync(delivery.Region.Value, delivery.Plan()).ConfigureAwait(false);
+                delivery.Accept(results.Span);
+            }
+
+            if (delivery.Discarded > 0)
+            {
+                throw new CommandException($"The topic {retry.Name} was deleted. The remaining dead letters were kept");
+            }
+        }
+
+        return Math.Min(leaving.IsEmpty ? next : leaving.EndOffset, source.EndOffset);
+    }
+}
