@@ -160,7 +160,7 @@ internal static class ProjectTable
             FirstEventId: 22000)
         {
             IsWeb = true, MayLock = true, Friends = ["Cli", "Fuzz.Tests", "Server", "Server.Tests", "Simulation"],
-            Packages = ["ZstdSharp.Port"],
+            Packages = ["K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
         },
         new(
             "Hosting",

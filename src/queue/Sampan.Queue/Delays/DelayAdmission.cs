@@ -6,7 +6,7 @@ using Sampan.Queue.Records;
 
 namespace Sampan.Queue.Delays;
 
-/// <summary>The result of checking a producer's batch for the delayed topic. One wrong message refuses the batch.</summary>
+/// <summary>The result of checking a batch for the delayed topic. One wrong message refuses the batch.</summary>
 /// <param name="Error">The answer to the producer if the batch is refused.</param>
 /// <param name="Reason">Why it is refused.</param>
 /// <param name="Batch">
@@ -43,7 +43,7 @@ internal readonly record struct DelayAdmission(KafkaError Error, string? Reason,
         {
             if (message.FindText(DelayedTopic.TopicHeader) is not { } name || Topic.FindNameProblem(name) is not null)
             {
-                return new(KafkaError.InvalidRecord, "a delayed message needs the name of a topic in the header 'topic'");
+                return new(KafkaError.InvalidRecord, "a delayed message needs a valid name in the header 'topic'");
             }
 
             if (!string.Equals(name, permitted, StringComparison.Ordinal) && !rights.MaySend(name))

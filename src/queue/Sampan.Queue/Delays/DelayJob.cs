@@ -86,7 +86,7 @@ internal sealed class DelayJob(QueueStore queue, ILogger logger)
                     next = Math.Min(next, await step(machine, stage, stopping).ConfigureAwait(false));
                 }
             }
-            catch (Exception exception) when (exception is RaftException or StorageDamagedException or FileSystemException)
+            catch (Exception failure) when (failure is RaftException or StorageDamagedException or FileSystemException)
             {
                 // A group has no leader, or the store is about to stop because of its disk. Nothing was trimmed early.
                 await Task.Delay(_retryDelay, queue.Time, stopping).ConfigureAwait(false);

@@ -44,7 +44,8 @@ internal sealed class DelayStage(PartitionId partition, int stage)
     {
         var status = machine.GetStatus(Id);
         var leaving = new LeavingMessages(status.StartOffset);
-        if (_first is { } first && first.Offset == status.StartOffset && LeaveTime(first, now) is var time && time > now)
+        if (_first is { } first && first.Offset == status.StartOffset
+            && LeaveTime(first, now) is var time && time > now)
         {
             leaving.NextTime = time;
             return leaving;

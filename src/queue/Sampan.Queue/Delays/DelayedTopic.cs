@@ -23,7 +23,7 @@ internal static class DelayedTopic
     /// <summary>The header with the time at which the message is due.</summary>
     public const string AtHeader = "at";
 
-    /// <summary>The stage of due messages. Producers write to stage 0, and messages wait in the stages between.</summary>
+    /// <summary>The stage of due messages. Producers write to stage 0, and messages wait in between.</summary>
     public const int DueStage = 10;
 
     // A due message has 12 more bytes for its target, and must still fit into a batch.
@@ -35,7 +35,7 @@ internal static class DelayedTopic
     /// <summary>Whether a topic has this name.</summary>
     public static bool Is(string topic) => string.Equals(topic, Name, StringComparison.Ordinal);
 
-    /// <summary>Returns the partition for a stage of a partition that producers know. It is in the same region.</summary>
+    /// <summary>Returns the partition for a stage of a visible partition. It is in the same region.</summary>
     public static PartitionId StageOf(PartitionId partition, int stage) =>
         partition with { Number = partition.Number + (stage * PartitionsPerStage) };
 
@@ -75,7 +75,7 @@ internal static class DelayedTopic
         return due <= arrival + DelayMillisecondsMax + 1 ? Math.Max(due.Value, arrival) : null;
     }
 
-    /// <summary>Returns the partition of a topic that gets a message; null if its header names no such partition.</summary>
+    /// <summary>Returns the partition that gets a message; null if its header names no such partition.</summary>
     public static int? FindPartition(BatchMessage message, Topic topic) =>
         message.FindText(PartitionHeader) is not { } text ? KeyPartitions.Of(message, topic.Partitions)
         : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)

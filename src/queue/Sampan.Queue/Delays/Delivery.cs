@@ -35,7 +35,9 @@ internal sealed class Delivery
     /// <param name="messages">Its first messages without a gap, each with a target that is the same each time.</param>
     /// <param name="findTopic">Returns the topic with an ID, or null if it was deleted.</param>
     public static List<Delivery> Of(
-        PartitionId source, IEnumerable<(PartitionId Target, BatchMessage Message)> messages, Func<long, Topic?> findTopic)
+        PartitionId source,
+        IEnumerable<(PartitionId Target, BatchMessage Message)> messages,
+        Func<long, Topic?> findTopic)
     {
         var deliveries = messages
             .GroupBy(one => findTopic(one.Target.Topic)?.Regions.ElementAtOrDefault(one.Target.Number) ?? 0)

@@ -59,9 +59,9 @@ internal sealed class LeavingMessages(long startOffset)
         {
             // The batch was not checked as a delayed one. Keeping it would block all later messages.
             Discarded += BatchReader.EndOffset(batch.Span) - EndOffset;
-            EndOffset = BatchReader.EndOffset(batch.Span);
         }
 
+        EndOffset = BatchReader.EndOffset(batch.Span);
         return true;
     }
 }

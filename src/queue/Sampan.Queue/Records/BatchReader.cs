@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Sampan.Queue.Machine;
 
 namespace Sampan.Queue.Records;
@@ -5,11 +6,14 @@ namespace Sampan.Queue.Records;
 /// <summary>Reads the messages of batches that have passed <see cref="RecordBatch.Check"/>.</summary>
 internal static class BatchReader
 {
-    /// <summary>The position of the byte in a batch that has its compression and <see cref="AppendTimeFlag"/>.</summary>
+    /// <summary>The position of the byte with the compression and <see cref="AppendTimeFlag"/>.</summary>
     public const int FlagsPosition = 22;
 
-    /// <summary>Says that a server has set the batch's highest timestamp, and that all messages have this one.</summary>
+    /// <summary>Says that a server set the batch's highest timestamp, and that all messages have this one.</summary>
     public const byte AppendTimeFlag = 8;
+
+    private const int LastOffsetDeltaPosition = 23;
+    private const int CountPosition = 57;
 
     /// <summary>Separates whole batches that follow each other, as a read of a partition returns them.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> Split(ReadOnlyMemory<byte> batches)
@@ -22,8 +26,9 @@ internal static class BatchReader
         }
     }
 
-    /// <summary>Returns the offset after the last message of a batch.</summary>
-    public static long EndOffset(ReadOnlySpan<byte> batch) => RecordBatch.BaseOffset(batch) + RecordBatch.Count(batch);
+    /// <summary>Returns the offset of the next batch. A batch that only skips offsets has no messages.</summary>
+    public static long EndOffset(ReadOnlySpan<byte> batch) =>
+        RecordBatch.BaseOffset(batch) + BinaryPrimitives.ReadInt32BigEndian(batch[LastOffsetDeltaPosition..]) + 1;
 
     /// <summary>
     /// Returns the messages of one batch. The check of a batch does not examine compressed messages, so the enumeration
@@ -32,7 +37,8 @@ internal static class BatchReader
     public static IEnumerable<BatchMessage> Read(ReadOnlyMemory<byte> batch)
     {
         var rest = Decompression.Expand(RecordBatch.Compression(batch.Span), batch[RecordBatch.HeaderBytes..]);
-        for (var i = 0; i < RecordBatch.Count(batch.Span); i++)
+        var count = BinaryPrimitives.ReadInt32BigEndian(batch.Span[CountPosition..]);
+        for (var i = 0; i < count; i++)
         {
             yield return Parse(batch.Span, RecordFields.TakeRequired(ref rest), i);
         }

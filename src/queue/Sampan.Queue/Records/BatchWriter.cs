@@ -11,7 +11,7 @@ internal static class BatchWriter
     /// <summary>The highest sum of <see cref="BatchMessage.SizeBytes"/> that always fits into one batch.</summary>
     public const int MessageBytesMax = RecordBatch.SizeBytesMax - RecordBatch.HeaderBytes;
 
-    /// <summary>Returns a batch with these messages, at least one. They keep their timestamps, but not their offsets.</summary>
+    /// <summary>Returns a batch with these messages, at least one. They keep their timestamps.</summary>
     public static byte[] Write(IReadOnlyList<BatchMessage> messages, long baseTimestamp)
     {
         var (records, record) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
@@ -44,7 +44,7 @@ internal static class BatchWriter
         return bytes;
     }
 
-    /// <summary>Returns a copy of a batch in which all messages have this timestamp. Kafka calls it append time.</summary>
+    /// <summary>Returns a copy of a batch in which all messages have this timestamp, Kafka's append time.</summary>
     public static byte[] WithAppendTime(ReadOnlySpan<byte> batch, long timestamp)
     {
         var copy = batch.ToArray();

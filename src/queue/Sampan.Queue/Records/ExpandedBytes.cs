@@ -8,35 +8,14 @@ internal sealed class ExpandedBytes
     /// <summary>The limit. More bytes cause an <see cref="InvalidDataException"/>.</summary>
     public const int SizeBytesMax = 16 << 20;
 
-    /// <summary>The text of the error for input that cannot be decompressed.</summary>
-    public const string Damage = "the compressed messages of the batch are damaged";
-
     private byte[] _bytes = [];
     private int _length;
 
     /// <summary>The bytes so far.</summary>
     public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, _length);
 
-    /// <summary>Appends these bytes.</summary>
-    public void Append(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Extend(bytes.Length));
-
-    /// <summary>Appends a copy of the bytes that begin this far before the end. The two ranges can overlap.</summary>
-    public void Repeat(long distance, long length)
-    {
-        if (distance < 1 || distance > _length)
-        {
-            throw new InvalidDataException(Damage);
-        }
-
-        var from = _length - (int)distance;
-        var added = Extend(length);
-        for (var i = 0; i < added.Length; i++)
-        {
-            added[i] = _bytes[from + i];
-        }
-    }
-
-    private Span<byte> Extend(long length)
+    /// <summary>Adds so many bytes, which the caller must fill.</summary>
+    public Span<byte> Extend(long length)
     {
         if (length > SizeBytesMax - _length)
         {
