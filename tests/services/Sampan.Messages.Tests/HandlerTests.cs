@@ -2,6 +2,7 @@ using System.Text;
 using Confluent.Kafka;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using static Sampan.Messages.Tests.MessageApp;
 
 namespace Sampan.Messages.Tests;
@@ -136,6 +137,53 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     }
 
     [Fact]
+    public async Task After_a_crash_between_commit_and_send_the_next_instance_sends_the_message()
+    {
+        await using var database = await OpenAsync();
+        var committed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using (var first = await StartAsync(queue, services => services.AddMessageSender()
+            .AddSingleton(committed).AddSingleton(database)
+            .Configure<HostOptions>(host => host.ShutdownTimeout = _soon)
+            .AddSaga<Order>(_topic, saga => saga.Step<SaveOrderAndHang>("save").Send(_topic))))
+        {
+            await first.Services.GetRequiredService<Saga<Order>>().StartAsync(new Order("ann", 1));
+            await committed.Task.WaitAsync(Limit);
+        }
+
+        await using var second = await StartAsync(queue, services =>
+        {
+            Add(services);
+            services.AddSingleton(database).AddSaga<Order>(_topic, saga => saga.Step<SaveOrder>("save").Send(_topic));
+        });
+        Assert.Equal(new Order("ann", 1), (await second.HandledAsync(1))[0].Value);
+        Assert.Equal(1L, await ExecuteAsync(database, "select count(*) from orders"));
+    }
+
+    [Fact]
+    public async Task A_delayed_message_for_a_missing_topic_fails_alone()
+    {
+        await using var app = await StartAsync(queue, services => Add(services));
+        await app.Log.WhenAsync("this instance handles");
+        var failures = await Task.WhenAll(Enumerable.Range(0, 20).Select(number => Record.ExceptionAsync(
+            () => app.Sender.SendLaterAsync(
+                number == 7 ? "missing" : _topic, new Order("ann", number), "ann", _soon, CancellationToken.None))));
+        Assert.Equal(7, Assert.Single(failures.Index(), one => one.Item is not null).Index);
+        Assert.Distinct((await app.HandledAsync(19)).Select(message => message.Value.Number));
+    }
+
+    [Fact]
+    public async Task A_failed_message_that_is_too_large_to_copy_harms_no_other()
+    {
+        await using var app = await StartAsync(queue, one => Add(one).RetryAfter(_soon), (message, _) =>
+            message.Value.Number == 1 ? throw new IOException("no boxes") : Task.CompletedTask);
+        await ProduceAsync($$"""{"customer": "{{new string('a', 2_000_000)}}", "number": 1}""");
+        await ProduceAsync("""{"customer": "ann", "number": 2}""");
+        Assert.Equal(2, (await app.HandledAsync(1))[0].Value.Number);
+        var dead = (await queue.ReadAsync($"{_topic}.shop.dead", 1))[0];
+        Assert.Matches($"^Too large to copy from {_topic} .* no boxes$", HeaderOf(dead, "sampan-error"));
+    }
+
+    [Fact]
     public async Task The_inbox_runs_the_work_of_a_message_once_for_each_group()
     {
         await using var database = await OpenAsync();
@@ -187,9 +235,24 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
 
     private async Task ProduceAsync(string? value, params Header[] headers)
     {
-        using var producer = new ProducerBuilder<string, string?>(
-            new ProducerConfig { BootstrapServers = queue.Server.KafkaAddress, EnableIdempotence = true }).Build();
+        using var producer = new ProducerBuilder<string, string?>(new ProducerConfig
+        {
+            BootstrapServers = queue.Server.KafkaAddress,
+            CompressionType = CompressionType.Lz4,
+            MessageMaxBytes = 4 << 20,
+        }).Build();
         await producer.ProduceAsync(_topic, new() { Key = "ann", Value = value, Headers = [.. headers] });
+    }
+
+    // The cluster never learns the result of the step, as if the process had crashed after the commit.
+    private sealed class SaveOrderAndHang(SqliteConnection database, TaskCompletionSource committed) : ISagaStep<Order>
+    {
+        public async Task<SagaAnswer> RunAsync(Order input, SagaCall call, CancellationToken stop)
+        {
+            await new SaveOrder(database).RunAsync(input, call, stop);
+            committed.TrySetResult();
+            return await new TaskCompletionSource<SagaAnswer>().Task.WaitAsync(stop);
+        }
     }
 
     private sealed class SaveOrder(SqliteConnection database) : ISagaStep<Order>

@@ -1,52 +1,11 @@
 using System.Threading.Channels;
-using Confluent.Kafka;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Sampan.Server;
 using Sampan.TestSupport;
 
 namespace Sampan.Messages.Tests;
-
-/// <summary>The cluster that the tests of one class share. Each test has its own topic.</summary>
-public sealed class SharedQueue : IAsyncLifetime
-{
-    private LocalServer? _server;
-
-    public LocalServer Server => _server ?? throw new InvalidOperationException("The cluster has not started.");
-
-    public async Task InitializeAsync() => _server = await LocalServer.StartAsync();
-
-    public async Task DisposeAsync() => await Server.DisposeAsync();
-
-    /// <summary>Waits for the first messages of a topic, which a plain Kafka client reads.</summary>
-    public async Task<List<Message<string?, string?>>> ReadAsync(string topic, int count)
-    {
-        using var consumer = new ConsumerBuilder<string?, string?>(new ConsumerConfig
-        {
-            BootstrapServers = Server.KafkaAddress,
-            GroupId = $"{Guid.NewGuid()}",
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-            AllowAutoCreateTopics = true,
-        }).Build();
-        consumer.Subscribe(topic);
-        using var limit = new CancellationTokenSource(MessageApp.Limit);
-        var messages = new List<Message<string?, string?>>();
-        while (messages.Count < count)
-        {
-            // The call blocks its thread, which the other tests need too.
-            await Task.Yield();
-            limit.Token.ThrowIfCancellationRequested();
-            if (consumer.Consume(TimeSpan.FromMilliseconds(20)) is { } received)
-            {
-                messages.Add(received.Message);
-            }
-        }
-
-        return messages;
-    }
-}
 
 internal sealed record Order(string Customer, int Number);
 

@@ -34,7 +34,7 @@ internal sealed class MessageDelivery(
             }
 
             Log.Retrying(client.Logger, attempt, id, settings.Topic, delay, failure);
-            if (!settings.IsInOrder)
+            if (!settings.IsInOrder && MessageHeaders.CanCopy(received.Message))
             {
                 await StoreAsync(received, failure, (attempt + 1, delay), leaving).ConfigureAwait(false);
                 return;

@@ -18,6 +18,10 @@ internal static class MessageHeaders
     private const int IdLengthMax = 200;
     private const int AttemptMax = 1_000_000;
 
+    // The rest of the cluster's limit of 1 MiB is left for the error and the other headers of a copy.
+    private const int CopyBytesMax = 1_040_000;
+    private const int HeaderOverheadBytesMax = 32;
+
     /// <summary>Adds a header, unless the value is null.</summary>
     public static void Add(Headers headers, string name, string? value)
     {
@@ -67,13 +71,27 @@ internal static class MessageHeaders
         return headers;
     }
 
-    /// <summary>Copies a message that has failed, with its ID and the error.</summary>
+    /// <summary>Whether a copy fits into a batch. Another client can send a larger message, with compression.</summary>
+    public static bool CanCopy(Message<byte[]?, byte[]?> message) => CopyBytesMax >= SizeOf(message) + Original(message)
+        .Sum(header => HeaderOverheadBytesMax + Encoding.UTF8.GetByteCount(header.Name) + (header.Value ?? []).Length);
+
+    /// <summary>
+    /// Copies a message that has failed, with its ID and the error. The copy of one that is too large only names
+    /// its position.
+    /// </summary>
     /// <param name="received">The message.</param>
     /// <param name="error">Why it has failed.</param>
     /// <param name="attempt">The number of the retry; null for a dead letter, whose attempts start again.</param>
     public static Message<byte[]?, byte[]?> Copy(ConsumeResult<byte[]?, byte[]?> received, string error, int? attempt)
     {
         Headers headers = [];
+        if (!CanCopy(received.Message))
+        {
+            Add(headers, Id, IdOf(received));
+            Add(headers, Error, $"Too large to copy from {received.TopicPartitionOffset}. {error}");
+            return new() { Headers = headers };
+        }
+
         foreach (var (name, value) in Original(received.Message))
         {
             var isReserved = attempt is not null && name is "topic" or "delay" or "at" or "partition";

@@ -17,6 +17,9 @@ internal sealed class QueueClient : IDisposable
     private readonly Dictionary<string, string> _settings;
     private readonly IProducer<byte[]?, byte[]?> _producer;
 
+    // Sends each message in a batch of its own.
+    private readonly Lazy<IProducer<byte[]?, byte[]?>> _singleProducer;
+
     public QueueClient(IServiceProvider provider)
     {
         var cluster = provider.GetService<EtcdSharedSession>()?.Connection ?? throw new InvalidOperationException(
@@ -39,14 +42,8 @@ internal sealed class QueueClient : IDisposable
             RespectRequiredConstructorParameters = true,
             RespectNullableAnnotations = true,
         };
-        _producer = new ProducerBuilder<byte[]?, byte[]?>(new ProducerConfig(CopySettings())
-        {
-            EnableIdempotence = true,
-            LingerMs = 1,
-            MessageMaxBytes = 1 << 20,
-            MessageTimeoutMs = 30_000,
-            Partitioner = Partitioner.Murmur2Random, // as in the cluster's delays, and in Java's client
-        }).SetLogHandler((_, line) => Write(line)).Build();
+        _producer = BuildProducer(batchMessagesMax: 10_000);
+        _singleProducer = new(() => BuildProducer(batchMessagesMax: 1));
     }
 
     public TimeProvider Time { get; }
@@ -71,7 +68,8 @@ internal sealed class QueueClient : IDisposable
     }
 
     /// <summary>Sends a message, and waits for its acknowledgment. With a delay, this adds headers to it.</summary>
-    public Task SendAsync(string topic, Message<byte[]?, byte[]?> message, TimeSpan? delay, CancellationToken stop)
+    public async Task SendAsync(
+        string topic, Message<byte[]?, byte[]?> message, TimeSpan? delay, CancellationToken stop)
     {
         if (delay is { } time)
         {
@@ -80,9 +78,53 @@ internal sealed class QueueClient : IDisposable
             MessageHeaders.Add(message.Headers, "delay", $"{milliseconds.ToString(CultureInfo.InvariantCulture)}ms");
         }
 
-        return _producer.ProduceAsync(delay is null ? topic : TopicNames.Delayed, message, stop);
+        try
+        {
+            await _producer.ProduceAsync(delay is null ? topic : TopicNames.Delayed, message, stop)
+                .ConfigureAwait(false);
+        }
+        catch (KafkaException refusal) when (delay is not null
+            && refusal.Error.Code is ErrorCode.InvalidRecord or ErrorCode.TopicAuthorizationFailed)
+        {
+            // One wrong message makes the cluster refuse a whole batch, which has messages for other topics too.
+            await _singleProducer.Value.ProduceAsync(TopicNames.Delayed, message, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Makes the cluster create a topic unless it exists. Returns why it does not exist, or null.</summary>
+    public string? EnsureTopic(string topic)
+    {
+        try
+        {
+            // A subscription does not create its topics, but a producer's request for their partitions does.
+            using var admin = new DependentAdminClientBuilder(_producer.Handle).Build();
+            var answer = admin.GetMetadata(topic, TimeSpan.FromSeconds(5));
+            return answer.Topics.Find(one => one.Error.IsError)?.Error.Reason;
+        }
+        catch (KafkaException failure)
+        {
+            return failure.Message;
+        }
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _producer.Dispose();
+    public void Dispose()
+    {
+        _producer.Dispose();
+        if (_singleProducer.IsValueCreated)
+        {
+            _singleProducer.Value.Dispose();
+        }
+    }
+
+    private IProducer<byte[]?, byte[]?> BuildProducer(int batchMessagesMax) =>
+        new ProducerBuilder<byte[]?, byte[]?>(new ProducerConfig(CopySettings())
+        {
+            EnableIdempotence = true,
+            BatchNumMessages = batchMessagesMax,
+            LingerMs = 1,
+            MessageMaxBytes = 1 << 20,
+            MessageTimeoutMs = 30_000,
+            Partitioner = Partitioner.Murmur2Random, // as in the cluster's delays, and in Java's client
+        }).SetLogHandler((_, line) => Write(line)).Build();
 }

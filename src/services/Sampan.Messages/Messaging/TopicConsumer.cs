@@ -57,6 +57,11 @@ internal sealed class TopicConsumer(
 
     private void Run(CancellationToken stopping)
     {
+        while (!stopping.IsCancellationRequested && !TryEnsureTopics())
+        {
+            stopping.WaitHandle.WaitOne(TimeSpan.FromSeconds(1));
+        }
+
         using var consumer = Build();
         consumer.Subscribe([settings.Topic, settings.RetryTopic]);
         var stored = client.Time.GetTimestamp();
@@ -73,6 +78,20 @@ internal sealed class TopicConsumer(
 
         Leave(consumer);
         consumer.Close();
+    }
+
+    private bool TryEnsureTopics()
+    {
+        foreach (var topic in (string[])[settings.Topic, settings.RetryTopic])
+        {
+            if (client.EnsureTopic(topic) is { } problem)
+            {
+                Log.NotReceived(client.Logger, topic, problem);
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private IConsumer<byte[]?, byte[]?> Build() =>
@@ -122,6 +141,11 @@ internal sealed class TopicConsumer(
         catch (ConsumeException failure) when (!failure.Error.IsFatal)
         {
             Log.NotReceived(client.Logger, failure.ConsumerRecord?.Topic ?? settings.Topic, failure.Message);
+            if (failure.Error.Code is ErrorCode.UnknownTopicOrPart)
+            {
+                // The topic was deleted. The client finds the new one when it refreshes its metadata.
+                TryEnsureTopics();
+            }
         }
     }
 
