@@ -100,7 +100,9 @@ internal sealed class CatalogAccess
         return View;
     }
 
-    /// <summary>Proposes a command, which is applied at most once, and only in <paramref name="term"/> if given.</summary>
+    /// <summary>
+    /// Proposes a command, which is applied at most once, and only in <paramref name="term"/> if given.
+    /// </summary>
     public ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<CatalogState, TResult> command, ulong? term, CancellationToken cancellation) =>
         _client.Value.ProposeAsync(command, term, cancellation);

@@ -52,7 +52,10 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
             }
         }
 
-        return [.. dropped.Select(QueueCommands.Drop), .. trims.Chunk(TrimsMax).Select(some => QueueCommands.Trim(some))];
+        return
+        [
+            .. dropped.Select(QueueCommands.Drop), .. trims.Chunk(TrimsMax).Select(some => QueueCommands.Trim(some)),
+        ];
     }
 
     private async Task WriteCheckpointsAsync(CancellationToken stopping)

@@ -193,7 +193,10 @@ internal sealed class QueueStore
         catch (OperationCanceledException exception) when (!cancellation.IsCancellationRequested)
         {
             throw new RaftException(
-                RaftErrorCode.TimedOut, RequestOutcome.Unknown, $"no answer within {Options.RequestTimeout}", exception);
+                RaftErrorCode.TimedOut,
+                RequestOutcome.Unknown,
+                $"no answer within {Options.RequestTimeout}",
+                exception);
         }
     }
 

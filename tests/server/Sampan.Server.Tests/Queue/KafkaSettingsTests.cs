@@ -16,7 +16,7 @@ public sealed class KafkaSettingsTests
     [InlineData("[::1]:9092", "[::1]:9093", "::1", 9093)]
     public void Clients_get_an_address_that_they_can_reach(string listen, string advertise, string host, int port)
     {
-        var options = TestStore.From(
+        var options = OptionsOf(
             (KafkaSettings.Listen, listen),
             (KafkaSettings.Advertise, advertise),
             ("advertise-client-urls", "http://sampan1.example:2379"));
@@ -34,7 +34,7 @@ public sealed class KafkaSettingsTests
     public void A_wrong_setting_is_named(string listen, string setting, string value, string named)
     {
         var wrong = Assert.Throws<SettingException>(
-            () => TestStore.From((KafkaSettings.Listen, listen), (setting, value)));
+            () => OptionsOf((KafkaSettings.Listen, listen), (setting, value)));
         Assert.StartsWith($"--{named}", wrong.Message, StringComparison.Ordinal);
     }
 
@@ -48,4 +48,8 @@ public sealed class KafkaSettingsTests
         Assert.DoesNotContain(found[0], preferred.Append(0));
         Assert.Equal(preferred[1], found[1]);
     }
+
+    // An empty value stands for a setting that is not given.
+    private static ServerOptions OptionsOf(params (string Name, string Value)[] flags) =>
+        TestStore.From([.. flags.Where(flag => flag.Value.Length > 0)]);
 }

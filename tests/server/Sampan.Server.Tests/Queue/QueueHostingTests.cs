@@ -99,7 +99,8 @@ public sealed class QueueHostingTests : IDisposable
         await using var joined = await HostedStores.JoinAsync(first, options[3], counter: null, other: second);
         await QueueMembers.UntilAsync(() => QueueMembers.StatusOf(joined, topic, 0)?.EndOffset == 500);
         await QueueMembers.UntilAsync(() => first.Server.Queue.Catalog.View is var view
-            && view.FindMember(lost.Options.Self.Id) is null && view.FindMember(joined.Server.Queue.StoreId) is not null);
+            && view.FindMember(lost.Options.Self.Id) is null
+            && view.FindMember(joined.Server.Queue.StoreId) is not null);
         Assert.Equal(Numbers(0, 500), QueueMembers.Read(QueueMembers.AddressOf(joined), _orders, 500));
         Assert.Equal(BytesOf(first), BytesOf(joined));
 
