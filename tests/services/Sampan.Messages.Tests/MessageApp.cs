@@ -7,8 +7,6 @@ using Sampan.TestSupport;
 
 namespace Sampan.Messages.Tests;
 
-internal sealed record Order(string Customer, int Number);
-
 /// <summary>An instance of a service whose handler is a function of the test.</summary>
 internal sealed class MessageApp : IAsyncDisposable
 {

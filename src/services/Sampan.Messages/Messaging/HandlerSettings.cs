@@ -39,7 +39,8 @@ internal sealed record HandlerSettings(string Topic)
     {
         var group = Group ?? service ?? throw new InvalidOperationException(
             $"The handler of \"{Topic}\" has no consumer group: call AddSampanServices, or add .Group(\"NAME\").");
-        if (all.Count(other => other.Topic == Topic && (other.Group ?? service) == group) > 1)
+        if (all.Count(other => string.Equals(other.Topic, Topic, StringComparison.Ordinal)
+            && string.Equals(other.Group ?? service, group, StringComparison.Ordinal)) > 1)
         {
             throw new InvalidOperationException(
                 $"Two handlers of \"{Topic}\" are in the consumer group \"{group}\", so each would miss the messages "

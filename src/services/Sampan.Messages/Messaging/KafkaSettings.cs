@@ -30,7 +30,7 @@ internal static class KafkaSettings
             .. addresses.SelectMany(list => list.Split([',', ';', ' '], StringSplitOptions.RemoveEmptyEntries))
                 .Select(Check),
         ];
-        var isTls = endpoints.Any(endpoint => endpoint.Scheme == Uri.UriSchemeHttps);
+        var isTls = endpoints.Any(endpoint => endpoint.Scheme is "https");
         var config = new ClientConfig
         {
             BootstrapServers = string.Join(

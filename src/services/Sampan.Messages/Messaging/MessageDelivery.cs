@@ -22,7 +22,9 @@ internal sealed class MessageDelivery(
     /// </summary>
     public async Task DeliverAsync(ConsumeResult<byte[]?, byte[]?> received, CancellationToken leaving)
     {
-        var attempt = received.Topic == settings.RetryTopic ? MessageHeaders.AttemptOf(received.Message) : 1;
+        var attempt = string.Equals(received.Topic, settings.RetryTopic, StringComparison.Ordinal)
+            ? MessageHeaders.AttemptOf(received.Message)
+            : 1;
         for (; await CallAsync(received, attempt, leaving).ConfigureAwait(false) is { } failure; attempt++)
         {
             var id = MessageHeaders.IdOf(received);

@@ -1,0 +1,3 @@
+namespace Sampan.Messages.Tests;
+
+internal sealed record Order(string Customer, int Number);
