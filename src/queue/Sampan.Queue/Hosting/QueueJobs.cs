@@ -82,8 +82,17 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
         }
         while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
 
-        static bool Write(QueueMachine[] machines, CancellationToken stopping) => machines.Count(
-            machine => !stopping.IsCancellationRequested && machine.PrepareCheckpoint()?.Write() == false) == 0;
+        // A region whose checkpoint fails must not keep the others from deleting their files.
+        static bool Write(QueueMachine[] machines, CancellationToken stopping)
+        {
+            var areWritten = true;
+            foreach (var machine in machines.TakeWhile(_ => !stopping.IsCancellationRequested))
+            {
+                areWritten &= machine.PrepareCheckpoint()?.Write() != false;
+            }
+
+            return areWritten;
+        }
     }
 
     private async Task DeleteAsync(CancellationToken stopping)
