@@ -55,4 +55,20 @@ public interface IGroupDirectory
     /// </summary>
     ValueTask AbandonAsync(GroupId group, CancellationToken cancellation) =>
         throw new NotSupportedException("this implementation of IGroupDirectory cannot delete members");
+
+    /// <summary>
+    /// Makes this store's replica the only member of a group that has lost its majority for good. Call it on one store
+    /// only: two replicas would become two groups with one ID. The change is durable when the replica leads, which is
+    /// after the call has returned. Fails with <see cref="RaftErrorCode.InvalidChange"/> if the replica already leads.
+    /// </summary>
+    /// <param name="group">The group.</param>
+    /// <param name="latestTerm">
+    /// The term of the latest known leader. If the replica has no entry of that term, it only keeps the entries that it
+    /// knows to be committed, because that leader may have replaced the others.
+    /// </param>
+    /// <param name="command">Is applied after the entries that the replica keeps, unless it is empty.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    ValueTask ContinueAloneAsync(
+        GroupId group, ulong latestTerm, ReadOnlyMemory<byte> command, CancellationToken cancellation) =>
+        throw new NotSupportedException("this implementation of IGroupDirectory cannot give up members");
 }

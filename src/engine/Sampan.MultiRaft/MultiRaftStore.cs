@@ -142,6 +142,21 @@ public sealed class MultiRaftStore : IGroupDirectory
     public ValueTask AbandonAsync(GroupId group, CancellationToken cancellation) =>
         Post(RequestKind.Abandon, group, null, cancellation);
 
+    /// <inheritdoc/>
+    public ValueTask ContinueAloneAsync(
+        GroupId group, ulong latestTerm, ReadOnlyMemory<byte> command, CancellationToken cancellation)
+    {
+        if (cancellation.IsCancellationRequested)
+        {
+            return ValueTask.FromCanceled(cancellation);
+        }
+
+        var request = _pool.Rent();
+        request.Begin(RequestKind.ContinueAlone, group, command.ToArray());
+        request.Term = latestTerm;
+        return Post(request, cancellation);
+    }
+
     private ValueTask Post(
         RequestKind kind, GroupId group, Configuration? initial, CancellationToken cancellation)
     {
@@ -152,9 +167,14 @@ public sealed class MultiRaftStore : IGroupDirectory
 
         var request = _pool.Rent();
         request.Begin(kind, group, null, default, initial);
-        var token = request.Token;
+        return Post(request, cancellation);
+    }
+
+    private ValueTask Post(PendingRequest request, CancellationToken cancellation)
+    {
+        var (token, mailbox) = (request.Token, _inbox.MailboxOf(request.Group));
         request.ObserveCancellation(cancellation);
-        _inbox.MailboxOf(group).Post(request);
+        mailbox.Post(request);
         return new ValueTask(request, token);
     }
 

@@ -151,6 +151,9 @@ public sealed partial class RaftReplica
     /// <summary>The current commit index.</summary>
     public ulong CommitIndex => _log.Commit;
 
+    /// <summary>The highest time of the entries so far.</summary>
+    public long TimeTicks => _log.TimeTicks;
+
     /// <summary>Everything up to here is durable at this store.</summary>
     public ulong DurableIndex => _log.DurableIndex;
 

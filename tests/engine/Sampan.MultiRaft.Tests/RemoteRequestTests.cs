@@ -127,6 +127,45 @@ public sealed class RemoteRequestTests
         Assert.Equal(RaftErrorCode.UnknownGroup, failure.Code);
     }
 
+    [Theory]
+    [InlineData(true, false, 3)]
+    [InlineData(true, true, 2)]
+    [InlineData(false, false, 2)]
+    public async Task A_replica_continues_alone_and_keeps_entries_that_no_later_leader_can_have_replaced(
+        bool wasLeader, bool hasMissedLeader, int commands)
+    {
+        var group = new GroupId(7);
+        await FinishAsync(Propose(_members));
+        var store = Enumerable.Range(1, 3).First(one => Find(one).Status.IsLeader == wasLeader);
+        await FinishAsync(Read([new((ulong)store)]));
+        var (lost, leftOver) = ((ulong)(store % 3) + 1, ((store + 1) % 3) + 1);
+        _cluster.Network.Tap = (_, message) => message.Group == group ? null : message;
+        _cluster.Network.Cut(new StoreId(lost));
+        var uncommitted = Find(store).ProposeAsync("y"u8.ToArray(), CancellationToken.None).AsTask();
+        _cluster.RunUntil(() => Find(store).Status is { IsLeader: false, Leader.Value: 0 });
+        Assert.Equal(wasLeader, Find(store).Status.LastIndex > Find(store).Status.CommitIndex);
+
+        var latestTerm = Find(store).Status.Term + (hasMissedLeader ? 1UL : 0);
+        var continued = ContinueAsync();
+        _cluster.RunUntil(() => Find(store).Status.IsLeader);
+        await continued;
+        Assert.Equal(commands, await CountAsync(Read([new((ulong)store)])));
+        Assert.Equal(1, Find(store).Status.Configuration.Members.Length);
+        var again = ContinueAsync();
+        _cluster.RunUntil(() => again.IsCompleted && uncommitted.IsCompleted);
+        Assert.True(commands == 3 || uncommitted.IsFaulted);
+        Assert.Equal(RaftErrorCode.InvalidChange, (await Assert.ThrowsAsync<RaftException>(() => again)).Code);
+
+        // A replica that is left over learns that it is no member anymore.
+        _cluster.Network.Tap = (_, message) => message;
+        _cluster.RunUntil(() => !_cluster[leftOver].Host.TryGet(group, out _));
+
+        IRaftGroup Find(int one) => _cluster[one].Host.List().Single(found => found.Id == group);
+
+        Task ContinueAsync() =>
+            _cluster[store].Host.ContinueAloneAsync(group, latestTerm, "x"u8.ToArray(), default).AsTask();
+    }
+
     private Task<ReadResult> Propose(StoreId[] through) => _cluster[5].Host
         .SendThroughAsync(through, new GroupId(7), "x"u8.ToArray(), isCommand: true, CancellationToken.None).AsTask();
 

@@ -432,6 +432,9 @@ internal sealed partial class ReplicaHost
             case RequestKind.ReadFromLeader:
                 _leaderRequests.Add(new ControlCall(_store, request));
                 break;
+            case RequestKind.ContinueAlone:
+                ForcedConfiguration.Execute(_store, _core, request, now);
+                break;
             case RequestKind.Snapshot:
                 Invariant.Holds(Queue is not null);
                 _store.ApplyWorkers.Enqueue(new ApplyWork(Queue) { SnapshotRequest = request });

@@ -38,4 +38,7 @@ internal enum RequestKind : byte
 
     /// <summary>Delete this store's replica, although it is a member.</summary>
     Abandon = 11,
+
+    /// <summary>Make this store's replica the only member of its group.</summary>
+    ContinueAlone = 12,
 }
