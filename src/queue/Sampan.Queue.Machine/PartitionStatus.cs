@@ -9,6 +9,14 @@ namespace Sampan.Queue.Machine;
 internal readonly record struct PartitionStatus(
     PartitionId Partition, long StartOffset, long EndOffset, long SizeBytes, long MaxTimestamp)
 {
+    /// <summary>The offsets without messages that rescues have left, in ascending order; null for none.</summary>
+    public IReadOnlyList<(long StartOffset, long EndOffset)>? Gaps { get; init; }
+
     /// <summary>Counts the stored messages from an offset on: the lag of a consumer that continues there.</summary>
-    public long CountFrom(long offset) => EndOffset - Math.Clamp(offset, StartOffset, EndOffset);
+    public long CountFrom(long offset)
+    {
+        var from = Math.Clamp(offset, StartOffset, EndOffset);
+        return EndOffset - from
+            - (Gaps?.Sum(gap => gap.EndOffset - Math.Clamp(from, gap.StartOffset, gap.EndOffset)) ?? 0);
+    }
 }

@@ -20,4 +20,7 @@ internal enum QueueCommandKind
 
     /// <summary>Appends copies of the messages of a partition in any region, each at most once.</summary>
     Deliver = 5,
+
+    /// <summary>Leaves a gap in the offsets of all partitions, after a lost majority.</summary>
+    Skip = 6,
 }

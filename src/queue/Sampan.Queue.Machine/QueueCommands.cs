@@ -18,6 +18,9 @@ internal static class QueueCommands
     /// <summary>The size of each <see cref="PartitionResult"/> in a result.</summary>
     public const int ResultBytes = 17;
 
+    /// <summary>The size of the gap that <see cref="Skip"/> leaves.</summary>
+    public const int SkippedOffsets = 1_000_000_000;
+
     /// <summary>Appends the batches in this order. The command has a copy of them, and a result for each.</summary>
     public static byte[] Append(params ReadOnlySpan<PartitionBatch> batches)
     {
@@ -111,6 +114,28 @@ internal static class QueueCommands
         return command;
     }
 
+    /// <summary>
+    /// Appends a batch with <see cref="SkippedOffsets"/> offsets and no message to each partition, so that new messages
+    /// do not get the offsets of lost ones. The result is empty.
+    /// </summary>
+    /// <param name="lastProducer">Producers up to this ID may continue with any sequence number.</param>
+    /// <param name="firstOffset">The offset of that batch in the partitions that the region does not have yet.</param>
+    /// <param name="partitions">Partitions that get the batch even if the region does not have them yet.</param>
+    public static byte[] Skip(long lastProducer, long firstOffset, params IReadOnlyList<PartitionId> partitions)
+    {
+        var command = new byte[17 + (partitions.Count * 12)];
+        var writer = new FieldWriter(command);
+        writer.Byte((byte)QueueCommandKind.Skip);
+        writer.Int64(lastProducer);
+        writer.Int64(firstOffset);
+        foreach (var partition in partitions)
+        {
+            writer.Partition(partition);
+        }
+
+        return command;
+    }
+
     /// <summary>Returns the result for the batch or trim at this position of its command.</summary>
     public static PartitionResult ResultAt(ReadOnlySpan<byte> result, int position)
     {
@@ -124,7 +149,7 @@ internal static class QueueCommands
     /// </summary>
     public static string? NameOf(ReadOnlySpan<byte> command) => KindOf(command) switch
     {
-        >= QueueCommandKind.Append and <= QueueCommandKind.Deliver => null,
+        >= QueueCommandKind.Append and <= QueueCommandKind.Skip => null,
         var other => string.Create(CultureInfo.InvariantCulture, $"queue-{(int)other}"),
     };
 

@@ -18,6 +18,9 @@ internal static class QueueQueries
     private const int StatusBytes = 44;
     private const int ReadBytes = 25;
 
+    // In a list of partitions, a row with this size is a gap of the partition before it.
+    private const long SizeOfGap = -1;
+
     /// <summary>Asks for the partitions of a topic that have had a batch; with -1, for those of all topics.</summary>
     public static byte[] Partitions(long topic)
     {
@@ -32,13 +35,24 @@ internal static class QueueQueries
     public static PartitionStatus[] ParsePartitions(ReadOnlySpan<byte> answer)
     {
         var reader = new FieldReader(answer);
-        var statuses = new PartitionStatus[answer.Length / StatusBytes];
-        foreach (ref var status in statuses.AsSpan())
+        var statuses = new List<PartitionStatus>(answer.Length / StatusBytes);
+        for (var left = answer.Length / StatusBytes; left > 0; left--)
         {
-            status = new(reader.Partition(), reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64());
+            var row = new PartitionStatus(
+                reader.Partition(), reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64());
+            if (row.SizeBytes == SizeOfGap && statuses is [.., var last])
+            {
+                statuses[^1] = last with { Gaps = [.. last.Gaps ?? [], (row.StartOffset, row.EndOffset)] };
+            }
+            else
+            {
+                statuses.Add(row);
+            }
         }
 
-        return reader.IsComplete ? statuses : throw new InvalidDataException("the answer is no list of partitions");
+        return reader.IsComplete
+            ? [.. statuses]
+            : throw new InvalidDataException("the answer is no list of partitions");
     }
 
     /// <summary>Asks for batches as <see cref="QueueMachine.ReadBatches"/> does, and for at least one.</summary>
@@ -81,7 +95,11 @@ internal static class QueueQueries
 
     private static byte[] AnswerPartitions(QueueMachine machine, long topic)
     {
-        var statuses = Array.FindAll(machine.GetPartitions(), status => topic < 0 || status.Partition.Topic == topic);
+        var statuses = machine.GetPartitions().Where(status => topic < 0 || status.Partition.Topic == topic)
+            .SelectMany(status => (status.Gaps ?? [])
+                .Select(gap => new PartitionStatus(status.Partition, gap.StartOffset, gap.EndOffset, SizeOfGap, -1))
+                .Prepend(status))
+            .ToArray();
         var answer = new byte[statuses.Length * StatusBytes];
         var writer = new FieldWriter(answer);
         foreach (var status in statuses)

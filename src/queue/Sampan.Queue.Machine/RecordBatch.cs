@@ -47,6 +47,24 @@ internal static class RecordBatch
     /// <summary>The number of messages.</summary>
     public static int Count(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadInt32BigEndian(batch[57..]);
 
+    /// <summary>The number of offsets. It differs from that of the messages only in a gap.</summary>
+    public static long OffsetCount(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadInt32BigEndian(batch[23..]) + 1L;
+
+    /// <summary>
+    /// Returns a batch with offsets but without messages, timestamps and a producer. Kafka's compaction leaves such
+    /// batches, so clients continue after its last offset.
+    /// </summary>
+    public static byte[] CreateGap(int offsets)
+    {
+        var batch = new byte[HeaderBytes];
+        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(8), HeaderBytes - 12);
+        batch[16] = 2;
+        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(23), offsets - 1);
+        batch.AsSpan(27..57).Fill(0xFF);
+        BinaryPrimitives.WriteUInt32BigEndian(batch.AsSpan(17), Crc32C.Of(batch.AsSpan(CheckedFromBytes)));
+        return batch;
+    }
+
     /// <summary>Whether the CRC in the header matches this whole batch.</summary>
     public static bool HasValidCrc(ReadOnlySpan<byte> batch) => Crc32C.Of(batch[CheckedFromBytes..]) == Crc(batch);
 

@@ -52,7 +52,7 @@ internal sealed class BatchReader
             }
 
             var file = partition.Files[partition.FindFile(offset)];
-            Place? known = offset == file.BaseOffset ? new Place(offset, 0)
+            Place? known = offset <= file.BaseOffset ? new Place(file.BaseOffset, 0)
                 : cursor.Partition == id && cursor.Offset == offset && cursor.FileOffset == file.BaseOffset
                     ? new Place(offset, cursor.PositionBytes)
                     : null;
@@ -211,7 +211,7 @@ internal sealed class BatchReader
         }
 
         return new Place(
-            place.Offset + RecordBatch.Count(header), place.PositionBytes + (int)RecordBatch.SizeBytes(header));
+            place.Offset + RecordBatch.OffsetCount(header), place.PositionBytes + (int)RecordBatch.SizeBytes(header));
     }
 
     private void Fill(in FileView view, int positionBytes, Span<byte> into)

@@ -42,6 +42,11 @@ internal sealed partial class CommandApplier
             return kind == QueueCommandKind.Move ? Move(reader, command.TimeTicks) : Deliver(reader, command.TimeTicks);
         }
 
+        if (kind == QueueCommandKind.Skip)
+        {
+            return Skip(reader, command.TimeTicks);
+        }
+
         if (CountParts(kind, reader) is not { } count)
         {
             return [];

@@ -22,8 +22,8 @@ internal sealed class Partition
     public long EndOffset { get; set; }
 
     /// <summary>
-    /// Invariant: the files cover the offsets from the start to the end without a gap. Each has a message at or after
-    /// the start, and only the last one can be open.
+    /// Invariant: the files cover the offsets from the start to the end, except that a first one with a gap can begin
+    /// later. Each has an offset at or after the start, and only the last one can be open.
     /// </summary>
     public List<PartitionFile> Files { get; } = [];
 
@@ -67,13 +67,19 @@ internal sealed class Partition
     public PartitionStatus GetStatus()
     {
         var (sizeBytes, maxTimestamp) = (0L, -1L);
+        List<(long, long)>? gaps = null;
         foreach (var file in Files)
         {
+            if (file.IsGap)
+            {
+                (gaps ??= []).Add((file == Files[0] ? StartOffset : file.BaseOffset, file.EndOffset));
+            }
+
             sizeBytes += file.LengthBytes;
             maxTimestamp = Math.Max(maxTimestamp, file.MaxTimestamp);
         }
 
-        return new PartitionStatus(Id, StartOffset, EndOffset, sizeBytes, maxTimestamp);
+        return new PartitionStatus(Id, StartOffset, EndOffset, sizeBytes, maxTimestamp) { Gaps = gaps };
     }
 
     /// <summary>Returns the position in <see cref="Files"/> of the first file that ends above this offset.</summary>
@@ -145,7 +151,9 @@ internal sealed class Partition
 
     private bool Validate()
     {
-        var next = Files.Count > 0 ? Math.Min(Files[0].BaseOffset, StartOffset) : StartOffset;
+        var next = Files is [var first, ..] && (first.IsGap || first.BaseOffset < StartOffset)
+            ? first.BaseOffset
+            : StartOffset;
         foreach (var file in Files)
         {
             if (!file.Validate() || file.BaseOffset != next || file.EndOffset <= StartOffset

@@ -47,6 +47,9 @@ internal sealed class PartitionFile
     /// <summary>The length that is durable on this store. It is not part of the replicated state.</summary>
     public int SyncedBytes { get; set; }
 
+    /// <summary>Whether the file only has a batch without messages, which stands for skipped offsets.</summary>
+    public bool IsGap => BatchBytes == RecordBatch.HeaderBytes;
+
     /// <summary>The size in the encoded state.</summary>
     public int EncodedBytes => 52 + (Index is null ? 0 : 4 + (Index.Count * FileIndex.EntryBytes));
 
@@ -107,7 +110,7 @@ internal sealed class PartitionFile
             Index[^1] = Index[^1] with { MaxTimestamp = timestamp };
         }
 
-        EndOffset = offset + RecordBatch.Count(batch);
+        EndOffset = offset + RecordBatch.OffsetCount(batch);
         LastTimeTicks = timeTicks;
         MaxTimestamp = Math.Max(MaxTimestamp, timestamp);
         BatchBytes += batch.Length;

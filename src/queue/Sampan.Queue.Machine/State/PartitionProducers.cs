@@ -10,6 +10,9 @@ internal sealed class PartitionProducers
 {
     private const int BatchesMax = 5;
 
+    // Follows the batches of a producer whose next batches may have been lost. No batch has this number.
+    private static readonly StoredBatch _lost = new(Sequence: -1, Count: 0, Offset: -1);
+
     private readonly Dictionary<long, Producer> _producers = [];
 
     // An unknown producer with a higher ID has never stored a batch here.
@@ -38,7 +41,7 @@ internal sealed class PartitionProducers
         if (epoch != producer.Epoch)
         {
             return epoch < producer.Epoch ? QueueOutcome.OldEpoch
-                : sequence == 0 ? QueueOutcome.Done
+                : sequence == 0 || producer.Batches[^1] == _lost ? QueueOutcome.Done
                 : QueueOutcome.OutOfOrderSequence;
         }
 
@@ -54,7 +57,7 @@ internal sealed class PartitionProducers
         // The number after int.MaxValue is 0.
         var last = producer.Batches[^1];
         var next = ((long)last.Sequence + last.Count) & int.MaxValue;
-        return sequence == next ? QueueOutcome.Done : QueueOutcome.OutOfOrderSequence;
+        return sequence == next || last == _lost ? QueueOutcome.Done : QueueOutcome.OutOfOrderSequence;
     }
 
     /// <summary>Records a stored batch.</summary>
@@ -76,6 +79,7 @@ internal sealed class PartitionProducers
             _producers[id] = producer = new Producer { Epoch = epoch };
         }
 
+        producer.Batches.Remove(_lost);
         if (producer.Batches.Count == BatchesMax)
         {
             producer.Batches.RemoveAt(0);
@@ -83,6 +87,19 @@ internal sealed class PartitionProducers
 
         producer.Batches.Add(new StoredBatch(RecordBatch.BaseSequence(batch), RecordBatch.Count(batch), offset));
         producer.LastTimeTicks = timeTicks;
+    }
+
+    /// <summary>
+    /// Lets all known producers, and unknown ones up to this ID, continue with any number, because acknowledged batches
+    /// were lost. A refusal would be a fatal error for librdkafka. Retries of stored batches are still recognized.
+    /// </summary>
+    public void AllowGaps(long lastProducer)
+    {
+        _highestExpired = Math.Max(_highestExpired, lastProducer);
+        foreach (var producer in _producers.Values.Where(producer => producer.Batches[^1] != _lost))
+        {
+            producer.Batches.Add(_lost);
+        }
     }
 
     /// <summary>Forgets the producers whose last batch is older than this time.</summary>
@@ -133,7 +150,7 @@ internal sealed class PartitionProducers
                 producer.Batches.Add(new StoredBatch(reader.Int32(), reader.Int32(), reader.Int64()));
             }
 
-            if (producer.Batches.Count is 0 or > BatchesMax || !_producers.TryAdd(id, producer))
+            if (producer.Batches.Count is 0 or > BatchesMax + 1 || !_producers.TryAdd(id, producer))
             {
                 return false;
             }

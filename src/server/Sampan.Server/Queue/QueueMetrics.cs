@@ -41,7 +41,7 @@ internal sealed class QueueMetrics(QueueStore queue)
             .Select(topic => (
                 Labels: $"topic=\"{topic.Name}\"",
                 Bytes: led[topic.Id].Sum(status => status.SizeBytes),
-                Messages: led[topic.Id].Sum(status => status.EndOffset - status.StartOffset)))
+                Messages: led[topic.Id].Sum(status => status.CountFrom(0))))
             .OrderByDescending(topic => topic.Bytes).Take(SeriesMax).ToArray();
         var lags = FindLags(groups, view, led).OrderByDescending(one => one.Lag).Take(SeriesMax).ToArray();
         Add("topic_bytes", "Size of the topic", topics.Select(one => (one.Labels, one.Bytes)));

@@ -1,0 +1,93 @@
+using Sampan.Queue.Machine.Tests.Fixture;
+
+namespace Sampan.Queue.Machine.Tests;
+
+/// <summary>Purpose: after a lost majority, a region skips the offsets that lost messages may have had.</summary>
+public sealed class SkipTests
+{
+    private const long Gap = QueueCommands.SkippedOffsets;
+
+    private static readonly PartitionId _unknown = new(7, 1);
+
+    [Fact]
+    public void Command_and_gap_keep_their_format()
+    {
+        using var replica = new TestReplica();
+        var command = QueueCommands.Skip(lastProducer: 2, firstOffset: 3, TestReplica.First);
+        replica.Apply(command);
+        Assert.Equal(
+            "06" + "0200000000000000" + "0300000000000000" + "070000000000000000000000", Convert.ToHexString(command));
+        var gap = Convert.ToHexString(replica.Read(0).Bytes);
+        Assert.Equal("0000000000000003" + "00000031" + "FFFFFFFF" + "02", gap[..34]);
+        Assert.Equal("0000" + "3B9AC9FF" + new string('F', 60) + "00000000", gap[42..]);
+    }
+
+    [Fact]
+    public void Gaps_are_read_across_and_not_counted_also_after_a_restart_and_a_transfer()
+    {
+        using var before = new TestReplica();
+        before.Append(new TestBatch(3));
+        before.Apply(QueueCommands.Skip(0, 0, _unknown));
+        Assert.Equal(Gap + 3, before.Append(new TestBatch(2)).Offset);
+        Assert.Equal(Gap, before.Append(new TestBatch(1), _unknown).Offset);
+        before.Apply(QueueCommands.Skip(0, 0));
+        before.Checkpoint();
+        using var restarted = before.AfterPowerCut();
+        using var replica = new TestReplica();
+        replica.CatchUp(restarted);
+        replica.AssertEquals(before);
+
+        Assert.Equal((RecordBatch.HeaderBytes, Gap + 3), (replica.Read(9).Bytes.Length, replica.Read(9).Read.NextOffset));
+        Assert.Equal(new TestBatch(2).StoredAt(Gap + 3), replica.Read(Gap + 3).Bytes);
+        Assert.Equal(Gap + 3, replica.Machine.FindTimestamp(TestReplica.First, 0, fromOffset: 3));
+        var statuses = QueueQueries.ParsePartitions(
+            QueueQueries.Answer(replica.Machine, QueueQueries.Partitions(7)).Span);
+        Assert.Equal([5, 1], statuses.Select(status => status.CountFrom(0)));
+        Assert.Equal(
+            [3, 2, 2, 1, 0, 0], ((long[])[2, 3, 500, Gap + 4, Gap + 9, 3 * Gap]).Select(statuses[0].CountFrom));
+
+        replica.Trim(500);
+        Assert.Equal(2, replica.Machine.GetStatus(TestReplica.First).CountFrom(0));
+    }
+
+    [Fact]
+    public void An_empty_region_answers_every_earlier_offset()
+    {
+        const long FirstOffset = 5 * Gap;
+        using var before = new TestReplica();
+        before.Apply(QueueCommands.Drop(8));
+        before.Apply(QueueCommands.Skip(0, FirstOffset, TestReplica.First, new PartitionId(8, 0)));
+        before.Append(new TestBatch(1));
+        before.Trim(7);
+        before.Checkpoint();
+        using var replica = before.AfterPowerCut();
+
+        var read = replica.Read(2 * Gap).Read;
+        Assert.Equal((QueueOutcome.Done, FirstOffset + Gap), (read.Outcome, read.NextOffset));
+        Assert.Equal(1, Assert.Single(replica.Machine.GetPartitions()).CountFrom(0));
+    }
+
+    [Fact]
+    public void Producers_continue_once_with_any_number_and_their_retries_are_recognized()
+    {
+        using var before = new TestReplica();
+        for (var sequence = 0; sequence < 5; sequence++)
+        {
+            Send(before, producer: 20, sequence);
+        }
+
+        before.Apply(QueueCommands.Skip(lastProducer: 10, 0));
+        before.Apply(QueueCommands.Skip(lastProducer: 10, 0));
+        before.Checkpoint();
+        using var replica = before.AfterPowerCut();
+
+        Assert.Equal(QueueOutcome.Duplicate, Send(replica, producer: 20, sequence: 0));
+        Assert.Equal(QueueOutcome.Done, Send(replica, producer: 20, sequence: 9));
+        Assert.Equal(QueueOutcome.OutOfOrderSequence, Send(replica, producer: 20, sequence: 11));
+        Assert.Equal(QueueOutcome.Done, Send(replica, producer: 10, sequence: 9));
+        Assert.Equal(QueueOutcome.OutOfOrderSequence, Send(replica, producer: 11, sequence: 9));
+    }
+
+    private static QueueOutcome Send(TestReplica replica, long producer, int sequence) =>
+        replica.Append(new TestBatch(1) { Producer = (producer, 0, sequence) }).Outcome;
+}
