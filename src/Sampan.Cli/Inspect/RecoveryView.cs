@@ -86,8 +86,8 @@ internal static class RecoveryView
         if (plan.Groups.Any(group => group.Found.Group == CatalogAccess.Id))
         {
             console.WriteLine(
-                "Lost: the messages of queue regions without a replica on this member. New messages can get the offsets "
-                + "of lost ones, so consumers can skip them.");
+                "Lost: the messages of queue regions without a replica on this member. The offsets of new messages "
+                + "begin at least 1,000,000,000 later, so that none gets the offset of an acknowledged message.");
         }
 
         if (plan.Groups.Any(one => one.Outcome == RecoveryOutcome.LeftOut && RegionNumber.Of(one.Found.Group) == 0))

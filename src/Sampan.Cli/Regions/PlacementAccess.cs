@@ -178,7 +178,7 @@ internal sealed class PlacementAccess
             ? await Running.FailAsync(
                 console, $"The rescue failed: {rescue?.Failure ?? "the history has no result"}.")
                 .ConfigureAwait(false)
-            : await SayAsync(written.Count == 0 ? "No keys were without a majority." : "All keys are available again.")
+            : await SayAsync(written.Count == 0 ? "No region was lost." : "All regions are available again.")
                 .ConfigureAwait(false);
 
         async Task<int> SayAsync(string line)

@@ -245,13 +245,16 @@ internal static class RegionCommand
     {
         var command = new ExplainedCommand(
             "rescue",
-            "Recovers the keys of regions that have lost their majority.",
+            "Recovers regions that have lost their majority.",
             """
             First remove the members that are permanently lost, with `sampan member remove`
             (for embedded stores, `sampan group placement remove`). All other members must
             be running. The keys are copied from the most recent remaining replica, so the
             last writes can be missing. Regions that have a majority keep their keys.
-            The regions of the message queue do not change.
+
+            A region of the message queue continues from its most recent remaining replica,
+            so the last messages can be missing. The other messages keep their offsets, and
+            the offsets of new messages begin 1,000,000,000 later.
             """);
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
             await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false) is { } placement

@@ -128,6 +128,9 @@ internal static class SnapshotRestoreCommand
 
             var others = restore.Member.Members.Where(member => member != restore.Member.Self).ToArray();
             await console.Output.WriteLineAsync(done).ConfigureAwait(false);
+            await console.Output.WriteLineAsync(
+                "The key-value store and the message queue begin empty: a snapshot contains neither.")
+                .ConfigureAwait(false);
             await console.Output.WriteLineAsync(others.Length == 0
                 ? "Start it with the same settings."
                 : $"Restore {string.Join(" and ", others.Select(member => member.Name))} from the same file, then "

@@ -25,6 +25,7 @@ public static class PlacementCommands
         .Command<SetWarnings>("set-warnings")
         .Command<DemandQueue>("demand-queue")
         .Command<AddQueueRegions>("add-queue-regions")
+        .Command<RescueQueueRegion>("rescue-queue-region")
         .Query<ListWarnings>("list-warnings")
         .Query<ReadRoutes>("read-routes")
         .Query<ListStores>("list-stores")

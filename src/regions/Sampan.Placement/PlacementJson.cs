@@ -23,6 +23,7 @@ namespace Sampan.Placement;
 [JsonSerializable(typeof(SetWarnings))]
 [JsonSerializable(typeof(DemandQueue))]
 [JsonSerializable(typeof(AddQueueRegions))]
+[JsonSerializable(typeof(RescueQueueRegion))]
 [JsonSerializable(typeof(ListWarnings))]
 [JsonSerializable(typeof(ReadRoutes))]
 [JsonSerializable(typeof(RoutingTable))]

@@ -26,6 +26,15 @@ internal static class QueueRegions
         ];
     }
 
+    /// <summary>Returns a queue region. Adds it if the state is older than the region, as after a recovery.</summary>
+    public static KnownRegion Ensure(PlacementState state, ulong region)
+    {
+        state.UseQueue();
+        state.LastQueueRegion = Math.Max(state.LastQueueRegion, region - RegionNumber.OfQueue(0));
+        state.Regions.TryAdd(region, new KnownRegion { Region = region });
+        return state.Regions[region];
+    }
+
     /// <summary>Whether a queue region lacks voters and is getting them.</summary>
     public static bool AreGrowing(PlacementState state)
     {

@@ -159,11 +159,27 @@ public sealed class QueueRegionTests
         var cluster = With(["", "", ""], Region(1, [1, 2, 3])).Apply(new RemoveStore(2)).Apply(new RemoveStore(3))
             .Apply(new BeginRescue("test")).Apply(new EndRescue([Q(1)], 0, 0));
         Assert.Equal(
-            ["region q1 has no majority without b c; its messages are unavailable"],
+            ["region q1 has no majority without b c; `sampan region rescue` continues it from its newest copy"],
             PlacementWarnings.Find(cluster.Queue));
         Assert.Empty(PlacementWarnings.Find(cluster.Overview));
         Assert.Empty(cluster.Placement.State.LostRegions);
         Assert.Equal(4, QueueScheduler.FindNext(cluster.Queue)?.Regions.Length);
+    }
+
+    [Fact]
+    public void Only_the_chosen_store_ends_the_rescue_of_a_region_whatever_its_term_is()
+    {
+        var cluster = With(["", "", ""], Region(1, [1, 2, 3]));
+        var region = cluster.Placement.State.Regions[Q(1)];
+        var rescue = new RescueQueueRegion(Q(1), Store: 2, "test");
+        Assert.Throws<CommandException>(() => cluster.Apply(rescue));
+
+        cluster.Apply(new BeginRescue("test")).Apply(rescue).Region(Region(1, [1]));
+        Assert.Equal((2UL, 3), (region.Rescuer, region.Report?.Voters.Length));
+        Assert.Contains("\"Rescuer\":2", Json(cluster.Placement.State), StringComparison.Ordinal);
+
+        cluster.Region(new() { Region = Q(1), Term = 0, Version = 0, Leader = 2, Voters = [2], Learners = [] });
+        Assert.Equal((0UL, 1), (region.Rescuer, region.Report?.Voters.Length));
     }
 
     private static ulong Q(ulong position) => RegionNumber.OfQueue(position);

@@ -41,7 +41,7 @@ public sealed class QueuePlacementTests
     }
 
     [Fact]
-    public async Task Rescue_of_keys_keeps_queue_regions_without_a_majority()
+    public async Task One_rescue_covers_keys_and_queue_regions()
     {
         await using var cluster = await TestCluster.StartAsync(5, groups => Declare(groups, hasKeys: true));
         var placement = cluster.Group<PlacementState>(1, RegionNumber.Placement.Value);
@@ -59,14 +59,18 @@ public sealed class QueuePlacementTests
         await RemoveAsync(placement, 4);
         await RemoveAsync(placement, 5);
 
+        await WaitAsync(placement, state => state.Warnings.Contains(
+            "region q1 has no majority without 4 5; `sampan region rescue` continues it from its newest copy"));
         await placement.ProposeAsync(new BeginRescue("test"));
-        await WaitAsync(placement, state => state.LostRegions.SetEquals([1UL])
-            && state.Warnings.Contains("region q1 has no majority without 4 5; its messages are unavailable")
+        await WaitAsync(placement, state => state.LostRegions.SetEquals([1UL]) && state.Warnings.Length == 0
+            && QueueRegions.Of(state).All(region => region is { Rescuer: 0, Report.Voters: [1, 2, 3] })
             && !cluster.Store(3).Raft.TryGet(RegionNumber.ToGroup(1), out _));
 
         Assert.Equal("1", (await cluster.Store(1).KeyValues().GetAsync("a"))?.Value.ToString());
-        Assert.True(cluster.Store(3).Raft.TryGet(RegionNumber.ToGroup(_first), out _));
-        Assert.DoesNotContain(RegionNumber.ToGroup(_first), await DemandAsync(cluster));
+        Assert.Equal(
+            "continue it on store3 alone, with a gap in its offsets",
+            await placement.ReadAsync(state => state.Decisions.Single(
+                one => one.Region == _first && one.Text.StartsWith("continue", StringComparison.Ordinal)).Text));
     }
 
     // As in a server, the first region of keys exists only on demand.

@@ -55,6 +55,7 @@ internal sealed class QueueStore
         Range = new QueueRange(Machines, regions);
         regions.Queue.HasKafkaAddress = options.Address is not null;
         regions.Queue.SizeOf = region => Machines.Find(region)?.SizeBytes ?? 0;
+        regions.Queue.PlanSkipAsync = (region, isEmpty, stop) => OffsetSkip.PlanAsync(this, region, isEmpty, stop);
     }
 
     /// <summary>The settings.</summary>

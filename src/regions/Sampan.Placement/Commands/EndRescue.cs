@@ -24,7 +24,7 @@ public sealed record EndRescue(ulong[] Lost, ulong Generation, ulong RoutingVers
         var isRecovery = Generation != state.RecoveryGeneration;
         state.RecoveryGeneration = Generation;
         state.RoutingVersion = Math.Max(state.RoutingVersion, RoutingVersion);
-        state.LostRegions.UnionWith(Lost.Where(region => !RegionNumber.IsQueue(region))); // No other has its messages.
+        state.LostRegions.UnionWith(Lost.Where(region => !RegionNumber.IsQueue(region))); // Those keep their number.
         foreach (var region in state.Regions.Values.ToArray())
         {
             var isLost = state.LostRegions.Contains(region.Region);

@@ -54,20 +54,25 @@ public sealed class Report : ICommand<PlacementState, bool>
 
     private static void Accept(PlacementState state, ReportedRegion report)
     {
-        if (!state.Regions.TryGetValue(report.Region, out var region))
+        var region = report.IsQueue
+            ? QueueRegions.Ensure(state, report.Region)
+            : state.Regions.GetValueOrDefault(report.Region);
+        if (region is null)
         {
             region = new KnownRegion { Region = report.Region };
             state.Regions.Add(report.Region, region);
-            if (report.IsQueue)
+            state.LastRegion = Math.Max(state.LastRegion, report.Region);
+        }
+
+        if (region.Rescuer != 0)
+        {
+            // The earlier reports describe the lost group, whatever their term is.
+            if (report.Leader != region.Rescuer)
             {
-                // After a recovery, the state can be older than the regions.
-                state.UseQueue();
-                state.LastQueueRegion = Math.Max(state.LastQueueRegion, report.Region - RegionNumber.OfQueue(0));
+                return;
             }
-            else
-            {
-                state.LastRegion = Math.Max(state.LastRegion, report.Region);
-            }
+
+            (region.Rescuer, region.Report) = (0, null);
         }
 
         // A former leader can still report, and a new one can be without the latest entries for a moment. The

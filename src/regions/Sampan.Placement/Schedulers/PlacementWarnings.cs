@@ -41,7 +41,8 @@ public static class PlacementWarnings
         {
             // An empty region that stays without a majority cannot leave a store that drains.
             var isLost = overview.State.IsLost(region);
-            var consequence = region.IsQueue ? "its messages are unavailable"
+            var consequence = region.IsQueue
+                ? isLost ? "`sampan region rescue` continues it from its newest copy" : "its messages are unavailable"
                 : MayHaveKeys(overview.State, region)
                 ? isLost ? "`sampan region rescue` gives its keys to others" : "its keys are unavailable"
                 : isLost ? "it has no keys, and `sampan region rescue` removes it" : null;

@@ -29,6 +29,10 @@ public sealed class KnownRegion
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? CreatorIncarnation { get; set; }
 
+    /// <summary>The store that continues this queue region after a lost majority, until it leads; else 0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong Rescuer { get; set; }
+
     /// <summary>
     /// The <see cref="PlacementState.RoutingVersion"/> when its range, leader or members changed last.
     /// </summary>
@@ -53,8 +57,8 @@ public sealed class KnownRegion
 
     /// <summary>Whether nothing has changed since a <see cref="Copy"/>.</summary>
     internal bool IsUnchangedSince(KnownRegion copy) =>
-        (Region, Report, Goal, Creator, RoutingVersion, SplitTime, FailureTime, Failures)
+        (Region, Report, Goal, Creator, RoutingVersion, SplitTime, FailureTime, Failures, Rescuer)
         == (copy.Region, copy.Report, copy.Goal, copy.Creator, copy.RoutingVersion, copy.SplitTime, copy.FailureTime,
-            copy.Failures)
+            copy.Failures, copy.Rescuer)
         && string.Equals(CreatorIncarnation, copy.CreatorIncarnation, StringComparison.Ordinal);
 }

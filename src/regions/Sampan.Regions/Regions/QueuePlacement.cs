@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Model;
@@ -28,6 +29,13 @@ internal sealed class QueuePlacement(RegionReplicas replicas, GoalSignal goals)
     public Func<GroupId, long> SizeOf { get; set; } = _ => 0;
 
     /// <summary>
+    /// Returns the command that a queue region must apply after a lost majority, before any of a client. The flag says
+    /// that no replica was left. Throws a <see cref="RaftException"/>.
+    /// </summary>
+    public Func<GroupId, bool, CancellationToken, Task<byte[]>> PlanSkipAsync { get; set; } =
+        (_, _, _) => Task.FromResult<byte[]>([]);
+
+    /// <summary>
     /// Makes the cluster create the placement group and the queue regions, unless they exist, and returns those that
     /// may get partitions, by ascending ID: at least one. Waits until it is canceled if no region gets all its voters.
     /// Throws a <see cref="RaftException"/> if the demand fails, for example because a member runs an earlier release.
@@ -56,6 +64,78 @@ internal sealed class QueuePlacement(RegionReplicas replicas, GoalSignal goals)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }
+    }
+
+    /// <summary>
+    /// Continues the queue regions for which a rescue has chosen this store. Throws a <see cref="RaftException"/>, and
+    /// can then be called again. One caller at a time.
+    /// </summary>
+    public async Task ContinueAsync(StoreHost host, IRaftGroup placement, CancellationToken stopping)
+    {
+        if (host is not { Store.Identity.Store: var self, Groups: { } groups } || !FindChosen(replicas.State).Any())
+        {
+            return;
+        }
+
+        // After a start, this store's copy of the state passes through the rescues of the past.
+        var copier = new PlacementCopier();
+        await placement.ReadAsync(copier, ReadConsistency.Linearizable, stopping).ConfigureAwait(false);
+        var state = await copier.ReadAsync(placement, stopping).ConfigureAwait(false);
+        foreach (var region in FindChosen(state))
+        {
+            var members = await FindOwnAsync(groups, self, region, stopping).ConfigureAwait(false);
+            if (HasState(members) && !RegionRescue.IsLost(members, placement.Status.Configuration))
+            {
+                continue;
+            }
+
+            if (members is null)
+            {
+                await groups.CreateAsync(region, WaitingAlone(host, state, self, placement.Status), stopping)
+                    .ConfigureAwait(false);
+            }
+
+            var skip = await PlanSkipAsync(region, !HasState(members), stopping).ConfigureAwait(false);
+            var latestTerm = state.Regions[RegionNumber.Of(region)].Report?.Term ?? 0;
+            await groups.ContinueAloneAsync(region, latestTerm, skip, stopping).ConfigureAwait(false);
+        }
+
+        IEnumerable<GroupId> FindChosen(PlacementState state) => QueueRegions.Of(state)
+            .Where(region => region.Rescuer == self.Value).Select(region => RegionNumber.ToGroup(region.Region));
+    }
+
+    /// <summary>Whether a replica with these members is one of the region, and not a new one of a rescue.</summary>
+    public static bool HasState([NotNullWhen(true)] Configuration? members) => members?.HighestPriority() > 0;
+
+    // A replica that still waits for its first snapshot is deleted.
+    private static async Task<Configuration?> FindOwnAsync(
+        IGroupDirectory groups, StoreId self, GroupId region, CancellationToken stopping)
+    {
+        try
+        {
+            var read = await groups.ReadReplicaAsync(self, region, query: default, stopping).ConfigureAwait(false);
+            return read.Members;
+        }
+        catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownGroup)
+        {
+            if (groups.TryGet(region, out _))
+            {
+                await groups.AbandonAsync(region, stopping).ConfigureAwait(false);
+            }
+
+            return null;
+        }
+    }
+
+    // With priority 0, the new replica is not elected before it has the command that skips offsets. Its ID must be
+    // above the tombstones of the lost group, whose IDs began with that of a store and rose slower than this clock.
+    private static Configuration WaitingAlone(StoreHost host, PlacementState state, StoreId self, GroupStatus placement)
+    {
+        var microseconds = (ulong)host.Time.GetUtcNow().ToUnixTimeMilliseconds() * 1000;
+        var replica = new ReplicaId(unchecked(state.Stores.Keys.Max() + microseconds));
+        var member = new Member(replica, self) { Priority = 0 };
+        return new Configuration(
+            [member.Replica], [], [], [], autoLeave: false, [member], placement.Configuration.RecoveryGeneration);
     }
 
     private async Task ProposeDemandAsync(StoreHost host, CancellationToken cancellation)

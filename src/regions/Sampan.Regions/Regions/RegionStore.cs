@@ -121,7 +121,7 @@ internal sealed class RegionStore : IDisposable
 
         await host.LeadAsync(
             RegionNumber.Placement,
-            term => new PlacementLeader(host, _options.Placement, Goals, term).LeadAsync(),
+            term => new PlacementLeader(host, _options.Placement, Goals, term) { Queue = Queue }.LeadAsync(),
             stopping).ConfigureAwait(false);
     }
 

@@ -24,6 +24,9 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     private readonly Dictionary<ulong, long> _heardForKeys = [];
     private string[] _obstacle = [];
 
+    /// <summary>The message queue of this store; null if it has none.</summary>
+    public QueuePlacement? Queue { get; init; }
+
     /// <summary>Decides until the term ends.</summary>
     public async Task LeadAsync()
     {
@@ -97,7 +100,7 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
         }
         else if (isRescue)
         {
-            await new RegionRescue(host, groups, placement, _client, term).RunAsync().ConfigureAwait(false);
+            await new RegionRescue(host, groups, placement, _client, term).RunAsync(Queue).ConfigureAwait(false);
         }
         else if (PlacementScheduler.FindNext(overview, queue) is { } decision)
         {

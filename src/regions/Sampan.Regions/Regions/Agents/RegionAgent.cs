@@ -25,6 +25,7 @@ internal sealed class RegionAgent
 
     private readonly StoreHost _host;
     private readonly RegionReplicas _replicas;
+    private readonly QueuePlacement _queue;
     private readonly UngroupedWrites _ungrouped;
     private readonly RegionReporter _reporter;
     private readonly RegionMover _mover;
@@ -40,6 +41,7 @@ internal sealed class RegionAgent
     {
         _host = host;
         _replicas = regions.Replicas;
+        _queue = regions.Queue;
         _ungrouped = regions.Ungrouped;
         _reporter = reporter;
         _goals = regions.Goals;
@@ -130,6 +132,7 @@ internal sealed class RegionAgent
             }
         }
 
+        await _queue.ContinueAsync(_host, placement, stopping).ConfigureAwait(false);
         var hasGoals = state.Rescue > 0
             || state.Regions.Values.Any(region => region.Goal is not null || region.Creator != 0);
         return isCreating ? _creationInterval : hasGoals ? _interval : _idleInterval;

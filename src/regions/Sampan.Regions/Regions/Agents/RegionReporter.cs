@@ -119,7 +119,7 @@ internal sealed class RegionReporter
         var changed = new List<ReportedRegion>();
         foreach (var region in led)
         {
-            var before = state.Regions.GetValueOrDefault(region)?.Report;
+            var before = state.Regions.GetValueOrDefault(region) is { Rescuer: 0 } placed ? placed.Report : null;
             if (Describe(region, state, isMeasured: isRegular) is { } report
                 && (isRegular ? report.IsWorthReporting(before) : report.HasOtherPlace(before)))
             {

@@ -17,7 +17,7 @@ namespace Sampan.Regions.Agents;
 
 /// <summary>
 /// Executes <see cref="RescueSteps"/> on the placement leader. After a <see cref="RaftException"/>, the caller begins
-/// again with a new object. It neither reads nor changes queue regions.
+/// again with a new object. <see cref="QueueRescue"/> does the part for queue regions.
 /// </summary>
 internal sealed class RegionRescue(
     StoreHost host, IGroupDirectory groups, IRaftGroup placement, CommandClient<PlacementState> client, LeaderTerm term)
@@ -37,7 +37,7 @@ internal sealed class RegionRescue(
     private ulong _version = (ulong)(host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / 10;
 
     /// <summary>Returns when each key has one owner, or when the rescue has ended with a reason why not.</summary>
-    public async Task RunAsync()
+    public async Task RunAsync(QueuePlacement? queue)
     {
         _state = await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false);
         var isRecovery = _cluster.RecoveryGeneration != _state.RecoveryGeneration;
@@ -69,9 +69,16 @@ internal sealed class RegionRescue(
             claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
         }
 
+        await new QueueRescue(host, groups, placement, client, term).RunAsync(stores, isRecovery ? queue : null)
+            .ConfigureAwait(false);
         ulong[] lost = [.. _found.Where(found => hasKeys && found.Value?.IsLost != false).Select(one => one.Key)];
         await ProposeAsync(new EndRescue(lost, _cluster.RecoveryGeneration, recovered)).ConfigureAwait(false);
     }
+
+    /// <summary>Whether the members of the cluster are no majority of a region's voters.</summary>
+    public static bool IsLost(Configuration region, Configuration cluster) =>
+        !HasMajority(region, region.Voters, cluster)
+        || (region.IsJoint && !HasMajority(region, region.VotersOutgoing, cluster));
 
     private StoreId Self => host.Store?.Identity.Store ?? default;
 
@@ -140,9 +147,7 @@ internal sealed class RegionRescue(
             var (members, read) = await groups.ReadReplicaAsync(store, group, RegionFormat.Describe(), term.Ended)
                 .ConfigureAwait(false);
             var report = RegionResult.TryDecode(read.Answer)?.Region ?? throw Unreadable(store);
-            var isLost = !HasMajority(members, members.Voters)
-                || (members.IsJoint && !HasMajority(members, members.VotersOutgoing));
-            return (new RangeClaim(group, report, store, isLost), read.Applied.Index);
+            return (new RangeClaim(group, report, store, IsLost(members, _cluster)), read.Applied.Index);
         }
         catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownGroup)
         {
@@ -151,9 +156,9 @@ internal sealed class RegionRescue(
     }
 
     // A store that lost its data and was added again has another incarnation.
-    private bool HasMajority(Configuration region, ReadOnlySpan<ReplicaId> voters) =>
-        region.RecoveryGeneration == _cluster.RecoveryGeneration && voters.Length < 2 * voters.ToArray().Count(
-            voter => region.TryGetMember(voter, out var member) && _cluster.Members.ToArray().Any(
+    private static bool HasMajority(Configuration region, ReadOnlySpan<ReplicaId> voters, Configuration cluster) =>
+        region.RecoveryGeneration == cluster.RecoveryGeneration && voters.Length < 2 * voters.ToArray().Count(
+            voter => region.TryGetMember(voter, out var member) && cluster.Members.ToArray().Any(
                 store => store.Store == member.Store && (store.Incarnation == member.Incarnation
                     || !store.Incarnation.IsBound || !member.Incarnation.IsBound)));
 

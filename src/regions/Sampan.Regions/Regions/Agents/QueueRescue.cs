@@ -1,0 +1,118 @@
+using Sampan.Composition;
+using Sampan.GroupAccess;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Placement.Commands;
+using Sampan.Sessions;
+
+namespace Sampan.Regions.Agents;
+
+/// <summary>
+/// The part of a rescue for queue regions, on the placement leader. Their messages are not copied: the newest replica
+/// continues as the only member of its group, and the usual repair adds the other voters.
+/// </summary>
+/// <remarks>
+/// The leader only chooses that replica, in the placement state, so that no later leader chooses a second one.
+/// <see cref="QueuePlacement.ContinueAsync"/> does the rest on its store.
+/// </remarks>
+internal sealed class QueueRescue(
+    StoreHost host, IGroupDirectory groups, IRaftGroup placement, CommandClient<PlacementState> client, LeaderTerm term)
+{
+    private static readonly TimeSpan _limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(100);
+
+    private readonly PlacementCopier _copier = new();
+    private readonly Configuration _cluster = placement.Status.Configuration;
+
+    /// <summary>Returns when each queue region has a majority. Throws a <see cref="RaftException"/>.</summary>
+    /// <param name="stores">The members of the cluster, which must all answer.</param>
+    /// <param name="recovered">The queue, if the cluster was recovered from one member; otherwise null.</param>
+    public async Task RunAsync(StoreId[] stores, QueuePlacement? recovered)
+    {
+        var state = await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false);
+        var alone = new List<GroupId>();
+        var all = state.Regions.Keys.Union(groups.List().Select(group => RegionNumber.Of(group.Id)));
+        foreach (var region in all.Where(RegionNumber.IsQueue).ToArray())
+        {
+            var known = state.Regions.GetValueOrDefault(region);
+            if (stores.Contains(new StoreId(known?.Rescuer ?? 0)))
+            {
+                continue;
+            }
+
+            var replicas = await Task.WhenAll(stores.Select(store => FindAsync(store, region))).ConfigureAwait(false);
+            var best = replicas.Where(replica => QueuePlacement.HasState(replica.Members))
+                .OrderByDescending(replica => replica.Index).FirstOrDefault();
+            if (best.Members is null && stores.Contains(new StoreId(known?.Creator ?? 0)))
+            {
+                continue;
+            }
+
+            if (best.Members is null || RegionRescue.IsLost(best.Members, _cluster))
+            {
+                var (store, reason) = best.Members is null
+                    ? (host.Store?.Identity.Store ?? default, "no member has a copy of it: its messages are lost")
+                    : (best.Store, "that member has its newest copy; the last messages may be missing");
+                await client.ProposeAsync(new RescueQueueRegion(region, store.Value, reason), term.Token, term.Ended)
+                    .ConfigureAwait(false);
+            }
+            else if (recovered is not null)
+            {
+                // The recovery has made it a group of its own. It serves no client before the rescue ends.
+                alone.Add(RegionNumber.ToGroup(region));
+                await new LocalChannel(alone[^1], host).ReadAsync(default, ReadConsistency.Linearizable, term.Ended)
+                    .ConfigureAwait(false);
+            }
+        }
+
+        // The skips come last, when all regions have leaders, because each retry makes the gaps larger.
+        await WaitForRescuersAsync().ConfigureAwait(false);
+        for (var i = 0; recovered is not null && i < alone.Count; i++)
+        {
+            await SkipAsync(alone[i], recovered).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<(StoreId Store, Configuration? Members, ulong Index)> FindAsync(StoreId store, ulong region)
+    {
+        try
+        {
+            var (members, read) = await groups
+                .ReadReplicaAsync(store, RegionNumber.ToGroup(region), query: default, term.Ended)
+                .ConfigureAwait(false);
+            return (store, members, read.Applied.Index);
+        }
+        catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownGroup)
+        {
+            return default;
+        }
+    }
+
+    private async Task SkipAsync(GroupId region, QueuePlacement queue)
+    {
+        var command = await queue.PlanSkipAsync(region, false, term.Ended).ConfigureAwait(false);
+        if (command.Length > 0)
+        {
+            await new LocalChannel(region, host).ProposeAsync(command, term: null, term.Ended).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WaitForRescuersAsync()
+    {
+        var begun = host.Time.GetTimestamp();
+        while (await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false) is var state
+            && QueueRegions.Of(state).FirstOrDefault(region => region.Rescuer != 0) is { } waiting)
+        {
+            if (host.Time.GetElapsedTime(begun) > _limit)
+            {
+                throw new RaftException(
+                    RaftErrorCode.TimedOut,
+                    RequestOutcome.Unknown,
+                    $"{state.NameOf(waiting.Rescuer)} has not continued region {RegionNumber.NameOf(waiting.Region)}");
+            }
+
+            await Task.Delay(_interval, host.Time, term.Ended).ConfigureAwait(false);
+        }
+    }
+}

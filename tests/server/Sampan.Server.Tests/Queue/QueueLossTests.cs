@@ -1,0 +1,299 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Confluent.Kafka;
+using Sampan.Cli.Tests;
+using Sampan.Io;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Server.Options;
+using Sampan.TestClusters;
+using static Sampan.Server.Tests.Queue.QueueMembers;
+
+namespace Sampan.Server.Tests.Queue;
+
+/// <summary>
+/// Purpose: the queue follows the members of a cluster. After a rescue, a recovery or a restore, it works again, and
+/// gives no offset and no ID a second meaning.
+/// </summary>
+public sealed partial class QueueLossTests : IAsyncLifetime
+{
+    private const long Gap = 1_000_000_000;
+
+    private static readonly TimeSpan _limit = TimeSpan.FromMinutes(2);
+    private static readonly TopicPartition _orders = new("orders", 0);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-loss-").FullName;
+    private readonly SortedDictionary<int, TestStore> _running = [];
+    private ServerOptions[] _options = [];
+
+    private string Address => AddressOf(_running.Values);
+
+    private PlacementState State => _running[0].Server.Queue.Regions.Replicas.State;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await StopAsync([.. _running.Keys]);
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task A_rescue_keeps_the_offsets_of_the_last_replica_and_skips_the_lost_ones()
+    {
+        await StartClusterAsync(5);
+        await RunAsync("region pause");
+        await RunAsync("topics create orders --partitions 1");
+        await RunAsync("topics create sampan.delayed --partitions 1");
+        await RunAsync("topics create due --partitions 1");
+        await PlaceAsync("orders", 2, 3, 4);
+        await PlaceAsync("sampan.delayed", 2, 3, 4);
+        await PlaceAsync("due", 0, 1, 2);
+        await LeadAsync("orders", 3);
+        await LeadAsync("sampan.delayed", 3);
+        using var producer = Producer();
+        await SendAsync(producer, _orders, "a", "b");
+        await DelayAsync(producer, "waiting", "1h");
+        await CatchUpAsync(2, "orders", "sampan.delayed");
+
+        // The last replica misses two messages, which a consumer has handled, and a delivery.
+        await StopAsync(2);
+        await SendAsync(producer, _orders, "lost", "lost");
+        Commit(new TopicPartitionOffset(_orders, 4));
+        await DelayAsync(producer, "first", "0s");
+        Assert.Equal([(0, "first")], Read(new("due", 0), Offset.Beginning, 1));
+        await StopAsync(3, 4);
+        await StartAsync(2);
+        await RemoveAsync(3, 4);
+
+        var rescue = await RunAsync("region rescue");
+        Assert.Contains($"Region {RegionOf("orders")}: continue it on store2 alone, with a gap", rescue);
+        Assert.EndsWith("All regions are available again.", rescue);
+        Assert.Contains("orders 1 2 ", await RunAsync("topics"));
+        Assert.Matches("packing .* 0$", await RunAsync("consumers"));
+        Assert.Equal([(0, "a"), (1, "b")], ReadToEnd(_orders, Offset.Beginning));
+
+        // The producer from before continues, although the region lacks its last sequence numbers.
+        await SendAsync(producer, _orders, "c");
+        Assert.Equal([(0, "a"), (1, "b"), (Gap + 2, "c")], ReadToEnd(_orders, Offset.Beginning));
+        Assert.Matches("packing .* 1$", await RunAsync("consumers"));
+        Assert.Equal([(Gap + 2, "c")], ReadToEnd(_orders, Offset.Stored));
+
+        await DelayAsync(producer, "second", "0s");
+        Assert.Equal(["first", "second"], Read(new("due", 0), Offset.Beginning, 2).Select(one => one.Value));
+        await UntilAsync(() => State.Regions.Values.All(region => region.Report?.Voters.Length == 3)
+            && State.Warnings.Length == 0);
+        await StopAsync(2);
+        Assert.Equal([(0, "a"), (1, "b"), (Gap + 2, "c")], ReadToEnd(_orders, Offset.Beginning));
+        var delayed = await _running[0].Server.Queue.ReadLatestAsync(GroupOf("sampan.delayed"), default);
+        Assert.Equal(1, delayed.GetPartitions().Where(one => one.Partition.Number >> 20 is > 0 and < 10)
+            .Sum(one => one.CountFrom(0)));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task A_recovery_skips_offsets_also_in_regions_without_a_replica()
+    {
+        var gone = new TopicPartition("gone", 0);
+        await StartClusterAsync(4);
+        await RunAsync("region pause");
+        await RunAsync("topics create orders --partitions 1");
+        await RunAsync("topics create gone --partitions 1");
+        await PlaceAsync("orders", 0, 1, 2);
+        await PlaceAsync("gone", 0, 1, 2);
+        await PlaceAsync("gone", 1, 2, 3);
+        using var producer = Producer();
+        await SendAsync(producer, _orders, "a", "b");
+        await SendAsync(producer, gone, "lost");
+        Commit(new TopicPartitionOffset(gone, 1));
+        await CatchUpAsync(0, "orders");
+        await StopAsync(0);
+        await SendAsync(producer, _orders, "lost");
+        await StopAsync(1, 2, 3);
+
+        var done = await CommandRun.OfAsync("recover", _options[0].DataPath, "--give-up-others");
+        Assert.Contains("Lost: the messages of queue regions without a replica", done.Output, StringComparison.Ordinal);
+        await StartAsync(0);
+
+        await SendAsync(producer, _orders, "c");
+        await SendAsync(producer, gone, "new");
+        Assert.Equal([(Gap + 2, "c")], ReadToEnd(_orders, 3));
+        Assert.Equal([(0, "a"), (1, "b"), (Gap + 2, "c")], ReadToEnd(_orders, Offset.Beginning));
+        var (offset, value) = Assert.Single(ReadToEnd(gone, Offset.Stored));
+        Assert.Equal(("new", true), (value, offset > 1_000_000 * Gap));
+        Assert.Matches("gone 1 1 .* orders 1 3 ", await RunAsync("topics"));
+        Assert.Contains("its messages are lost", await RunAsync($"region history {RegionOf("gone")}"));
+
+        // A restart skips nothing more.
+        await UntilAsync(() => State.Warnings.Length == 0);
+        await StopAsync(0);
+        await StartAsync(0);
+        await SendAsync(producer, _orders, "d");
+        Assert.Equal([(Gap + 2, "c"), (Gap + 3, "d")], ReadToEnd(_orders, 2));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task After_a_restore_the_queue_is_empty_and_reuses_no_ID()
+    {
+        var backup = Path.Combine(_folder, "backup.db");
+        await StartClusterAsync(1);
+        using var earlier = Producer();
+        await SendAsync(earlier, _orders, "old");
+        Commit(new TopicPartitionOffset(_orders, 1));
+        var before = await ReadIdsAsync();
+        var saved = await CommandRun.OfAsync("snapshot", "save", backup, "--endpoints", _options[0].ClientUrls[0]);
+        Assert.Contains("does not contain the message queue", saved.Error, StringComparison.Ordinal);
+        await StopAsync(0);
+
+        var options = _options[0] with { DataPath = Path.Combine(_folder, "new") };
+        var restored = await CommandRun.OfAsync(
+            "snapshot", "restore", backup, "--name", options.Name, "--data-dir", options.DataPath, "--initial-cluster",
+            $"{options.Self}", "--initial-advertise-peer-urls", ClusterMember.Text(options.Self.PeerUrl));
+        Assert.Contains("The key-value store and the message queue begin empty", restored.Output);
+        _options = [InitialMember.Fit(options, "sampan-cluster", new OsFileSystem())];
+        await StartAsync(0);
+
+        Assert.Equal("There are no topics.", await RunAsync("topics"));
+        Assert.Equal("There are no consumer groups.", await RunAsync("consumers"));
+        using var producer = Producer();
+        await SendAsync(producer, _orders, "new");
+        Assert.Equal([(0, "new")], ReadToEnd(_orders, Offset.Beginning));
+        var after = await ReadIdsAsync();
+        Assert.Equal((true, true), (after.Topic > before.Topic, after.Producer > before.Producer));
+
+        async Task<(long Topic, long Producer)> ReadIdsAsync() => await _running[0].Server.Queue.Catalog.ReadAsync(
+            state => (state.LastTopicId, state.LastProducerId), ReadConsistency.Linearizable, default);
+    }
+
+    private static async Task SendAsync(IProducer<Null, string> producer, TopicPartition to, params string[] values)
+    {
+        foreach (var value in values)
+        {
+            await producer.ProduceAsync(to, new Message<Null, string> { Value = value });
+        }
+    }
+
+    private static Task<DeliveryResult<Null, string>> DelayAsync(
+        IProducer<Null, string> producer, string value, string delay)
+    {
+        var headers = new Headers { { "topic", [.. "due"u8] }, { "delay", Encoding.ASCII.GetBytes(delay) } };
+        return producer.ProduceAsync("sampan.delayed", new Message<Null, string> { Value = value, Headers = headers });
+    }
+
+    [GeneratedRegex(@"[\s│╭╮╰╯├┤┬┴┼─]+")]
+    private static partial Regex Separators();
+
+    private Task StartClusterAsync(int members)
+    {
+        _options = OptionsOf(members, _folder);
+        return StartAsync([.. Enumerable.Range(0, members)]);
+    }
+
+    private Task StartAsync(params int[] members) =>
+        Task.WhenAll(members.Select(member => (_running[member] = new TestStore(_options[member])).StartAsync()));
+
+    private Task StopAsync(params int[] members) => Task.WhenAll(members.Select(
+        member => _running.Remove(member, out var store) ? store.DisposeAsync().AsTask() : Task.CompletedTask));
+
+    private async Task RemoveAsync(params int[] members)
+    {
+        foreach (var member in members)
+        {
+            await RunAsync($"member remove store{member}");
+        }
+    }
+
+    private GroupId GroupOf(string topic) =>
+        new(_running.Values.First().Server.Queue.Catalog.View.FindTopic(topic)?.Regions[0] ?? 0);
+
+    private string RegionOf(string topic) => RegionNumber.NameOf(RegionNumber.Of(GroupOf(topic)));
+
+    // Moves the region of a topic to these members.
+    private async Task PlaceAsync(string topic, params int[] members)
+    {
+        var region = RegionNumber.Of(GroupOf(topic));
+        var wanted = members.Select(member => _options[member].Self.Id).ToArray();
+        await UntilAsync(() => State.Regions.GetValueOrDefault(region) is { Goal: null, Report.Voters.Length: 3 });
+        var present = State.Regions[region].Report?.Voters ?? [];
+        foreach (var (from, to) in present.Except(wanted).Zip(wanted.Except(present)))
+        {
+            await RunAsync($"region move {RegionOf(topic)} --from {State.NameOf(from)} --to {State.NameOf(to)}");
+        }
+
+        await UntilAsync(() => State.Regions[region].Report?.Voters.SequenceEqual(wanted.Order()) == true);
+    }
+
+    private async Task LeadAsync(string topic, int member)
+    {
+        if (!_running[member].Server.Queue.Leads(GroupOf(topic)))
+        {
+            await RunAsync($"region lead {RegionOf(topic)} --to store{member}");
+        }
+    }
+
+    private async Task CatchUpAsync(int member, params string[] topics)
+    {
+        foreach (var topic in topics)
+        {
+            await _running[member].Server.Queue.ReadLatestAsync(GroupOf(topic), default);
+        }
+
+        await _running[member].Server.Queue.Catalog.ReadViewAsync(default);
+    }
+
+    private IProducer<Null, string> Producer() => new ProducerBuilder<Null, string>(new ProducerConfig
+    {
+        BootstrapServers = Address,
+        EnableIdempotence = true,
+        ReconnectBackoffMaxMs = 500,
+        MessageTimeoutMs = (int)_limit.TotalMilliseconds,
+    }).SetLogHandler((_, _) => { }).Build();
+
+    // An offset that is out of range is an error.
+    private IConsumer<Null, string> Consumer() => new ConsumerBuilder<Null, string>(new ConsumerConfig
+    {
+        BootstrapServers = Address,
+        GroupId = "packing",
+        EnableAutoCommit = false,
+        EnablePartitionEof = true,
+        AutoOffsetReset = AutoOffsetReset.Error,
+        CheckCrcs = true,
+        FetchWaitMaxMs = 50,
+    }).SetLogHandler((_, _) => { }).Build();
+
+    private void Commit(TopicPartitionOffset offset)
+    {
+        using var consumer = Consumer();
+        consumer.Commit([offset]);
+    }
+
+    private (long Offset, string Value)[] ReadToEnd(TopicPartition partition, Offset from) =>
+        [.. Consume(partition, from).TakeWhile(one => !one.IsPartitionEOF).Select(PairOf)];
+
+    private (long Offset, string Value)[] Read(TopicPartition partition, Offset from, int count) =>
+        [.. Consume(partition, from).Where(one => !one.IsPartitionEOF).Take(count).Select(PairOf)];
+
+    private static (long, string) PairOf(ConsumeResult<Null, string> read) => (read.Offset.Value, read.Message.Value);
+
+    private IEnumerable<ConsumeResult<Null, string>> Consume(TopicPartition partition, Offset from)
+    {
+        using var consumer = Consumer();
+        using var limit = new CancellationTokenSource(_limit, new BootTimeProvider());
+        consumer.Assign(new TopicPartitionOffset(partition, from));
+        while (true)
+        {
+            yield return consumer.Consume(limit.Token);
+        }
+    }
+
+    // Returns the output without the lines of tables.
+    private async Task<string> RunAsync(string command)
+    {
+        var run = await CommandRun.OfAsync([.. command.Split(' '), "--endpoints", _options[0].ClientUrls[0]]);
+        Assert.True(run.Code == 0, $"{command}: {run.Output}{run.Error}");
+        return Separators().Replace(run.Output, " ").Trim();
+    }
+}
