@@ -87,7 +87,7 @@ internal static class RecoveryView
         {
             console.WriteLine(
                 "Lost: the messages of queue regions without a replica on this member. The offsets of new messages "
-                + "begin at least 1,000,000,000 later, so that none gets the offset of an acknowledged message.");
+                + "begin at least 1,000,000,000 later, so that none gets the offset of a lost message.");
         }
 
         if (plan.Groups.Any(one => one.Outcome == RecoveryOutcome.LeftOut && RegionNumber.Of(one.Found.Group) == 0))
