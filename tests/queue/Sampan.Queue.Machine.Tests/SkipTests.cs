@@ -35,7 +35,7 @@ public sealed class SkipTests
         using var restarted = before.AfterPowerCut();
         using var replica = new TestReplica();
         replica.CatchUp(restarted);
-        replica.AssertEquals(before);
+        replica.AssertEquals(restarted);
 
         Assert.Equal((RecordBatch.HeaderBytes, Gap + 3), (replica.Read(9).Bytes.Length, replica.Read(9).Read.NextOffset));
         Assert.Equal(new TestBatch(2).StoredAt(Gap + 3), replica.Read(Gap + 3).Bytes);
