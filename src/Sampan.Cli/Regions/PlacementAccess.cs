@@ -228,7 +228,8 @@ internal sealed class PlacementAccess
         if (decision.Failure is { } failure)
         {
             return await Running.FailAsync(
-                console, $"Region {RegionNumber.NameOf(decision.Region)}: {failure.TrimEnd('.')}.").ConfigureAwait(false);
+                console, $"Region {RegionNumber.NameOf(decision.Region)}: {failure.TrimEnd('.')}.")
+                .ConfigureAwait(false);
         }
 
         await Running.WriteLineAsync(console.Output, $"Done after {RegionRows.Seconds(time)}.")

@@ -126,6 +126,7 @@ public sealed partial class RaftReplica
         HardState = new HardState(_state.Term, _state.Vote, _log.Commit),
         FirstIndex = _log.FirstIndex,
         LastIndex = _log.LastIndex,
+        TimeTicks = _log.TimeTicks,
         DurableIndex = _log.DurableIndex,
         AppliedIndex = _log.AppliedIndex,
         Configuration = _history.Newest,
@@ -150,9 +151,6 @@ public sealed partial class RaftReplica
 
     /// <summary>The current commit index.</summary>
     public ulong CommitIndex => _log.Commit;
-
-    /// <summary>The highest time of the entries so far.</summary>
-    public long TimeTicks => _log.TimeTicks;
 
     /// <summary>Everything up to here is durable at this store.</summary>
     public ulong DurableIndex => _log.DurableIndex;

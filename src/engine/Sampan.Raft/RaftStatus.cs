@@ -26,6 +26,9 @@ public sealed record RaftStatus
     /// <summary>Last index of the log, durable or not.</summary>
     public required ulong LastIndex { get; init; }
 
+    /// <summary>The highest time of the entries so far.</summary>
+    public long TimeTicks { get; init; }
+
     /// <summary>Last index that is durable here.</summary>
     public required ulong DurableIndex { get; init; }
 

@@ -37,7 +37,8 @@ public sealed class SkipTests
         replica.CatchUp(restarted);
         replica.AssertEquals(restarted);
 
-        Assert.Equal((RecordBatch.HeaderBytes, Gap + 3), (replica.Read(9).Bytes.Length, replica.Read(9).Read.NextOffset));
+        var (inGap, bytes) = replica.Read(9);
+        Assert.Equal((RecordBatch.HeaderBytes, Gap + 3), (bytes.Length, inGap.NextOffset));
         Assert.Equal(new TestBatch(2).StoredAt(Gap + 3), replica.Read(Gap + 3).Bytes);
         Assert.Equal(Gap + 3, replica.Machine.FindTimestamp(TestReplica.First, 0, fromOffset: 3));
         var statuses = QueueQueries.ParsePartitions(

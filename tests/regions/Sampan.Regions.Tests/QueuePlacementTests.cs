@@ -1,5 +1,6 @@
 using Sampan.GroupAccess;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.State;
@@ -68,7 +69,7 @@ public sealed class QueuePlacementTests
 
         Assert.Equal("1", (await cluster.Store(1).KeyValues().GetAsync("a"))?.Value.ToString());
         Assert.Equal(
-            "continue it on store3 alone, with a gap in its offsets",
+            "continue it on 3 alone, with a gap in its offsets",
             await placement.ReadAsync(state => state.Decisions.Single(
                 one => one.Region == _first && one.Text.StartsWith("continue", StringComparison.Ordinal)).Text));
     }
@@ -80,12 +81,7 @@ public sealed class QueuePlacementTests
         store.Queue.HasKafkaAddress = true;
         store.Queue.SizeOf = _ => 1000;
         groups.AddGroup(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
-        groups.Add(new TypedRange<PlacementState>(
-            RegionNumber.ToGroup(_first).Value, ulong.MaxValue, PlacementCommands.CreateSet(), isDynamic: true)
-        {
-            IsMovable = true,
-            Shared = store,
-        });
+        groups.Add(new EmptyRegions { IsMovable = true, Shared = store });
         if (hasKeys)
         {
             groups.Add(new RegionRange(store));
@@ -111,5 +107,32 @@ public sealed class QueuePlacementTests
         {
             // Each read waits for the leader.
         }
+    }
+
+    private sealed class EmptyRegions()
+        : GroupRange(RegionNumber.ToGroup(_first).Value, ulong.MaxValue, new EmptyMachine(), isDynamic: true)
+    {
+        public override RaftException? ObjectionTo(ReadOnlySpan<byte> request, bool isCommand) => null;
+    }
+
+    /// <summary>Like the machine of a queue region, it answers the empty query of a rescue.</summary>
+    private sealed class EmptyMachine : IStateMachineFactory, IStateMachine
+    {
+        public ulong AppliedIndex => 0;
+
+        public IStateMachine Create(GroupId group) => new EmptyMachine();
+
+        public void Delete(GroupId group)
+        {
+            // It has no files.
+        }
+
+        public int Apply(ApplyContext context, ReadOnlySpan<Command> commands) => commands.Length;
+
+        public void Read(ReadContext context, ReadOnlyMemory<byte> query) => context.Return(query);
+
+        public ISnapshotWriter BeginSnapshot() => throw new NotSupportedException("the logs are too short");
+
+        public void Install(ISnapshotSource snapshot) => throw new NotSupportedException("the logs are too short");
     }
 }

@@ -45,7 +45,7 @@ internal static class ForcedConfiguration
         };
         var command = new byte[CommandEnvelope.HeaderBytes + request.Payload.Length];
         CommandEnvelope.Write(command, origin: default, request.Payload.Span);
-        var time = Math.Max(store.Clock.WallTicks, core.TimeTicks);
+        var time = Math.Max(store.Clock.WallTicks, status.TimeTicks);
         List<Entry> entries = request.Payload.IsEmpty ? [] : [new(EntryKind.Command, term, kept + 1, time, command)];
         entries.Add(new Entry(
             EntryKind.Configuration, term, kept + 1 + (ulong)entries.Count, time, ConfigurationCodec.Encode(alone)));

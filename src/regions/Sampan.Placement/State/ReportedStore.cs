@@ -33,8 +33,8 @@ public sealed record ReportedStore
     public string Release { get; init; } = string.Empty;
 
     /// <summary>
-    /// Why it cannot have regions of keys, and what to do; null if it can. Earlier releases drop this property, so no command
-    /// may depend on it.
+    /// Why it cannot have regions of keys, and what to do; null if it can. Earlier releases drop this property, so no
+    /// command may depend on it.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }

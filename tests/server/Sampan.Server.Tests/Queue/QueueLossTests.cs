@@ -292,7 +292,9 @@ public sealed partial class QueueLossTests : IAsyncLifetime
     // Returns the output without the lines of tables.
     private async Task<string> RunAsync(string command)
     {
-        var run = await CommandRun.OfAsync([.. command.Split(' '), "--endpoints", _options[0].ClientUrls[0]]);
+        using var limit = new CancellationTokenSource(_limit, new BootTimeProvider());
+        var run = await CommandRun.OfAsync(
+            [.. command.Split(' '), "--endpoints", _options[0].ClientUrls[0]], limit.Token);
         Assert.True(run.Code == 0, $"{command}: {run.Output}{run.Error}");
         return Separators().Replace(run.Output, " ").Trim();
     }
