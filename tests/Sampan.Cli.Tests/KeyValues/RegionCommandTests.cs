@@ -41,7 +41,7 @@ public sealed class RegionCommandTests : IDisposable
         await RunAsync("region", "merge", "2");
         await UntilListedAsync("(first) .. (last)");
 
-        Assert.Contains("No keys were without a majority", await RunAsync("region", "rescue"));
+        Assert.Contains("No region was lost", await RunAsync("region", "rescue"));
         Assert.Contains("Only repairs until", await RunAsync("region", "pause", "--for", "2h"));
         Assert.Contains("Only repairs until", await RunAsync("region", "list"), StringComparison.Ordinal);
 
