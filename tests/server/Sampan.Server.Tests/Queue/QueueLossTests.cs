@@ -183,16 +183,16 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         return producer.ProduceAsync("sampan.delayed", new Message<Null, string> { Value = value, Headers = headers });
     }
 
-    [GeneratedRegex(@"[\s│╭╮╰╯├┤┬┴┼─]+")]
+    [GeneratedRegex(@"[\s│╭╮╰╯├┤┬┴┼─]+", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Separators();
 
-    private Task StartClusterAsync(int members)
+    private Task<TestStore[]> StartClusterAsync(int members)
     {
         _options = OptionsOf(members, _folder);
         return StartAsync([.. Enumerable.Range(0, members)]);
     }
 
-    private Task StartAsync(params int[] members) =>
+    private Task<TestStore[]> StartAsync(params int[] members) =>
         Task.WhenAll(members.Select(member => (_running[member] = new TestStore(_options[member])).StartAsync()));
 
     private Task StopAsync(params int[] members) => Task.WhenAll(members.Select(
