@@ -9,6 +9,6 @@ internal interface IBroker : IDisposable
     /// <summary>Starts the servers with empty data directories, and waits until they answer.</summary>
     Task StartAsync(CancellationToken cancellation);
 
-    /// <summary>Creates a topic with three copies, and starts a consumer that passes each message to a handler.</summary>
+    /// <summary>Creates a topic with three copies, and a consumer that passes each message to a handler.</summary>
     Task<ITopic> OpenAsync(Workload workload, Action<ReadOnlyMemory<byte>> handler, CancellationToken cancellation);
 }

@@ -125,7 +125,8 @@ internal sealed class QueueCommand(TimeSpan duration, long warmUpBytes)
     private string Describe() =>
         "\n| workload | system | messages/s | p99 until the handler, ms | CPU ms for a MB | bytes written for a byte |\n"
         + "|---|---|--:|--:|--:|--:|\n"
-        + string.Join('\n', _results.Select(one => (one.Workload, one.System)).Distinct().GroupBy(one => one.Workload)
+        + string.Join('\n', _results.Select(one => (one.Workload, one.System)).Distinct()
+            .GroupBy(one => one.Workload)
             .SelectMany(rows => rows)
             .Select(row => RowOf(row.Workload, row.System, Median(row.System, row.Workload))));
 

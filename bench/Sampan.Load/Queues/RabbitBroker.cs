@@ -34,7 +34,8 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker
         Array.ForEach(["-address", "127.0.0.1", "-port", PortOf(MapperPort)], mapper.ArgumentList.Add);
         _processes.Start(mapper);
         var cookie = Path.Combine(_processes.DataPath, ".erlang.cookie");
-        await File.WriteAllTextAsync(cookie, RandomNumberGenerator.GetHexString(32), cancellation).ConfigureAwait(false);
+        await File.WriteAllTextAsync(cookie, RandomNumberGenerator.GetHexString(32), cancellation)
+            .ConfigureAwait(false);
         if (!OperatingSystem.IsWindows())
         {
             File.SetUnixFileMode(cookie, UnixFileMode.UserRead);

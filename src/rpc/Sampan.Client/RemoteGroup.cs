@@ -54,7 +54,7 @@ public sealed class RemoteGroup
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(CancellationToken cancellation = default) =>
         _channel.ReadBackupAsync(cancellation);
 
-    /// <summary>Sends a linearizable query in the format of the group's state machine, and returns the answer.</summary>
+    /// <summary>Returns the answer to a linearizable query in the format of the group's state machine.</summary>
     internal async Task<ReadOnlyMemory<byte>> ReadAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation)
     {
         ReadResult read = default;

@@ -87,7 +87,8 @@ public sealed class KvOperationTests : IDisposable
     [InlineData("etcd_server_has_leader 1\n", "")]
     [InlineData("sampan_placement_has_leader 1\nsampan_regions_unavailable 0\n", "")]
     [InlineData("sampan_queue_catalog_has_leader 0\n", "The catalog of the message queue has no leader")]
-    [InlineData("sampan_queue_catalog_has_leader 1\nsampan_regions_unavailable 2\n", "Keys or messages are unavailable")]
+    [InlineData(
+        "sampan_queue_catalog_has_leader 1\nsampan_regions_unavailable 2\n", "Keys or messages are unavailable")]
     [InlineData("sampan_placement_has_leader 0\n", "The key-value store has no placement leader")]
     [InlineData("sampan_regions_unavailable 2\n", "Keys of the key-value store are unavailable")]
     [InlineData("sampan_writes_refused{reason=\"regions_disk\"} 1\n", "Less than 5 % of the disk is free")]

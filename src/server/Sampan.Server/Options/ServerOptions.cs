@@ -64,7 +64,7 @@ public sealed record ServerOptions
     /// <summary>The address at which the server listens for Kafka clients; null: none.</summary>
     public IPEndPoint? KafkaEndpoint { get; init; }
 
-    /// <summary>The address at which Kafka clients reach this member; null: it follows from the other options.</summary>
+    /// <summary>The address at which Kafka clients reach this member; null: other options determine it.</summary>
     public DnsEndPoint? KafkaAdvertised { get; init; }
 
     /// <summary>The partitions of a topic that is created on first use; 0: no topic is created that way.</summary>
