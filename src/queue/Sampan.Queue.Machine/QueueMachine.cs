@@ -14,8 +14,8 @@ namespace Sampan.Queue.Machine;
 /// can call the other members; they see what this replica has applied.
 /// </summary>
 /// <remarks>
-/// If a write fails, also on a full disk, <see cref="Apply"/> throws and the factory's callback stops the store. A
-/// region that stopped alone would not continue when the disk has space again. The next start applies the log again.
+/// While the disk is full, <see cref="Apply"/> waits, and batches can still be read. If a write fails for another
+/// reason, it throws, and the factory's callback stops the store. The next start applies the log again.
 /// </remarks>
 internal sealed class QueueMachine : IDurableStateMachine
 {
@@ -32,11 +32,16 @@ internal sealed class QueueMachine : IDurableStateMachine
     // Stays set after an exception, which can leave a part of a command in the state.
     private bool _isIncomplete;
 
+    // The size of all files at an applied index. The state's lock guards it.
+    private (ulong Index, long Bytes) _size;
+
     /// <summary>Reads the last checkpoint. Use <see cref="QueueMachineFactory.Create"/>.</summary>
     public QueueMachine(GroupId group, RegionFolder folder, QueueOptions options, Action<PartitionId> changed)
     {
         (Group, _folder, _changed) = (group, folder, changed);
-        folder.Ensure();
+
+        // An earlier process may have been killed before the name of its checkpoint was durable.
+        folder.SyncNames();
         State = folder.ReadState(out var problem);
         StartProblem = problem;
         _checkpoints = new Checkpoints(folder, options, State.AppliedIndex);
@@ -67,7 +72,13 @@ internal sealed class QueueMachine : IDurableStateMachine
         {
             lock (State.Gate)
             {
-                return State.Partitions.Values.Sum(partition => partition.GetStatus().SizeBytes);
+                // The index rises after the files have changed, so a sum in the middle of a command does not stay.
+                if (State.AppliedIndex is var index && index != _size.Index)
+                {
+                    _size = (index, State.Partitions.Values.Sum(partition => partition.GetStatus().SizeBytes));
+                }
+
+                return _size.Bytes;
             }
         }
     }
@@ -210,7 +221,8 @@ internal sealed class QueueMachine : IDurableStateMachine
 
     /// <summary>
     /// Whether enough has changed for a checkpoint, or long enough ago. The time counts from the first call that sees a
-    /// change, so call it regularly. It does not wait for the disk or for commands.
+    /// change, so call it regularly. At <see cref="Instant.Never"/>, each change is due. It does not wait for the disk
+    /// or for commands.
     /// </summary>
     public bool IsCheckpointDue(Instant now) => _checkpoints.IsDue(now);
 

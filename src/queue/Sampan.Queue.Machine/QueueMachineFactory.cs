@@ -52,6 +52,12 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
         _cache = new FileCache(fileSystem, options.OpenFilesMax);
     }
 
+    /// <summary>
+    /// Called by the apply worker when a write has failed because the disk is full, or for a similar reason. It waits
+    /// for some time, and returns whether to retry. By default, and after false, the write counts as a failure.
+    /// </summary>
+    public Func<FileSystemException, bool> WaitForDisk { get; init; } = static _ => false;
+
     /// <summary>The current state machines, ordered by group.</summary>
     public IReadOnlyList<QueueMachine> Machines
     {
@@ -157,7 +163,10 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
                 var name = group.Value > GroupBase
                     ? string.Create(CultureInfo.InvariantCulture, $"q{group.Value - GroupBase}")
                     : group.ToString();
-                _folders[group] = folder = new RegionFolder(_fileSystem, _cache, Path.Combine(_folder, name), _failed);
+                _folders[group] = folder = new RegionFolder(_fileSystem, _cache, Path.Combine(_folder, name), _failed)
+                {
+                    WaitForDisk = WaitForDisk,
+                };
             }
 
             return folder;

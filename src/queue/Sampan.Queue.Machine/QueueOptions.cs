@@ -33,7 +33,7 @@ internal sealed record QueueOptions
     /// <summary>The most producers that a partition remembers. Above it, the oldest tenth expires early.</summary>
     public required int ProducersMax { get; init; }
 
-    /// <summary>A checkpoint is due after so many bytes of commands and of deleted files.</summary>
+    /// <summary>A checkpoint is due after so many bytes of commands, or a 16th of this in deleted files.</summary>
     public required long CheckpointBytes { get; init; }
 
     /// <summary>Is added to <see cref="CheckpointBytes"/> for each changed partition, which needs a sync.</summary>

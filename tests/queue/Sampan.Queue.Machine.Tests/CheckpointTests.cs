@@ -58,6 +58,18 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    public void Checkpoint_is_due_at_once_if_it_frees_much_space()
+    {
+        using var replica = new TestReplica(options: TestReplica.Small with { CheckpointBytes = 32_000 });
+        replica.Append(new TestBatch(1, 1000));
+        replica.Trim(-1);
+        Assert.False(replica.Machine.IsCheckpointDue(Instant.Zero));
+        replica.Append(new TestBatch(1, 1000));
+        replica.Apply(QueueCommands.Drop(TestReplica.First.Topic));
+        Assert.True(replica.Machine.IsCheckpointDue(Instant.Zero));
+    }
+
+    [Fact]
     public void Full_disk_postpones_a_checkpoint_and_its_deletions()
     {
         using var replica = new TestReplica();
@@ -69,13 +81,34 @@ public sealed class CheckpointTests
         Assert.Contains("7-0-0", replica.Names, StringComparer.Ordinal);
 
         replica.Disk.CapacityBytes = long.MaxValue;
+        Assert.True(replica.Machine.IsCheckpointDue(Instant.Zero));
         Assert.True(replica.Checkpoint());
         Assert.Equal(["state"], replica.Names);
         Assert.Empty(replica.Failures);
     }
 
     [Fact]
-    public void Full_disk_during_a_command_stops_the_store_and_the_next_start_continues()
+    public void Commands_wait_for_a_full_disk_while_batches_are_read()
+    {
+        var log = TestReplica.RandomLog(3, 60);
+        var (disk, waits) = (new SimulatedFileSystem(new Prng(1)) { CapacityBytes = 0 }, 0);
+        disk.AddFault(new FileFault { Kind = FileCallKind.CreateDirectory, Failure = FileFailure.NoSpace });
+        disk.AddFault(new FileFault { Kind = FileCallKind.Open, Nth = 5, Failure = FileFailure.TooManyOpen });
+        using var replica = new TestReplica(disk);
+        replica.WaitForDisk = () =>
+        {
+            replica.ReadAll(TestReplica.First);
+            disk.CapacityBytes += 2048;
+            return ++waits < 1000;
+        };
+
+        using var expected = new TestReplica().Follow(log);
+        replica.Follow(log).AssertEquals(expected);
+        Assert.InRange(waits, 10, 100);
+    }
+
+    [Fact]
+    public void Store_that_stops_while_a_command_waits_continues_at_its_next_start()
     {
         var log = TestReplica.RandomLog(3, 60);
         using var full = new TestReplica().Follow(log, 20);

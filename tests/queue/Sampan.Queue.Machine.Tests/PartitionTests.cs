@@ -199,6 +199,27 @@ public sealed class PartitionTests
     }
 
     [Fact]
+    public void Status_follows_each_change_of_the_files()
+    {
+        var log = TestReplica.RandomLog(6, 200);
+        using var replica = new TestReplica();
+        foreach (var command in log)
+        {
+            replica.Apply(command);
+            foreach (var partition in replica.Machine.State.Partitions.Values)
+            {
+                var sizeBytes = partition.Files.Sum(file => (long)file.LengthBytes);
+                var timestamp = partition.Files.Max(file => (long?)file.MaxTimestamp) ?? -1;
+                Assert.Equal(
+                    new(partition.Id, partition.StartOffset, partition.EndOffset, sizeBytes, timestamp),
+                    replica.Machine.GetStatus(partition.Id));
+            }
+
+            Assert.Equal(replica.Machine.State.Files.Sum(file => (long)file.LengthBytes), replica.Machine.SizeBytes);
+        }
+    }
+
+    [Fact]
     public void Appends_and_reads_of_real_files_allocate_nothing()
     {
         var folder = Directory.CreateTempSubdirectory("sampan-queue").FullName;
@@ -248,8 +269,12 @@ public sealed class PartitionTests
 
         Directory.Delete(folder, recursive: true);
 
-        static Task Start(Action work) =>
-            Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        static async Task Start(Action work)
+        {
+            var ended = new TaskCompletionSource<Exception?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            new Thread(() => ended.SetResult(Record.Exception(work))).Start();
+            Assert.Null(await ended.Task);
+        }
     }
 
     // Ten batches of one message, one each second, in files that begin at the offsets 0, 4 and 8.

@@ -1,3 +1,4 @@
+using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine.Tests.Fixture;
 using Sampan.Testing.Files;
@@ -72,6 +73,36 @@ public sealed class TransferTests
         Assert.InRange(sent + rest - leader.Machine.SizeBytes, 0, 3400);
         Assert.Equal(rest, restarted.CatchUp(leader));
         restarted.AssertEquals(leader);
+    }
+
+    [Fact]
+    public void Bytes_that_a_failed_sync_has_left_in_the_cache_do_not_count_as_durable_after_a_restart()
+    {
+        using var leader = new TestReplica().Follow(_log);
+        using var snapshot = new MemorySnapshot(leader.Machine);
+        for (var seed = 0UL; seed < 20; seed++)
+        {
+            using var failed = new TestReplica(new SimulatedFileSystem(new Base.Prng(seed)));
+            failed.Disk.AddFault(new FileFault { Kind = FileCallKind.SyncData });
+            Assert.Throws<FileSystemException>(() => failed.Receive(leader, snapshot));
+            using var restarted = new TestReplica(failed.Disk.Kill());
+            restarted.Receive(leader, snapshot);
+
+            using var replica = restarted.AfterPowerCut();
+            replica.Machine.Install(snapshot);
+            replica.AssertEquals(leader);
+        }
+    }
+
+    [Fact]
+    public void No_checkpoint_succeeds_after_a_transfer_got_the_error_of_a_sync()
+    {
+        using var leader = new TestReplica().Follow(_log);
+        using var follower = new TestReplica().Follow(_log, 30);
+        follower.Disk.AddFault(new FileFault { Kind = FileCallKind.SyncData });
+        Assert.Throws<FileSystemException>(() => follower.CatchUp(leader));
+        Assert.False(follower.Checkpoint());
+        Assert.Equal(0UL, follower.Machine.DurableIndex);
     }
 
     [Fact]

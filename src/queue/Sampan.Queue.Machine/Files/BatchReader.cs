@@ -67,7 +67,11 @@ internal sealed class BatchReader
             var lengthBytes = next.PositionBytes - first.PositionBytes;
             return read with { LengthBytes = lengthBytes, NextOffset = Math.Max(next.Offset, offset) };
         }
-        catch (Exception thrown) when (thrown is FileSystemException or StorageDamagedException && IsClosed())
+        catch (FileSystemException) when (IsClosed())
+        {
+            return read with { Outcome = QueueOutcome.Closed };
+        }
+        catch (StorageDamagedException) when (IsClosed())
         {
             return read with { Outcome = QueueOutcome.Closed };
         }

@@ -15,6 +15,9 @@ namespace Sampan.Queue.Machine.Files;
 /// </summary>
 internal sealed class Checkpoints
 {
+    // A checkpoint is due at once if it frees this part of the bytes that would make it due by being written.
+    private const int FreedShare = 16;
+
     private readonly RegionFolder _folder;
     private readonly QueueOptions _options;
 
@@ -27,6 +30,7 @@ internal sealed class Checkpoints
     private ulong _appliedIndex;
     private ulong _durableIndex;
     private long _changedBytes;
+    private long _freedBytes;
     private int _changedPartitions;
     private Instant _due = Instant.Never;
     private bool _isUnderWay;
@@ -76,7 +80,7 @@ internal sealed class Checkpoints
         lock (_gate)
         {
             _obsolete.AddRange(files.Select(file => file.Name));
-            _changedBytes += files.Sum(file => (long)file.LengthBytes);
+            _freedBytes += files.Sum(file => (long)file.LengthBytes);
         }
     }
 
@@ -102,7 +106,7 @@ internal sealed class Checkpoints
             }
 
             _due = Instant.Min(_due, now.After(_options.CheckpointInterval));
-            return now >= _due
+            return now >= _due || _freedBytes >= _options.CheckpointBytes / FreedShare
                 || _changedBytes >= _options.CheckpointBytes + (_changedPartitions * _options.CheckpointPartitionBytes);
         }
     }
@@ -119,7 +123,7 @@ internal sealed class Checkpoints
             }
 
             (obsolete, _obsolete) = (_obsolete, []);
-            (_isUnderWay, _changedBytes, _changedPartitions, _due) = (true, 0, 0, Instant.Never);
+            (_isUnderWay, _changedBytes, _freedBytes, _changedPartitions, _due) = (true, 0, 0, 0, Instant.Never);
         }
 
         foreach (var partition in state.Partitions.Values)
@@ -135,13 +139,14 @@ internal sealed class Checkpoints
     {
         lock (_writeGate)
         {
+            var isStored = false;
             try
             {
-                return !_isClosed && !_folder.HasFailed && Store(state, obsolete);
+                return isStored = !_isClosed && !_folder.HasFailed && Store(state, obsolete);
             }
             catch (FileSystemException thrown)
             {
-                if (thrown.Failure is not (FileFailure.NoSpace or FileFailure.TooManyOpen or FileFailure.InUse))
+                if (!RegionFolder.IsTemporary(thrown))
                 {
                     _folder.ReportFailure(thrown);
                 }
@@ -153,7 +158,7 @@ internal sealed class Checkpoints
                 lock (_gate)
                 {
                     _obsolete.AddRange(obsolete);
-                    _isUnderWay = false;
+                    (_isUnderWay, _due) = (false, isStored ? _due : Instant.Zero);
                 }
             }
         }

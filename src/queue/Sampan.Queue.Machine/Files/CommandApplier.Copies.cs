@@ -7,8 +7,8 @@ namespace Sampan.Queue.Machine.Files;
 // each has a condition that holds only once.
 internal sealed partial class CommandApplier
 {
-    private static bool IsCopy(PartitionId target, ReadOnlySpan<byte> batch) =>
-        target.IsValid && RecordBatch.CheckHeaderAndCrc(batch) == BatchProblem.None && RecordBatch.ProducerId(batch) < 0;
+    private static bool IsCopy(PartitionId target, ReadOnlySpan<byte> batch) => target.IsValid
+        && RecordBatch.CheckHeaderAndCrc(batch) == BatchProblem.None && RecordBatch.ProducerId(batch) < 0;
 
     private static byte[] Encode(params ReadOnlySpan<PartitionResult> results)
     {

@@ -152,14 +152,10 @@ internal sealed partial class CommandApplier
         var copy = buffer.AsSpan(0, copiedBytes);
         batch[..copiedBytes].CopyTo(copy);
         RecordBatch.Place(copy, offset);
-        using (var entry = _folder.Reserve(file.Name))
+        _folder.WriteOrWait(file.Name, file.LengthBytes, copy);
+        if (copiedBytes < batch.Length)
         {
-            var target = entry.Ensure();
-            target.Write(file.LengthBytes, copy);
-            if (copiedBytes < batch.Length)
-            {
-                target.Write(file.LengthBytes + copiedBytes, batch[copiedBytes..]);
-            }
+            _folder.WriteOrWait(file.Name, file.LengthBytes + copiedBytes, batch[copiedBytes..]);
         }
 
         const int From = RecordBatch.CheckedFromBytes;
@@ -174,11 +170,7 @@ internal sealed partial class CommandApplier
     {
         Invariant.Holds(file.Index is not null);
         var trailer = FileIndex.EncodeTrailer(file.Index);
-        using (var entry = _folder.Reserve(file.Name))
-        {
-            entry.Ensure().Write(file.LengthBytes, trailer);
-        }
-
+        _folder.WriteOrWait(file.Name, file.LengthBytes, trailer);
         lock (_state.Gate)
         {
             file.Close(trailer);

@@ -5,8 +5,8 @@ using Sampan.Queue.Machine.State;
 namespace Sampan.Queue.Machine.Files;
 
 /// <summary>
-/// The folder of one queue region. It can exist before the state machine, because a transfer writes into it. Any thread
-/// can use it.
+/// The folder of one queue region. The first write creates it, so a replica can be created on a full disk. It can also
+/// exist before the state machine, because a transfer writes into it. Any thread can use it.
 /// </summary>
 internal sealed class RegionFolder
 {
@@ -23,12 +23,21 @@ internal sealed class RegionFolder
     private readonly Lock _gate = new();
     private int _senders;
 
+    // Guards each sync and its failure. The operating system reports lost writes to one sync only, so a concurrent or
+    // later one would succeed without them. It is taken after _gate.
+    private readonly Lock _syncGate = new();
+    private FileSystemException? _syncFailure;
+    private bool _areParentsSynced;
+
     /// <summary>Describes a folder that need not exist.</summary>
     public RegionFolder(IFileSystem fileSystem, FileCache cache, string path, Action<Exception> failed) =>
         (_fileSystem, _cache, FolderPath, _failed) = (fileSystem, cache, path, failed);
 
     /// <summary>The path.</summary>
     public string FolderPath { get; }
+
+    /// <summary>See <see cref="QueueMachineFactory.WaitForDisk"/>.</summary>
+    public required Func<FileSystemException, bool> WaitForDisk { get; init; }
 
     /// <summary>Whether this process has found damage or a failure of the disk. It writes no checkpoint then.</summary>
     public bool HasFailed { get; private set; }
@@ -42,34 +51,73 @@ internal sealed class RegionFolder
     /// <summary>The file that last arrived with a wrong CRC. Only the snapshot worker uses it.</summary>
     public string? WronglyReceived { get; set; }
 
-    /// <summary>
-    /// Creates the folder, and makes its names durable: an earlier process may have been killed before it did so.
-    /// </summary>
-    public void Ensure()
+    /// <summary>Whether a failed call has harmed no data, and can succeed later. No failed sync is like this.</summary>
+    public static bool IsTemporary(FileSystemException thrown) =>
+        thrown.Failure is FileFailure.NoSpace or FileFailure.TooManyOpen or FileFailure.InUse;
+
+    /// <summary>Writes to a file, which is created if necessary.</summary>
+    public void Write(string name, long positionBytes, ReadOnlySpan<byte> bytes)
     {
-        var queue = ParentOf(FolderPath);
-        _fileSystem.CreateDirectory(queue);
-        _fileSystem.CreateDirectory(FolderPath);
-        _fileSystem.SyncDirectory(ParentOf(queue));
-        _fileSystem.SyncDirectory(queue);
-        SyncNames();
+        using var entry = Reserve(name);
+        if (entry.Find() is not { } file)
+        {
+            Create();
+            file = entry.Ensure();
+        }
+
+        file.Write(positionBytes, bytes);
+    }
+
+    /// <summary>Writes for a command, which cannot be refused anymore. So it waits while the disk is full.</summary>
+    public void WriteOrWait(string name, long positionBytes, ReadOnlySpan<byte> bytes)
+    {
+        while (true)
+        {
+            try
+            {
+                Write(name, positionBytes, bytes);
+                return;
+            }
+            catch (FileSystemException thrown) when (IsTemporary(thrown))
+            {
+                if (!WaitForDisk(thrown))
+                {
+                    throw;
+                }
+            }
+        }
     }
 
     /// <summary>Keeps a file from being closed or deleted until the result is disposed.</summary>
     public FileCache.Entry Reserve(string name) => _cache.Reserve(FolderPath, name);
 
     /// <summary>Returns the names in the folder.</summary>
-    public IReadOnlyList<string> List() => _fileSystem.List(FolderPath);
+    public IReadOnlyList<string> List() => _fileSystem.DirectoryExists(FolderPath) ? _fileSystem.List(FolderPath) : [];
 
-    /// <summary>Makes the names in the folder durable.</summary>
-    public void SyncNames() => _fileSystem.SyncDirectory(FolderPath);
+    /// <summary>Makes the folder and the names in it durable, if it exists.</summary>
+    public void SyncNames() => Sync(() =>
+    {
+        if (!_areParentsSynced)
+        {
+            if (!_fileSystem.DirectoryExists(FolderPath))
+            {
+                return;
+            }
+
+            _fileSystem.SyncDirectory(ParentOf(ParentOf(FolderPath)));
+            _fileSystem.SyncDirectory(ParentOf(FolderPath));
+            _areParentsSynced = true;
+        }
+
+        _fileSystem.SyncDirectory(FolderPath);
+    });
 
     /// <summary>Makes the bytes of a file durable, and returns whether the file exists.</summary>
     public bool TrySync(string name)
     {
         using var entry = Reserve(name);
         var file = entry.Find();
-        file?.SyncData();
+        Sync(() => file?.SyncData());
         return file is not null;
     }
 
@@ -119,6 +167,7 @@ internal sealed class RegionFolder
     /// <summary>Replaces the checkpoint. The bytes of its files are durable already.</summary>
     public void WriteState(ReadOnlySpan<byte> state)
     {
+        Create();
         _fileSystem.DeleteFile(PathOf(NewState));
         using (var file = _fileSystem.Open(PathOf(NewState), FileOpenMode.CreateNew))
         {
@@ -224,10 +273,41 @@ internal sealed class RegionFolder
 
     private string PathOf(string name) => Path.Combine(FolderPath, name);
 
+    private void Create()
+    {
+        if (!_fileSystem.DirectoryExists(FolderPath))
+        {
+            _fileSystem.CreateDirectory(ParentOf(FolderPath));
+            _fileSystem.CreateDirectory(FolderPath);
+        }
+    }
+
+    private void Sync(Action sync)
+    {
+        lock (_syncGate)
+        {
+            if (_syncFailure is not null)
+            {
+                throw _syncFailure;
+            }
+
+            try
+            {
+                sync();
+            }
+            catch (FileSystemException thrown) when (!IsTemporary(thrown))
+            {
+                _syncFailure = thrown;
+                throw;
+            }
+        }
+    }
+
     private void WriteMarker()
     {
         if (!_fileSystem.FileExists(PathOf(DamageMarker)))
         {
+            Create();
             _fileSystem.Open(PathOf(DamageMarker), FileOpenMode.CreateNew).Dispose();
         }
 

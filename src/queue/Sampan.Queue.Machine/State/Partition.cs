@@ -9,6 +9,9 @@ internal sealed class Partition
     // A checkpoint encodes only the partitions that have changed.
     private byte[]? _encoded;
 
+    // The status of the closed files, which its two offsets identify. Each fetch would otherwise visit all files.
+    private PartitionStatus _closed = new(default, -1, -1, 0, -1);
+
     /// <summary>Creates an empty partition.</summary>
     public Partition(PartitionId id) => Id = id;
 
@@ -63,23 +66,22 @@ internal sealed class Partition
         IsChanged = true;
     }
 
-    /// <summary>Returns the offsets and the size.</summary>
+    /// <summary>Returns the offsets and the size. The caller holds <see cref="QueueState.Gate"/>.</summary>
     public PartitionStatus GetStatus()
     {
-        var (sizeBytes, maxTimestamp) = (0L, -1L);
-        List<(long, long)>? gaps = null;
-        foreach (var file in Files)
+        var open = OpenFile;
+        var closedEnd = open?.BaseOffset ?? EndOffset;
+        if (_closed.StartOffset != StartOffset || _closed.EndOffset != closedEnd)
         {
-            if (file.IsGap)
-            {
-                (gaps ??= []).Add((file == Files[0] ? StartOffset : file.BaseOffset, file.EndOffset));
-            }
-
-            sizeBytes += file.LengthBytes;
-            maxTimestamp = Math.Max(maxTimestamp, file.MaxTimestamp);
+            _closed = SumClosedFiles(closedEnd);
         }
 
-        return new PartitionStatus(Id, StartOffset, EndOffset, sizeBytes, maxTimestamp) { Gaps = gaps };
+        return _closed with
+        {
+            EndOffset = EndOffset,
+            SizeBytes = _closed.SizeBytes + (open?.LengthBytes ?? 0),
+            MaxTimestamp = Math.Max(_closed.MaxTimestamp, open?.MaxTimestamp ?? -1),
+        };
     }
 
     /// <summary>Returns the position in <see cref="Files"/> of the first file that ends above this offset.</summary>
@@ -147,6 +149,24 @@ internal sealed class Partition
         }
 
         return _encoded;
+    }
+
+    private PartitionStatus SumClosedFiles(long endOffset)
+    {
+        var (sizeBytes, maxTimestamp) = (0L, -1L);
+        List<(long, long)>? gaps = null;
+        foreach (var file in Files.Where(file => file.Index is null))
+        {
+            if (file.IsGap)
+            {
+                (gaps ??= []).Add((file == Files[0] ? StartOffset : file.BaseOffset, file.EndOffset));
+            }
+
+            sizeBytes += file.LengthBytes;
+            maxTimestamp = Math.Max(maxTimestamp, file.MaxTimestamp);
+        }
+
+        return new PartitionStatus(Id, StartOffset, endOffset, sizeBytes, maxTimestamp) { Gaps = gaps };
     }
 
     private bool Validate()

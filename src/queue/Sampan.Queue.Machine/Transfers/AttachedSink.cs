@@ -32,9 +32,9 @@ internal sealed class AttachedSink : IAttachedSink
 
     private enum Step
     {
-        CreateFolder,
         BeginFile,
         Check,
+        Rewrite,
         Receive,
     }
 
@@ -43,12 +43,6 @@ internal sealed class AttachedSink : IAttachedSink
     {
         try
         {
-            if (_step == Step.CreateFolder)
-            {
-                _folder.Ensure();
-                _step = Step.BeginFile;
-            }
-
             while (_files.TryPeek(out var file))
             {
                 if (Advance(file) is { } range)
@@ -62,7 +56,7 @@ internal sealed class AttachedSink : IAttachedSink
             _folder.IsChecked = true;
             return null;
         }
-        catch (FileSystemException thrown) when (thrown.Failure == FileFailure.NoSpace)
+        catch (FileSystemException thrown) when (RegionFolder.IsTemporary(thrown))
         {
             throw new StorageFullException(thrown.Message, thrown);
         }
@@ -79,10 +73,9 @@ internal sealed class AttachedSink : IAttachedSink
         bytes = bytes[(int)Math.Min(_reached.LengthBytes - offsetBytes, bytes.Length)..];
         try
         {
-            using var entry = _folder.Reserve(file);
-            entry.Ensure().Write(_reached.LengthBytes, bytes);
+            _folder.Write(file, _reached.LengthBytes, bytes);
         }
-        catch (FileSystemException thrown) when (thrown.Failure == FileFailure.NoSpace)
+        catch (FileSystemException thrown) when (RegionFolder.IsTemporary(thrown))
         {
             throw new StorageFullException(thrown.Message, thrown);
         }
@@ -101,17 +94,26 @@ internal sealed class AttachedSink : IAttachedSink
             return Begin(file);
         }
 
-        if (_step == Step.Check && _reached.LengthBytes < file.LengthBytes)
+        if (_step != Step.Receive && _reached.LengthBytes < file.LengthBytes)
         {
             return Check(file);
         }
 
-        if (_reached == (file.LengthBytes, file.Crc))
+        var isRight = _reached == (file.LengthBytes, file.Crc);
+        if (isRight && _step == Step.Check)
+        {
+            // If a sync failed before the restart, the cache can have bytes that the disk lacks and no sync writes. So
+            // they are written again, but only now: wrong bytes could replace those that a command has just written.
+            (_step, _reached) = (Step.Rewrite, _trusted);
+            return null;
+        }
+
+        if (isRight)
         {
             return Complete(file);
         }
 
-        if (_step == Step.Check)
+        if (_step != Step.Receive)
         {
             return Request(file);
         }
@@ -149,6 +151,11 @@ internal sealed class AttachedSink : IAttachedSink
         if (entry.Find()?.Read(_reached.LengthBytes, part) != part.Length)
         {
             return Request(file);
+        }
+
+        if (_step == Step.Rewrite)
+        {
+            _folder.Write(file.Name, _reached.LengthBytes, part);
         }
 
         _reached = (_reached.LengthBytes + part.Length, Crc32C.Append(_reached.Crc, part));

@@ -25,7 +25,7 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
     {
         _ = host.Jobs.Start("register the Kafka address", queue.Catalog.RegisterAsync);
         _ = host.Jobs.Start("coordinate consumer groups", queue.Consumers.RunAsync);
-        _ = host.Jobs.Start("write checkpoints of messages", WriteCheckpointsAsync);
+        _ = host.Jobs.Start("write checkpoints of messages", WatchDiskAsync);
         _ = host.Jobs.Start("delete messages", DeleteAsync);
         _ = host.Jobs.Start("follow the leaders of queue regions", FollowLeadersAsync);
     }
@@ -58,41 +58,58 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
         ];
     }
 
-    private async Task WriteCheckpointsAsync(CancellationToken stopping)
+    /// <summary>Writes checkpoints. One that fails does not keep the other regions from deleting their files.</summary>
+    public static bool WriteCheckpoints(QueueMachine[] machines, CancellationToken stopping)
     {
+        var areWritten = true;
+        foreach (var machine in machines.TakeWhile(_ => !stopping.IsCancellationRequested))
+        {
+            areWritten &= machine.PrepareCheckpoint()?.Write() != false;
+        }
+
+        return areWritten;
+    }
+
+    private async Task WatchDiskAsync(CancellationToken stopping)
+    {
+        await using var registration = stopping.Register(queue.Disk.BeginStop).ConfigureAwait(false);
         await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
         var space = queue.Regions.Space;
         space.HasMessages = true;
         using var timer = new PeriodicTimer(_interval, queue.Time);
-        do
+        var writing = Task.CompletedTask;
+        try
         {
-            if (space.Check(queue.DataPath))
+            do
             {
-                host.Events.OnDiskSpace(space.Warning);
-            }
+                // Checkpoints can take long, and the disk is checked meanwhile.
+                if (space.Check(queue.DataPath))
+                {
+                    host.Events.OnDiskSpace(space.Warning);
+                }
 
-            var now = new Instant(queue.Time.GetElapsedTime(0).Ticks);
-            var due = queue.Machines.Machines.Where(machine => machine.IsCheckpointDue(now)).ToArray();
-            if (due.Length > 0)
-            {
-                // After a full disk, the checkpoint stays due.
-                await FlushWorker.RunAsync("queue-checkpoint", () => Write(due, stopping), queue.Time)
-                    .ConfigureAwait(false);
+                if (writing.IsCompleted)
+                {
+                    await writing.ConfigureAwait(false);
+                    writing = WriteDueCheckpointsAsync(stopping);
+                }
             }
+            while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
         }
-        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
-
-        // A region whose checkpoint fails must not keep the others from deleting their files.
-        static bool Write(QueueMachine[] machines, CancellationToken stopping)
+        finally
         {
-            var areWritten = true;
-            foreach (var machine in machines.TakeWhile(_ => !stopping.IsCancellationRequested))
-            {
-                areWritten &= machine.PrepareCheckpoint()?.Write() != false;
-            }
-
-            return areWritten;
+            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    private Task WriteDueCheckpointsAsync(CancellationToken stopping)
+    {
+        // A disk that refuses messages gets the space of each deleted file back at once.
+        var now = queue.Regions.Space.Refusal is null ? new Instant(queue.Time.GetElapsedTime(0).Ticks) : Instant.Never;
+        var due = queue.Machines.Machines.Where(machine => machine.IsCheckpointDue(now)).ToArray();
+        return due.Length == 0
+            ? Task.CompletedTask
+            : FlushWorker.RunAsync("queue-checkpoint", () => WriteCheckpoints(due, stopping), queue.Time);
     }
 
     private async Task DeleteAsync(CancellationToken stopping)

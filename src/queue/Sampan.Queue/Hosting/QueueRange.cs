@@ -4,6 +4,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Queue.Machine;
 using Sampan.Regions;
+using Sampan.Regions.Storage;
 
 namespace Sampan.Queue.Hosting;
 
@@ -11,16 +12,18 @@ namespace Sampan.Queue.Hosting;
 internal sealed class QueueRange : GroupRange
 {
     private readonly RegionStore _regions;
+    private readonly DiskWait _disk;
+    private readonly Func<ulong, bool> _isConnected;
 
     /// <summary>The queue regions of a store.</summary>
-    public QueueRange(QueueMachineFactory machines, RegionStore regions)
+    public QueueRange(QueueMachineFactory machines, RegionStore regions, DiskWait disk, Func<ulong, bool> isConnected)
         : base(
             RegionNumber.ToGroup(RegionNumber.OfQueue(1)).Value,
             RegionNumber.ToGroup(RegionNumber.OfQueue(uint.MaxValue)).Value,
             machines,
             isDynamic: true)
     {
-        _regions = regions;
+        (_regions, _disk, _isConnected) = (regions, disk, isConnected);
         Shared = machines;
         IsMovable = true;
     }
@@ -37,9 +40,32 @@ internal sealed class QueueRange : GroupRange
             RequestOutcome.NotApplied,
             "the queue region cannot read the command: the caller and the store have different versions of Sampan");
 
-    /// <summary>Returns why the disk has no space for a command; null if it has, or if the command deletes.</summary>
-    public RaftException? ObjectionOfDisk(ReadOnlySpan<byte> command) =>
+    /// <summary>
+    /// Returns why a disk has no space for a command; null if there is enough, or if the command deletes. If the region
+    /// is known, the disks of its other replicas count too.
+    /// </summary>
+    public RaftException? ObjectionOfDisk(ReadOnlySpan<byte> command, GroupId? region = null) =>
         QueueCommands.KindOf(command) is QueueCommandKind.Trim or QueueCommandKind.Drop
             ? null
-            : _regions.Space.Objection();
+            : _disk.Objection() ?? _regions.Space.Objection() ?? (region is { } id ? ObjectionOfOthers(id) : null);
+
+    // A replica cannot refuse a command. Its disk would fill up, and could then store neither deletions nor etcd keys.
+    private RaftException? ObjectionOfOthers(GroupId region)
+    {
+        var state = _regions.Replicas.State;
+        foreach (var voter in state.Regions.GetValueOrDefault(RegionNumber.Of(region))?.Report?.Voters ?? [])
+        {
+            if (state.Stores.GetValueOrDefault(voter) is { } store && DiskSpace.IsNearlyFull(store.Report)
+                && _isConnected(voter))
+            {
+                return new RaftException(
+                    RaftErrorCode.NoSpace,
+                    RequestOutcome.NotApplied,
+                    $"less than 5 % of the disk of member {store.Name} is free, and it has a replica of the partition: "
+                    + "free space on that disk, or delete topics");
+            }
+        }
+
+        return null;
+    }
 }

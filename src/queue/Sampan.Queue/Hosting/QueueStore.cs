@@ -46,13 +46,17 @@ internal sealed class QueueStore
         _retries = new RequestRetries(options.RequestTimeout, time);
         Catalog = new CatalogAccess(options, host, time);
         Consumers = new CoordinatorHost(Catalog, time);
+        Disk = new DiskWait(time, warning => host().Events.OnRemark(warning));
         Machines = new QueueMachineFactory(
             files,
             Path.Combine(dataPath, Folder),
-            QueueOptions.Default,
+            QueueOptions.Default with { OpenFilesMax = RegionStore.OpenFilesOf(OpenFiles.GetLimit()) },
             Waits.Wake,
-            cause => host().Events.FailJob("store messages", cause));
-        Range = new QueueRange(Machines, regions);
+            Fail)
+        {
+            WaitForDisk = Disk.Wait,
+        };
+        Range = new QueueRange(Machines, regions, Disk, IsConnected);
         regions.Queue.HasKafkaAddress = options.Address is not null;
         regions.Queue.SizeOf = region => Machines.Find(region)?.SizeBytes ?? 0;
         regions.Queue.PlanSkipAsync = (region, isEmpty, stop) => OffsetSkip.PlanAsync(this, region, isEmpty, stop);
@@ -84,6 +88,9 @@ internal sealed class QueueStore
 
     /// <summary>The placement of all regions, and the disk.</summary>
     public RegionStore Regions { get; }
+
+    /// <summary>The commands that wait for a full disk.</summary>
+    public DiskWait Disk { get; }
 
     /// <summary>The readers that wait.</summary>
     public BatchWaits Waits { get; } = new();
@@ -179,7 +186,7 @@ internal sealed class QueueStore
     public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
         GroupId region, ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
-        if ((Range.ObjectionOfDisk(command.Span) ?? ObjectionTo(region)) is { } objection)
+        if ((Range.ObjectionOfDisk(command.Span, region) ?? ObjectionTo(region)) is { } objection)
         {
             throw objection;
         }
@@ -254,6 +261,15 @@ internal sealed class QueueStore
         finally
         {
             Waits.Remove(partitions, reader);
+        }
+    }
+
+    // A command that waits for the disk fails when the store stops, which is no further failure.
+    private void Fail(Exception cause)
+    {
+        if (!Disk.IsStopping || cause is not FileSystemException { Failure: FileFailure.NoSpace })
+        {
+            _host().Events.FailJob("store messages", cause);
         }
     }
 

@@ -48,9 +48,14 @@ internal sealed class ClusterTopics
             string? problem;
             try
             {
-                problem = ProblemIn(await SendAsync(port, Encode(name, partitions), cancellation).ConfigureAwait(false));
+                var response = await SendAsync(port, Encode(name, partitions), cancellation).ConfigureAwait(false);
+                problem = ProblemIn(response);
             }
-            catch (Exception exception) when (exception is IOException or SocketException)
+            catch (IOException exception)
+            {
+                problem = exception.Message;
+            }
+            catch (SocketException exception)
             {
                 problem = exception.Message;
             }

@@ -16,7 +16,10 @@ internal sealed class TestReplica : IDisposable
     public TestReplica(IFileSystem? files = null, QueueOptions? options = null, string folder = "/queue")
     {
         _files = files ?? new SimulatedFileSystem(new Prng(1));
-        Factory = new QueueMachineFactory(_files, folder, options ?? Small, Changed.Add, Failures.Add);
+        Factory = new QueueMachineFactory(_files, folder, options ?? Small, Changed.Add, Failures.Add)
+        {
+            WaitForDisk = _ => WaitForDisk(),
+        };
         Machine = (QueueMachine)Factory.Create(Group);
     }
 
@@ -41,9 +44,11 @@ internal sealed class TestReplica : IDisposable
 
     public List<Exception> Failures { get; } = [];
 
+    public Func<bool> WaitForDisk { get; set; } = () => false;
+
     public long TimeTicks { get; set; } = new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc).Ticks;
 
-    public IReadOnlyList<string> Names => _files.List("/queue/q1");
+    public IReadOnlyList<string> Names => _files.DirectoryExists("/queue/q1") ? _files.List("/queue/q1") : [];
 
     /// <summary>A log with appends of two producers to three partitions, retries, trims and a dropped topic.</summary>
     public static List<byte[]> RandomLog(ulong seed, int length)

@@ -129,7 +129,8 @@ internal sealed class RegionReporter
 
         var isNew = known is null || !string.Equals(known.Incarnation, store.Incarnation, StringComparison.Ordinal)
             || !string.Equals(known.Problem, store.Problem, StringComparison.Ordinal)
-            || known.HasKafkaAddress != store.HasKafkaAddress;
+            || known.HasKafkaAddress != store.HasKafkaAddress
+            || (state.HasQueue && DiskSpace.IsNearlyFull(known) != DiskSpace.IsNearlyFull(store));
         return changed.Count > 0 || isNew || (isRegular && store.IsWorthReporting(known))
             ? new Report { Store = store, Regions = [.. changed] }
             : null;
@@ -215,7 +216,11 @@ internal sealed class RegionReporter
             Problem = _regions.Problem,
             HasKafkaAddress = state.HasQueue ? _regions.Queue.HasKafkaAddress : null,
             TotalBytes = disk.TotalBytes,
-            FreeBytes = disk.FreeBytes,
+
+            // The leaders of queue regions refuse messages by this number, so it is the one by which this store does.
+            FreeBytes = state.HasQueue && _regions.Space.FreePart is { } part
+                ? (long)(part * disk.TotalBytes)
+                : disk.FreeBytes,
             Release = typeof(RegionReporter).Assembly.GetName().Version?.ToString(3) ?? string.Empty,
         };
     }

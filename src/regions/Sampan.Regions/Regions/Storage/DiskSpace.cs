@@ -1,5 +1,6 @@
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement.State;
 
 namespace Sampan.Regions.Storage;
 
@@ -70,6 +71,9 @@ internal sealed class DiskSpace
     /// <summary>Returns the free part of the disk with this folder.</summary>
     public static double ReadFreePart(string folder) =>
         DiskUsage.Read(folder) is { TotalBytes: > 0 } disk ? (double)disk.FreeBytes / disk.TotalBytes : 1;
+
+    /// <summary>Whether a store has reported so little space that it refuses writes.</summary>
+    public static bool IsNearlyFull(ReportedStore store) => store.FreeBytes < store.TotalBytes * FreePartMin;
 
     /// <summary>Reads how much space there is. Returns whether <see cref="Warning"/> has changed.</summary>
     public bool Check(string folder)
