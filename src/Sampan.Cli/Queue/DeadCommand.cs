@@ -6,6 +6,8 @@ using Sampan.Cli.Regions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Machine.Records;
 using Sampan.Queue.Records;
 
 namespace Sampan.Cli.Queue;
@@ -125,8 +127,8 @@ internal static class DeadCommand
     {
         var (next, batches) = await queue.ReadBatchesAsync(dead, source.Partition.Number, source.StartOffset)
             .ConfigureAwait(false);
-        var leaving = new LeavingMessages(source.StartOffset);
-        foreach (var batch in BatchReader.Split(batches))
+        var leaving = new LeavingMessages(source.StartOffset, Decompression.Expand);
+        foreach (var batch in BatchParser.Split(batches))
         {
             if (!leaving.TryAdd(batch))
             {
@@ -143,7 +145,7 @@ internal static class DeadCommand
 
         var messages = leaving.Messages.Where(message => message.Offset < source.EndOffset)
             .Select(message => (new PartitionId(retry.Id, KeyPartitions.Of(message, retry.Partitions)), message));
-        foreach (var delivery in Delivery.Of(source.Partition, messages, _ => retry))
+        foreach (var delivery in Delivery.Of(source.Partition, messages, target => new(retry.Regions[target.Number])))
         {
             while (!delivery.IsComplete)
             {

@@ -4,6 +4,7 @@ using System.Text;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Regions;
 using Sampan.Queue.Catalog;
+using Sampan.Queue.Machine.Records;
 using Sampan.Queue.Records;
 
 namespace Sampan.Cli.Queue;
@@ -29,7 +30,7 @@ internal static class MessageLines
             for (var offset = Math.Max(start, status.StartOffset); offset < status.EndOffset && shown < limit;)
             {
                 var (next, batches) = await queue.ReadBatchesAsync(topic, partition, offset).ConfigureAwait(false);
-                var lines = BatchReader.Split(batches)
+                var lines = BatchParser.Split(batches)
                     .SelectMany(batch => LinesOf(batch, partition, offset, status.EndOffset, limit - shown));
                 foreach (var line in lines.Take(limit - shown).ToArray())
                 {
@@ -64,7 +65,7 @@ internal static class MessageLines
         }
         catch (InvalidDataException damage)
         {
-            var last = QueueAccess.Number(BatchReader.EndOffset(batch.Span) - 1);
+            var last = QueueAccess.Number(BatchParser.EndOffset(batch.Span) - 1);
             return [$"partition {QueueAccess.Number(partition)}, up to offset {last}: {damage.Message}"];
         }
     }

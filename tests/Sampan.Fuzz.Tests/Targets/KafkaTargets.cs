@@ -2,6 +2,7 @@ using System.IO.Compression;
 using Sampan.Queue.Kafka;
 using Sampan.Queue.Kafka.Connections;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Records;
 using Sampan.Queue.Records;
 using Sampan.Server.Tests.Queue;
 using Sampan.Testing;
@@ -105,7 +106,7 @@ internal static class KafkaTargets
         byte[] With(byte compression, byte[] compressed)
         {
             byte[] batch = [.. plain[..RecordBatch.HeaderBytes], .. compressed];
-            batch[BatchReader.FlagsPosition] = compression;
+            batch[BatchParser.FlagsPosition] = compression;
             KafkaFrames.Seal(batch);
             return batch;
         }

@@ -1,7 +1,11 @@
+using System.Globalization;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Kafka;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Machine.Records;
 using Sampan.Queue.Records;
 
 namespace Sampan.Queue.Delays;
@@ -36,6 +40,27 @@ internal readonly record struct DelayAdmission(KafkaError Error, string? Reason,
         }
     }
 
+    /// <summary>Returns why a message cannot be delivered to its topic, for the producer; null if it can.</summary>
+    public static string? FindProblem(BatchMessage message, Topic topic)
+    {
+        var limit = Math.Min(DelayedTopic.MessageBytesMax, topic.BatchBytesMax - RecordBatch.HeaderBytes);
+        return message switch
+        {
+            _ when DelayedTopic.Is(topic.Name) => $"the header 'topic' cannot be {DelayedTopic.Name}",
+            _ when DelayedTopic.FindDueTime(message) is null =>
+                "a delayed message needs either the header 'delay' (such as 500ms, 30s, 10m, 1h30m or 7d) or the "
+                + "header 'at' (such as 2030-01-31T08:00:00Z, or Unix milliseconds), at most 10 years ahead",
+            _ when DelayedTopic.FindPartition(message, topic.Partitions) is null => string.Create(
+                CultureInfo.InvariantCulture,
+                $"the header 'partition' must be 0 to {topic.Partitions - 1} for the topic {topic.Name}"),
+            _ when message.SizeBytes > limit => string.Create(
+                CultureInfo.InvariantCulture,
+                $"a delayed message for {topic.Name} has {message.SizeBytes} bytes without compression; "
+                + $"the limit is {limit}"),
+            _ => null,
+        };
+    }
+
     private static DelayAdmission Check(byte[] batch, KafkaRights rights, CatalogView view)
     {
         string? permitted = null;
@@ -53,7 +78,7 @@ internal readonly record struct DelayAdmission(KafkaError Error, string? Reason,
 
             permitted = name;
             var problem = view.FindTopic(name) is { } topic
-                ? DelayedTopic.FindProblem(message, topic)
+                ? FindProblem(message, topic)
                 : $"the topic {name} of a delayed message does not exist: create it first";
             if (problem is not null)
             {

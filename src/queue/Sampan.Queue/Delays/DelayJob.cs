@@ -5,6 +5,8 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Records;
 
 namespace Sampan.Queue.Delays;
 
@@ -17,9 +19,6 @@ internal sealed class DelayJob(QueueStore queue, ILogger logger)
     private const int IntervalMilliseconds = 1000;
 
     private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(200);
-
-    // Returns the time of the next step, in Unix milliseconds. A new batch in the stage also causes one.
-    private delegate Task<long> Step(QueueMachine machine, DelayStage stage, CancellationToken stopping);
 
     private long Now => queue.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -72,8 +71,7 @@ internal sealed class DelayJob(QueueStore queue, ILogger logger)
     private async Task RepeatAsync(GroupId region, PartitionId partition, bool isDue, CancellationToken stopping)
     {
         var numbers = isDue ? [DelayedTopic.DueStage] : Enumerable.Range(0, DelayedTopic.DueStage);
-        var stages = numbers.Select(stage => new DelayStage(partition, stage)).ToArray();
-        Step step = isDue ? DeliverAsync : MoveAsync;
+        var stages = numbers.Select(stage => new DelayStage(partition, stage, Decompression.Expand)).ToArray();
         while (queue.Catalog.View.FindTopic(partition.Topic) is not null && queue.Machines.Find(region) is { } machine)
         {
             // A follower is woken by a change of leaders, and by the first stage only. That costs little.
@@ -83,7 +81,7 @@ internal sealed class DelayJob(QueueStore queue, ILogger logger)
             {
                 foreach (var stage in queue.Leads(region) ? stages : [])
                 {
-                    next = Math.Min(next, await step(machine, stage, stopping).ConfigureAwait(false));
+                    next = Math.Min(next, await StepAsync(machine, stage, stopping).ConfigureAwait(false));
                 }
             }
             catch (Exception failure) when (failure is RaftException or StorageDamagedException or FileSystemException)
@@ -102,7 +100,8 @@ internal sealed class DelayJob(QueueStore queue, ILogger logger)
         }
     }
 
-    private async Task<long> MoveAsync(QueueMachine machine, DelayStage stage, CancellationToken stopping)
+    // Returns the time of the next step, in Unix milliseconds. A new batch in the stage also causes one.
+    private async Task<long> StepAsync(QueueMachine machine, DelayStage stage, CancellationToken stopping)
     {
         var leaving = stage.Read(machine, Now);
         if (leaving.IsEmpty)
@@ -110,45 +109,20 @@ internal sealed class DelayJob(QueueStore queue, ILogger logger)
             return leaving.NextTime;
         }
 
-        var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
-        await FinishAsync(machine, leaving, stage.PlanMove(leaving, view, Now), stopping).ConfigureAwait(false);
-        return 0;
-    }
-
-    private async Task<long> DeliverAsync(QueueMachine machine, DelayStage stage, CancellationToken stopping)
-    {
-        var due = stage.Read(machine, Now);
-        if (due.IsEmpty)
-        {
-            return due.NextTime;
-        }
-
         // An earlier leader can have chosen a topic or a partition that this member does not know yet.
         var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
-        var deliveries = Delivery.Of(stage.Id, due.Messages.Select(DelayStage.Unwrap), view.FindTopic);
-        await Task.WhenAll(deliveries.Select(delivery => SendAsync(delivery, stopping))).ConfigureAwait(false);
-        due.Discarded += deliveries.Sum(delivery => delivery.Discarded);
-        var trim = QueueCommands.Trim(new PartitionTrim(stage.Id, due.EndOffset));
-        await FinishAsync(machine, due, trim, stopping).ConfigureAwait(false);
+        var step = stage.Plan(machine.Group, leaving, new CatalogTargets(view), Now);
+        while (step.Plan() is { Count: > 0 } commands)
+        {
+            var results = commands.Select(one => queue.ProposeAsync(one.Region, one.Command, stopping).AsTask());
+            step.Accept(await Task.WhenAll(results).ConfigureAwait(false));
+        }
+
+        if (step.Discarded > 0)
+        {
+            Log.DelayedMessagesDiscarded(logger, step.Discarded);
+        }
+
         return 0;
-    }
-
-    private async Task SendAsync(Delivery delivery, CancellationToken stopping)
-    {
-        while (!delivery.IsComplete)
-        {
-            var results = await queue.ProposeAsync(delivery.Region, delivery.Plan(), stopping).ConfigureAwait(false);
-            delivery.Accept(results.Span);
-        }
-    }
-
-    private async Task FinishAsync(
-        QueueMachine machine, LeavingMessages leaving, byte[] command, CancellationToken stopping)
-    {
-        var result = await queue.ProposeAsync(machine.Group, command, stopping).ConfigureAwait(false);
-        if (leaving.Discarded > 0 && QueueCommands.ResultAt(result.Span, 0).Outcome == QueueOutcome.Done)
-        {
-            Log.DelayedMessagesDiscarded(logger, leaving.Discarded);
-        }
     }
 }

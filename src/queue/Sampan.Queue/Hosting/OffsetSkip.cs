@@ -1,7 +1,7 @@
 using Sampan.Model;
 using Sampan.Queue.Catalog;
-using Sampan.Queue.Delays;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
 
 namespace Sampan.Queue.Hosting;
 

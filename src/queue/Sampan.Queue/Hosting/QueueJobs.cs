@@ -4,8 +4,8 @@ using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
-using Sampan.Queue.Delays;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
 using Sampan.Regions.Storage;
 
 namespace Sampan.Queue.Hosting;

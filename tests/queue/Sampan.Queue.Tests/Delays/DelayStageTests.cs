@@ -1,11 +1,14 @@
 using System.Globalization;
 using System.Text;
 using Sampan.Base;
+using Sampan.Model;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Catalog.Tests;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Machine.Records;
 using Sampan.Queue.Machine.Tests.Fixture;
 using Sampan.Queue.Records;
 
@@ -52,14 +55,14 @@ public sealed class DelayStageTests : IDisposable
     {
         var message = MessageOf("a", headers);
         Assert.Equal(Start + milliseconds, DelayedTopic.FindDueTime(message));
-        Assert.Equal(milliseconds is null, DelayedTopic.FindProblem(message, Orders) is not null);
+        Assert.Equal(milliseconds is null, DelayAdmission.FindProblem(message, Orders) is not null);
     }
 
     [Fact]
     public void A_wrong_partition_and_a_large_message_are_refused()
     {
-        Assert.Contains("0 to 1", DelayedTopic.FindProblem(MessageOf("a", "delay=1s partition=2"), Orders));
-        Assert.Contains("the limit", DelayedTopic.FindProblem(MessageOf(new('a', 1 << 20), "delay=1s"), Orders));
+        Assert.Contains("0 to 1", DelayAdmission.FindProblem(MessageOf("a", "delay=1s partition=2"), Orders));
+        Assert.Contains("the limit", DelayAdmission.FindProblem(MessageOf(new('a', 1 << 20), "delay=1s"), Orders));
     }
 
     // Each command is applied twice, and again after later ones, as if former leaders had proposed it.
@@ -105,8 +108,7 @@ public sealed class DelayStageTests : IDisposable
         var stages = NewLeader();
         Send(MessageOf("first", "topic=orders partition=1 delay=0s"));
         Move(stages[0]);
-        var delivery = Assert.Single(DeliveriesOf(stages[^1], stages[^1].Read(_replica.Machine, _now)));
-        _replica.Apply(delivery.Plan());
+        _replica.Apply(Assert.Single(Plan(stages[^1]).Plan()).Command);
 
         Send(MessageOf("second", "topic=orders partition=1 delay=0s"));
         RunUntilIdle(NewLeader());
@@ -135,7 +137,7 @@ public sealed class DelayStageTests : IDisposable
         for (var i = 0; i < 3; i++)
         {
             var message = MessageOf(new string('a', 1_048_000), "topic=orders partition=0 delay=0s");
-            Assert.Null(DelayedTopic.FindProblem(message, Orders));
+            Assert.Null(DelayAdmission.FindProblem(message, Orders));
             Send(message);
         }
 
@@ -144,7 +146,10 @@ public sealed class DelayStageTests : IDisposable
     }
 
     private static DelayStage[] NewLeader() =>
-        [.. Enumerable.Range(0, DelayedTopic.DueStage + 1).Select(stage => new DelayStage(_delayed, stage))];
+    [
+        .. Enumerable.Range(0, DelayedTopic.DueStage + 1)
+            .Select(stage => new DelayStage(_delayed, stage, Decompression.Expand)),
+    ];
 
     private static string TextOf(BatchMessage one) => Encoding.UTF8.GetString(one.Value.GetValueOrDefault().Span);
 
@@ -157,42 +162,20 @@ public sealed class DelayStageTests : IDisposable
     private void Send(params BatchMessage[] messages) => _replica.Apply(QueueCommands.Append(
         new PartitionBatch(_delayed, BatchWriter.WithAppendTime(BatchWriter.Write(messages, 0), _now))));
 
-    private LeavingMessages Move(DelayStage stage)
-    {
-        var leaving = stage.Read(_replica.Machine, _now);
-        _replica.Apply(stage.PlanMove(leaving, View, _now));
-        return leaving;
-    }
+    private DelayStep Plan(DelayStage stage) =>
+        stage.Plan(new GroupId(1), stage.Read(_replica.Machine, _now), new CatalogTargets(View), _now);
 
-    private List<Delivery> DeliveriesOf(DelayStage stage, LeavingMessages due) =>
-        Delivery.Of(stage.Id, due.Messages.Select(DelayStage.Unwrap), View.FindTopic);
-
-    // Returns the time of the next step.
-    private long RunUntilIdle(DelayStage[] stages, Action<byte[]>? applied = null)
+    private DelayStep Move(DelayStage stage, Action<byte[]>? applied = null)
     {
-        while (stages.Select(one => (one, one.Read(_replica.Machine, _now))).FirstOrDefault(one => !one.Item2.IsEmpty)
-            is ({ } stage, { } leaving))
+        var step = Plan(stage);
+        while (step.Plan() is { Count: > 0 } commands)
         {
-            if (stage != stages[^1])
-            {
-                Apply(stage.PlanMove(leaving, View, _now));
-                continue;
-            }
-
-            foreach (var delivery in DeliveriesOf(stage, leaving))
-            {
-                while (!delivery.IsComplete)
-                {
-                    delivery.Accept(Apply(delivery.Plan()));
-                }
-            }
-
-            Apply(QueueCommands.Trim(new PartitionTrim(stage.Id, leaving.EndOffset)));
+            step.Accept(commands.ConvertAll(one => Apply(one.Command)));
         }
 
-        return stages.Min(stage => stage.Read(_replica.Machine, _now).NextTime);
+        return step;
 
-        byte[] Apply(byte[] command)
+        ReadOnlyMemory<byte> Apply(byte[] command)
         {
             var result = _replica.Apply(command).ToArray();
             applied?.Invoke(command);
@@ -200,10 +183,21 @@ public sealed class DelayStageTests : IDisposable
         }
     }
 
+    // Returns the time of the next step.
+    private long RunUntilIdle(DelayStage[] stages, Action<byte[]>? applied = null)
+    {
+        while (Array.Find(stages, one => !one.Read(_replica.Machine, _now).IsEmpty) is { } stage)
+        {
+            Move(stage, applied);
+        }
+
+        return stages.Min(stage => stage.Read(_replica.Machine, _now).NextTime);
+    }
+
     private List<BatchMessage> Stored() =>
     [
         .. Enumerable.Range(0, Orders.Partitions)
-            .SelectMany(number => BatchReader.Split(_replica.ReadAll(new PartitionId(Orders.Id, number))))
+            .SelectMany(number => BatchParser.Split(_replica.ReadAll(new PartitionId(Orders.Id, number))))
             .SelectMany(BatchReader.Read),
     ];
 }

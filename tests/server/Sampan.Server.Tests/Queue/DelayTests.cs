@@ -4,7 +4,8 @@ using Confluent.Kafka;
 using Sampan.Model;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Kafka;
-using Sampan.Queue.Records;
+using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Machine.Records;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Queue;

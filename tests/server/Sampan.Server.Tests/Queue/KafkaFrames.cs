@@ -3,7 +3,7 @@ using System.Globalization;
 using Sampan.Base;
 using Sampan.Queue.Kafka;
 using Sampan.Queue.Machine;
-using Sampan.Queue.Records;
+using Sampan.Queue.Machine.Records;
 
 namespace Sampan.Server.Tests.Queue;
 

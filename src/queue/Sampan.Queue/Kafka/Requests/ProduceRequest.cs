@@ -3,6 +3,7 @@ using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
 
 namespace Sampan.Queue.Kafka.Requests;
 

@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Sampan.Base;
-using Sampan.Queue.Machine;
 
-namespace Sampan.Queue.Records;
+namespace Sampan.Queue.Machine.Records;
 
 /// <summary>Writes the batches that the cluster itself appends: without compression, and without a producer.</summary>
 internal static class BatchWriter
@@ -48,7 +47,7 @@ internal static class BatchWriter
     public static byte[] WithAppendTime(ReadOnlySpan<byte> batch, long timestamp)
     {
         var copy = batch.ToArray();
-        copy[BatchReader.FlagsPosition] |= BatchReader.AppendTimeFlag;
+        copy[BatchParser.FlagsPosition] |= BatchParser.AppendTimeFlag;
         Seal(copy, timestamp);
         return copy;
     }

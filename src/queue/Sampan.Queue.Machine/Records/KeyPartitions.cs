@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Sampan.Queue.Records;
+namespace Sampan.Queue.Machine.Records;
 
 /// <summary>Chooses partitions as Java's client does, and librdkafka with <c>partitioner=murmur2_random</c>.</summary>
 internal static class KeyPartitions

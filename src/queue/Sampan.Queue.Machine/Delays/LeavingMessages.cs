@@ -1,9 +1,9 @@
-using Sampan.Queue.Records;
+using Sampan.Queue.Machine.Records;
 
-namespace Sampan.Queue.Delays;
+namespace Sampan.Queue.Machine.Delays;
 
 /// <summary>The first messages of a partition that one command can move or deliver.</summary>
-internal sealed class LeavingMessages(long startOffset)
+internal sealed class LeavingMessages(long startOffset, Decompressor expand)
 {
     // A due message gets 12 bytes for its target, and loses at least one.
     private const int AddedBytes = 16;
@@ -36,7 +36,7 @@ internal sealed class LeavingMessages(long startOffset)
     {
         try
         {
-            foreach (var message in BatchReader.Read(batch).Where(message => message.Offset >= EndOffset))
+            foreach (var message in BatchParser.Read(batch, expand).Where(message => message.Offset >= EndOffset))
             {
                 var sizeBytes = message.SizeBytes + AddedBytes;
                 if (!IsEmpty && (_sizeBytes + sizeBytes > BatchWriter.MessageBytesMax || Messages.Count == CountMax))
@@ -58,10 +58,10 @@ internal sealed class LeavingMessages(long startOffset)
         catch (InvalidDataException)
         {
             // The batch was not checked as a delayed one. Keeping it would block all later messages.
-            Discarded += BatchReader.EndOffset(batch.Span) - EndOffset;
+            Discarded += BatchParser.EndOffset(batch.Span) - EndOffset;
         }
 
-        EndOffset = BatchReader.EndOffset(batch.Span);
+        EndOffset = BatchParser.EndOffset(batch.Span);
         return true;
     }
 }

@@ -1,9 +1,7 @@
 using System.Globalization;
-using Sampan.Queue.Catalog;
-using Sampan.Queue.Machine;
-using Sampan.Queue.Records;
+using Sampan.Queue.Machine.Records;
 
-namespace Sampan.Queue.Delays;
+namespace Sampan.Queue.Machine.Delays;
 
 /// <summary>The topic in which messages wait: the rules for their headers, and its hidden partitions.</summary>
 internal static class DelayedTopic
@@ -26,8 +24,9 @@ internal static class DelayedTopic
     /// <summary>The stage of due messages. Producers write to stage 0, and messages wait in between.</summary>
     public const int DueStage = 10;
 
-    // A due message has 12 more bytes for its target, and must still fit into a batch.
-    private const int MessageBytesMax = BatchWriter.MessageBytesMax - 64;
+    /// <summary>The size limit. A due message has 12 more bytes for its target, and must fit into a batch.</summary>
+    public const int MessageBytesMax = BatchWriter.MessageBytesMax - 64;
+
     private const int PartitionsPerStage = 1 << 20;
     private const long DayMilliseconds = 24 * 3600 * 1000;
     private const long DelayMillisecondsMax = 3660 * DayMilliseconds;
@@ -76,32 +75,11 @@ internal static class DelayedTopic
     }
 
     /// <summary>Returns the partition that gets a message; null if its header names no such partition.</summary>
-    public static int? FindPartition(BatchMessage message, Topic topic) =>
-        message.FindText(PartitionHeader) is not { } text ? KeyPartitions.Of(message, topic.Partitions)
+    public static int? FindPartition(BatchMessage message, int partitions) =>
+        message.FindText(PartitionHeader) is not { } text ? KeyPartitions.Of(message, partitions)
         : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number < topic.Partitions ? number
+            && number < partitions ? number
         : null;
-
-    /// <summary>Returns why a message cannot be delivered to its topic, for the producer; null if it can.</summary>
-    public static string? FindProblem(BatchMessage message, Topic topic)
-    {
-        var limit = Math.Min(MessageBytesMax, topic.BatchBytesMax - RecordBatch.HeaderBytes);
-        return message switch
-        {
-            _ when Is(topic.Name) => $"the header 'topic' cannot be {Name}",
-            _ when FindDueTime(message) is null =>
-                "a delayed message needs either the header 'delay' (such as 500ms, 30s, 10m, 1h30m or 7d) or the "
-                + "header 'at' (such as 2030-01-31T08:00:00Z, or Unix milliseconds), at most 10 years ahead",
-            _ when FindPartition(message, topic) is null => string.Create(
-                CultureInfo.InvariantCulture,
-                $"the header 'partition' must be 0 to {topic.Partitions - 1} for the topic {topic.Name}"),
-            _ when message.SizeBytes > limit => string.Create(
-                CultureInfo.InvariantCulture,
-                $"a delayed message for {topic.Name} has {message.SizeBytes} bytes without compression; "
-                + $"the limit is {limit}"),
-            _ => null,
-        };
-    }
 
     private static long? ParseDelay(ReadOnlySpan<char> rest)
     {

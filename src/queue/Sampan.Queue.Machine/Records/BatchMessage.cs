@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 
-namespace Sampan.Queue.Records;
+namespace Sampan.Queue.Machine.Records;
 
 /// <summary>One message of a batch. It refers to the bytes of that batch.</summary>
 /// <param name="Offset">The offset in its partition.</param>

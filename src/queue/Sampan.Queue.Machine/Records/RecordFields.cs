@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Sampan.Queue.Records;
+namespace Sampan.Queue.Machine.Records;
 
 /// <summary>
 /// The fields of a message in a batch: signed numbers of variable length, and bytes that follow their length. A field

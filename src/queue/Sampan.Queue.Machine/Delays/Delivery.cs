@@ -1,9 +1,7 @@
 using Sampan.Model;
-using Sampan.Queue.Catalog;
-using Sampan.Queue.Machine;
-using Sampan.Queue.Records;
+using Sampan.Queue.Machine.Records;
 
-namespace Sampan.Queue.Delays;
+namespace Sampan.Queue.Machine.Delays;
 
 /// <summary>
 /// Copies messages of a source partition to the partitions of one region, so that each is stored once, however often
@@ -33,15 +31,15 @@ internal sealed class Delivery
     /// <summary>Returns a delivery for each region.</summary>
     /// <param name="source">The partition that has the messages.</param>
     /// <param name="messages">Its first messages without a gap, each with a target that is the same each time.</param>
-    /// <param name="findTopic">Returns the topic with an ID, or null if it was deleted.</param>
+    /// <param name="findRegion">See <see cref="IDelayTargets.FindRegion"/>.</param>
     public static List<Delivery> Of(
         PartitionId source,
         IEnumerable<(PartitionId Target, BatchMessage Message)> messages,
-        Func<long, Topic?> findTopic)
+        Func<PartitionId, GroupId> findRegion)
     {
         var deliveries = messages
-            .GroupBy(one => findTopic(one.Target.Topic)?.Regions.ElementAtOrDefault(one.Target.Number) ?? 0)
-            .Select(region => new Delivery(source, new GroupId(region.Key), region))
+            .GroupBy(one => findRegion(one.Target))
+            .Select(region => new Delivery(source, region.Key, region))
             .ToList();
         if (deliveries.Find(delivery => delivery.Region == default) is { } deleted)
         {
