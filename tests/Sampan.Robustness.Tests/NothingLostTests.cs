@@ -1,4 +1,3 @@
-using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
 using Sampan.Base;
@@ -52,8 +51,8 @@ public sealed class NothingLostTests
     [Trait("Level", "Slow")]
     public async Task What_was_acknowledged_survives_kills_freezes_and_broken_installs()
     {
-        var rounds = Setting("SAMPAN_ROUNDS", DefaultRounds);
-        var seed = (ulong)Setting("SAMPAN_SEED", 1);
+        var rounds = RunSettings.Read("SAMPAN_ROUNDS", DefaultRounds);
+        var seed = (ulong)RunSettings.Read("SAMPAN_SEED", 1);
         var prng = new Prng(seed);
         using var cluster = new MemberCluster();
         var writers = new Writers(cluster, seed);
@@ -218,7 +217,4 @@ public sealed class NothingLostTests
             }
         }
     }
-
-    private static int Setting(string name, int value) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out var set) ? set : value;
 }

@@ -25,8 +25,8 @@ public sealed class MemberCluster : IDisposable
     private readonly GrpcChannel[] _channels;
 
     /// <summary>Starts three members with <c>sampan server</c>, of the present release if none is given.</summary>
-    public MemberCluster(string? program = null)
-        : this(Directory.CreateTempSubdirectory("sampan-robust").FullName, program ?? Present)
+    public MemberCluster(string? program = null, Func<MemberProcess, string[]>? flags = null)
+        : this(Directory.CreateTempSubdirectory("sampan-robust").FullName, program ?? Present, flags)
     {
         Members.ForEach(member => member.Start());
     }
@@ -35,17 +35,19 @@ public sealed class MemberCluster : IDisposable
     /// Creates members that are not started yet, one for each data directory. The caller owns the directories. The
     /// program is <c>SmallMember</c>.
     /// </summary>
-    public MemberCluster(IReadOnlyList<string> dataPaths)
-        : this(dataPaths, [Path.Combine(AppContext.BaseDirectory, "Sampan.Robustness.Tests")])
+    public MemberCluster(IReadOnlyList<string> dataPaths, Func<MemberProcess, string[]>? flags = null)
+        : this(dataPaths, [Path.Combine(AppContext.BaseDirectory, "Sampan.Robustness.Tests")], flags)
     {
     }
 
-    private MemberCluster(string ownPath, string program)
+    private MemberCluster(string ownPath, string program, Func<MemberProcess, string[]>? flags)
         : this(
             [.. Enumerable.Range(0, 3).Select(i => Path.Combine(ownPath, $"m{i}"))],
-            [program, "server"]) => _ownPath = ownPath;
+            [program, "server"],
+            flags) => _ownPath = ownPath;
 
-    private MemberCluster(IReadOnlyList<string> dataPaths, IReadOnlyList<string> program)
+    private MemberCluster(
+        IReadOnlyList<string> dataPaths, IReadOnlyList<string> program, Func<MemberProcess, string[]>? flags)
     {
         var count = dataPaths.Count;
         var ports = Ports.Take(2 * count);
@@ -56,6 +58,7 @@ public sealed class MemberCluster : IDisposable
             .. dataPaths.Select((path, i) => new MemberProcess(
                 $"m{i}", path, (ports[i], ports[i + count]), initial) { Program = program }),
         ];
+        Members.ForEach(member => member.MoreFlags = flags?.Invoke(member) ?? []);
         _channels = [.. Members.Select(member => GrpcClient.Connect(member.Endpoint, receiveBytesMax: 64 << 20))];
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Processes;
 
 namespace Sampan.TestClusters;
@@ -34,6 +35,12 @@ public sealed class MemberProcess : IDisposable
 
     /// <summary>The program and the arguments before its flags. The next start uses it.</summary>
     public required IReadOnlyList<string> Program { get; set; }
+
+    /// <summary>Flags that are added to the usual ones, or replace them. The next start uses them.</summary>
+    public IReadOnlyList<string> MoreFlags { get; set; } = [];
+
+    /// <summary>A free address for Kafka clients. The member uses it only if a flag says so.</summary>
+    public string KafkaAddress { get; } = new Uri(Url(Ports.Take(1)[0])).Authority;
 
     /// <summary>The name of the member.</summary>
     public string Name { get; }
@@ -70,7 +77,8 @@ public sealed class MemberProcess : IDisposable
     /// <summary>Starts or restarts the process.</summary>
     public void Start()
     {
-        var start = new ProcessStartInfo(Program[0], [.. Program.Skip(1), .. _flags]);
+        var flags = MoreFlags.Concat(_flags).Chunk(2).DistinctBy(pair => pair[0], StringComparer.Ordinal);
+        var start = new ProcessStartInfo(Program[0], [.. Program.Skip(1), .. flags.SelectMany(pair => pair)]);
 
         // The environment variables of the tests are not settings of the server.
         foreach (var name in start.Environment.Keys.Where(

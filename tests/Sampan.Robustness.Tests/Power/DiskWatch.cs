@@ -66,9 +66,15 @@ internal sealed class DiskWatch : IDisposable
         PowerFailurePoint.Segment => IsSegment(change.FullPath) && change.ChangeType != WatcherChangeTypes.Deleted,
         PowerFailurePoint.Snapshot => change.FullPath.Contains("/snapshots/", StringComparison.Ordinal),
         PowerFailurePoint.Flush => change.FullPath.EndsWith(".sst", StringComparison.Ordinal),
+        PowerFailurePoint.Checkpoint => IsOfQueue(change.FullPath) && !IsOfMessages(change.FullPath),
+        PowerFailurePoint.MessageFile or PowerFailurePoint.Transfer => IsOfMessages(change.FullPath),
         _ => IsSegment((change as RenamedEventArgs)?.OldFullPath)
             || (IsSegment(change.FullPath) && change.ChangeType == WatcherChangeTypes.Deleted),
     };
+
+    private static bool IsOfQueue(string path) => path.Contains("/queue/", StringComparison.Ordinal);
+
+    private static bool IsOfMessages(string path) => IsOfQueue(path) && char.IsAsciiDigit(Path.GetFileName(path)[0]);
 
     private static bool IsSegment(string? path) =>
         path is not null && path.Contains("/log/", StringComparison.Ordinal)

@@ -20,4 +20,13 @@ internal enum PowerFailurePoint
 
     /// <summary>RocksDB writes or deletes a table of the regions.</summary>
     Flush,
+
+    /// <summary>A queue region replaces its file <c>state</c>.</summary>
+    Checkpoint,
+
+    /// <summary>A partition of the queue begins a new file.</summary>
+    MessageFile,
+
+    /// <summary>A member that was stopped gets the files of the queue that it lacks.</summary>
+    Transfer,
 }

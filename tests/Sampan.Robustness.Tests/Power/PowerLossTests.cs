@@ -1,4 +1,3 @@
-using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
 using Sampan.Base;
@@ -19,10 +18,6 @@ public sealed class PowerLossTests
 {
     private const int DefaultCuts = 10;
     private const int CutsOfCluster = 7;
-
-    // If the watched operation does not happen within this number of writes, the power fails anyway.
-    private const int WritesToRare = 6_000;
-    private const int WritesToOthers = 800;
 
     private static readonly PowerFailurePoint[] _order =
     [
@@ -46,8 +41,8 @@ public sealed class PowerLossTests
 
     private async Task RunAsync(string kind)
     {
-        var cuts = Setting("SAMPAN_CUTS", DefaultCuts);
-        var seed = (ulong)Setting("SAMPAN_SEED", 1);
+        var cuts = RunSettings.Read("SAMPAN_CUTS", DefaultCuts);
+        var seed = (ulong)RunSettings.Read("SAMPAN_SEED", 1);
 
         // They need much CPU time, so on XFS only long runs have them.
         _hasRegions = kind is "ext4" || cuts > DefaultCuts;
@@ -73,6 +68,7 @@ public sealed class PowerLossTests
         var writers = new Writers(cluster, prng.Next()) { Targets = [.. Enumerable.Range(0, count)] };
         using var regions = new RegionWriters(cluster, prng.Next());
         var changes = new RegionChanges(cluster, regions, prng.Next());
+        var power = new PowerCuts(cluster, disks, () => writers.Acknowledged.Count, prng);
         cluster.Members.ForEach(member => member.Start());
         for (var cut = 0; cut < cuts; cut++)
         {
@@ -89,7 +85,8 @@ public sealed class PowerLossTests
             var moment = _hasRegions || _order[cut] != PowerFailurePoint.Flush
                 ? _order[cut]
                 : PowerFailurePoint.Writes;
-            var what = await CutAsync(cluster, writers, disks, moment, isFirst: cut == 0, prng);
+            var what = await power.CutAsync(moment);
+            Count(what, 1);
             await Checks.MoreWritesAsync(cluster, writers, 20);
             await end.CancelAsync();
             await writing;
@@ -109,55 +106,6 @@ public sealed class PowerLossTests
         Count("merges", changes.Merges);
     }
 
-    // Returns a description of the fault. Afterwards, all members run again.
-    private async Task<string> CutAsync(
-        MemberCluster cluster, Writers writers, PowerDisk[] disks, PowerFailurePoint moment, bool isFirst, Prng prng)
-    {
-        int[] victims = prng.Chance(1, 3) ? [.. Enumerable.Range(0, disks.Length)] : [prng.NextBelow(disks.Length)];
-        var count = moment switch { PowerFailurePoint.Start => 40, PowerFailurePoint.Snapshot => 12, _ => 2 };
-        var watched = victims[prng.NextBelow(victims.Length)];
-        using var watch = new DiskWatch(disks[watched].Path, moment, 1 + prng.NextBelow(count), () =>
-        {
-            foreach (var victim in victims)
-            {
-                disks[victim].Cut();
-            }
-        });
-        if (!isFirst && moment == PowerFailurePoint.Start)
-        {
-            await cluster.EndAsync(victims);
-        }
-
-        var others = moment == PowerFailurePoint.Start ? victims : [];
-        foreach (var begun in isFirst ? Enumerable.Range(0, disks.Length) : others)
-        {
-            cluster.Members[begun].Press();
-        }
-
-        var most = moment switch
-        {
-            PowerFailurePoint.Writes => prng.NextBelow(WritesToOthers),
-            PowerFailurePoint.Compaction or PowerFailurePoint.Flush => WritesToRare,
-            _ => WritesToOthers,
-        };
-        var target = writers.Acknowledged.Count + most;
-        await cluster.UntilAsync(
-            $"a power failure in {moment}",
-            () => Task.FromResult(watch.IsDone || writers.Acknowledged.Count >= target));
-        var name = watch.IsDone || moment == PowerFailurePoint.Writes ? $"{moment}" : $"after {moment}";
-        watch.Act();
-        await cluster.EndAsync(victims);
-        foreach (var victim in victims)
-        {
-            disks[victim].Restore();
-            cluster.Members[victim].Press();
-        }
-
-        name += victims.Length == disks.Length ? " of all" : " of one";
-        Count(name, 1);
-        return $"power failure in {name}, m{string.Join(", m", victims)}";
-    }
-
     private void Count(string name, int more) => _counts[name] = _counts.GetValueOrDefault(name) + more;
 
     private static async Task MaybeCompactAsync(MemberCluster cluster, int member, long revision)
@@ -173,7 +121,4 @@ public sealed class PowerLossTests
             // one includes it.
         }
     }
-
-    private static int Setting(string name, int value) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out var set) ? set : value;
 }

@@ -30,7 +30,10 @@ internal static class SmallMember
             SegmentBytes = 512 * 1024,
             RequestBytesMax = 32 * 1024,
             SnapshotEntries = 250,
-            CompactionMarginEntries = 250,
+            QueueFileBytes = 64 * 1024,
+
+            // The entries of the queue are divided among many regions.
+            CompactionMarginEntries = given.ContainsKey(KafkaSettings.Listen) ? 20UL : 250,
         };
         using var logs = LoggerFactory.Create(logging => logging
             .AddFilter("Microsoft", LogLevel.Warning)

@@ -50,7 +50,7 @@ internal sealed class QueueStore
         Machines = new QueueMachineFactory(
             files,
             Path.Combine(dataPath, Folder),
-            QueueOptions.Default with { OpenFilesMax = RegionStore.OpenFilesOf(OpenFiles.GetLimit()) },
+            options.Files with { OpenFilesMax = RegionStore.OpenFilesOf(OpenFiles.GetLimit()) },
             Waits.Wake,
             Fail)
         {

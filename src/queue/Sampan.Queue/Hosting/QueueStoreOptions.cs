@@ -1,4 +1,5 @@
 using System.Net;
+using Sampan.Queue.Machine;
 
 namespace Sampan.Queue.Hosting;
 
@@ -25,6 +26,9 @@ internal sealed record QueueStoreOptions
 
     /// <summary>Returns whether another store is connected to this one.</summary>
     public required Func<ulong, bool> IsConnected { get; init; }
+
+    /// <summary>The sizes of files and the distance of checkpoints.</summary>
+    public required QueueOptions Files { get; init; }
 
     /// <summary>The interval at which the leader of a region looks for expired messages and deleted topics.</summary>
     public TimeSpan RetentionInterval { get; init; } = TimeSpan.FromMinutes(1);

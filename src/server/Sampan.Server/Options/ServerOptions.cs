@@ -151,6 +151,11 @@ public sealed record ServerOptions
     /// <summary>The size of a segment of the log in bytes.</summary>
     public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>
+    /// For tests: the size of the queue's files and the distance of its checkpoints, equal on all members; 0: 64 MiB.
+    /// </summary>
+    public int QueueFileBytes { get; init; }
+
     /// <summary>TLS for <see cref="TlsClientEndpoints"/>; null if there are none.</summary>
     internal TlsSettings? ClientTls { get; init; }
 

@@ -2,6 +2,7 @@ using Sampan.Etcd;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Hosting;
+using Sampan.Queue.Machine;
 using Sampan.Server.Options;
 
 namespace Sampan.Server.Queue;
@@ -22,6 +23,9 @@ internal static class QueueGroups
         RequestTimeout = services.RequestTimeout,
         IsConnected = services.IsConnected,
         ElectionTimeout = options.ElectionTimeout,
+        Files = options.QueueFileBytes is var bytes and not 0
+            ? QueueOptions.Default with { FileBytes = bytes, CheckpointBytes = bytes, CheckpointPartitionBytes = 0 }
+            : QueueOptions.Default,
     };
 
     /// <summary>Whether a group belongs to the queue.</summary>
