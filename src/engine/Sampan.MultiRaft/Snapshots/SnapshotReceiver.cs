@@ -115,8 +115,8 @@ internal sealed class SnapshotReceiver
     }
 
     /// <summary>
-    /// Ends transfers that timed out, and continues the checks of attached files; returns whether more can be checked at
-    /// once. Throws <see cref="StorageFullException"/> as <see cref="Take"/> does.
+    /// Ends transfers that timed out, and continues the checks of attached files; returns whether more can be checked
+    /// at once. Throws <see cref="StorageFullException"/> as <see cref="Take"/> does.
     /// </summary>
     public bool Run()
     {

@@ -2,7 +2,8 @@ namespace Sampan.Simulation.Checks;
 
 /// <summary>
 /// Checks that a partition has one consumer in each generation of a consumer group, and that no offset of an earlier
-/// generation is stored once a consumer has its partitions in a later one (I-96).
+/// generation is stored once a consumer has its partitions in a later one (I-96). A consumer that asks for an offset
+/// must not get an older one than the last acknowledged commit (I-95).
 /// </summary>
 internal sealed class GenerationChecker(GroupHistory history)
 {
@@ -11,6 +12,8 @@ internal sealed class GenerationChecker(GroupHistory history)
 
     private readonly Dictionary<(int Generation, int Partition), string> _owners = [];
     private readonly long[] _offsets = new long[Partitions];
+    private readonly ulong[] _acknowledged = new ulong[Partitions];
+    private readonly Dictionary<long, ulong> _indexes = [];
     private int _generation;
     private long _commits;
 
@@ -30,7 +33,8 @@ internal sealed class GenerationChecker(GroupHistory history)
         foreach (var partition in partitions)
         {
             _owners.TryAdd((generation, partition), consumer);
-            if (_owners[(generation, partition)] is var owner && !string.Equals(owner, consumer, StringComparison.Ordinal))
+            var owner = _owners[(generation, partition)];
+            if (!string.Equals(owner, consumer, StringComparison.Ordinal))
             {
                 Fail($"{owner} and {consumer} both have partition {partition} in generation {generation}");
             }
@@ -46,5 +50,23 @@ internal sealed class GenerationChecker(GroupHistory history)
         }
 
         _offsets[partition] = offset;
+        _indexes.TryAdd(offset, offset == 0 ? 0 : LastIndex);
+    }
+
+    /// <summary>A commit has its answer. If it was refused, its offset has no index.</summary>
+    public void Answered(int partition, long offset) =>
+        _acknowledged[partition] = Math.Max(_acknowledged[partition], _indexes.GetValueOrDefault(offset));
+
+    /// <summary>A consumer asks for the offset of a partition. Returns the check of the answer.</summary>
+    public Action<long> BeginFetch(int partition)
+    {
+        var least = _acknowledged[partition];
+        return offset =>
+        {
+            if (_indexes.GetValueOrDefault(offset) is var index && index < least)
+            {
+                history.Fail("I-95", $"a consumer got the offset of index {index} after the commit at index {least}");
+            }
+        };
     }
 }

@@ -9,7 +9,7 @@ namespace Sampan.Simulation.Checks;
 /// Compares a queue region with a model that executes each command when the first replica has applied it. It judges
 /// results (I-93, I-94), what consumers read (I-95), and the files of replicas (I-89, I-97).
 /// </summary>
-internal sealed class MessageQueueChecker(GroupHistory history)
+internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker delays)
 {
     private readonly SortedDictionary<PartitionId, PartitionModel> _partitions = [];
     private readonly HashSet<long> _dropped = [];
@@ -23,7 +23,7 @@ internal sealed class MessageQueueChecker(GroupHistory history)
     /// <summary>Ends the run.</summary>
     public void Fail(string invariant, string what) => history.Fail(invariant, what);
 
-    /// <summary>A replica has applied a command. <see cref="MachineChecker"/> compares the later ones with it.</summary>
+    /// <summary>A replica has applied a command. <see cref="MachineChecker"/> compares later replicas.</summary>
     public void Applied(Command command, ReadOnlySpan<byte> result)
     {
         var index = command.Position.Index;
@@ -35,6 +35,14 @@ internal sealed class MessageQueueChecker(GroupHistory history)
         _lastIndex = index;
         var reader = new FieldReader(command.Payload.Span);
         var kind = (QueueCommandKind)reader.Byte();
+        if (kind == QueueCommandKind.Move)
+        {
+            Moved(index, reader, QueueCommands.ResultAt(result, 0));
+            return;
+        }
+
+        // The source of a delivery only serves to find duplicates, which the checker of delays does on its own.
+        reader.Bytes(kind == QueueCommandKind.Deliver ? 12 : 0);
         for (var i = 0; reader.HasMore; i++)
         {
             switch (kind)
@@ -51,6 +59,10 @@ internal sealed class MessageQueueChecker(GroupHistory history)
                         index,
                         new PartitionTrim(reader.Partition(), reader.Int64(), reader.Flag()),
                         QueueCommands.ResultAt(result, i));
+                    break;
+                case QueueCommandKind.Deliver:
+                    var (target, _, _) = (reader.Partition(), reader.Int64(), reader.Int64());
+                    Delivered(index, target, reader.Bytes(reader.Int32()).ToArray(), QueueCommands.ResultAt(result, i));
                     break;
                 default:
                     Dropped(index, reader.Int64());
@@ -124,6 +136,38 @@ internal sealed class MessageQueueChecker(GroupHistory history)
         if (result.Outcome == QueueOutcome.Done)
         {
             model.Append(index, batch);
+            if (partition.Topic == DelayChecker.SourceTopic)
+            {
+                delays.Arrived(batch);
+            }
+        }
+    }
+
+    private void Moved(ulong index, FieldReader reader, PartitionResult result)
+    {
+        var (source, start, end) = (reader.Partition(), reader.Int64(), reader.Int64());
+        var expected = start == this[source].StartOffset ? QueueOutcome.Done : QueueOutcome.OffsetOutOfRange;
+        if (result.Outcome != expected)
+        {
+            Fail("I-98", $"a move from offset {start} of {source} at index {index} got {result} instead of {expected}");
+        }
+
+        if (expected == QueueOutcome.Done)
+        {
+            this[source].Trim(index, end);
+            while (reader.HasMore)
+            {
+                this[reader.Partition()].Append(index, reader.Bytes(reader.Int32()).ToArray());
+            }
+        }
+    }
+
+    private void Delivered(ulong index, PartitionId target, byte[] batch, PartitionResult result)
+    {
+        if (result.Outcome == QueueOutcome.Done)
+        {
+            this[target].Append(index, batch);
+            delays.Delivered(target, batch);
         }
     }
 
@@ -133,6 +177,11 @@ internal sealed class MessageQueueChecker(GroupHistory history)
         var expected = _dropped.Contains(trim.Partition.Topic) ? QueueOutcome.TopicDropped
             : trim.Offset > model.EndOffset ? QueueOutcome.OffsetOutOfRange
             : QueueOutcome.Done;
+        if (trim.Partition.Topic == DelayChecker.SourceTopic)
+        {
+            delays.Trimmed(model, model.StartOffset, trim.Offset);
+        }
+
         if (expected == QueueOutcome.Done)
         {
             model.Trim(index, trim.Offset < 0 ? model.EndOffset : trim.Offset);

@@ -15,6 +15,9 @@ internal sealed class PartitionModel
     /// <summary>The offset that the next message gets.</summary>
     public long EndOffset => _changes[^1].End;
 
+    /// <summary>All batches, also trimmed ones.</summary>
+    public IEnumerable<byte[]> Batches => _batches.Values;
+
     /// <summary>The offsets after the entry with this index.</summary>
     public (long Start, long End) At(ulong index)
     {

@@ -68,6 +68,11 @@ internal sealed class ConsumerWorkload : IFinishingClients
         }
 
         _coordinators.ForEach(host => host.Call(static (coordinator, now) => coordinator.Tick(now)));
+        if (!HasStopped && Clients.Open.Count < OpenMax && _prng.Chance(1, 3))
+        {
+            _coordinators.ForEach(host => host.FetchOffset(_prng.NextBelow(GenerationChecker.Partitions)));
+        }
+
         _members[_prng.NextBelow(_members.Length)].Act();
         if (!_hasEnded)
         {

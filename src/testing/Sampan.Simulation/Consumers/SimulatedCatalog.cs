@@ -4,6 +4,8 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Simulation.Checks;
+using Sampan.Simulation.Stores;
+using Sampan.Simulation.Workloads;
 
 namespace Sampan.Simulation.Consumers;
 
@@ -30,6 +32,13 @@ internal sealed class SimulatedCatalog(CommandSet<CatalogState> commands, Genera
         NextCommand = _ => commands.Encode(new DeleteTopic(Name)),
     };
 
+    /// <summary>The replica at a store; null if it has none.</summary>
+    public static SimulatedCatalog? Find(SimulatedStore store) =>
+        (store.Machines?.Find(ConsumerWorkload.Group) as CheckedMachine)?.Tested as SimulatedCatalog;
+
+    /// <summary>The committed offset of a partition; 0 if there is none.</summary>
+    public long OffsetOf(int partition) => State.Consumers.Find(Name)?.FindOffset(Name, partition)?.Offset ?? 0;
+
     /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)
     {
@@ -45,7 +54,7 @@ internal sealed class SimulatedCatalog(CommandSet<CatalogState> commands, Genera
                 checker.LastIndex = index;
                 for (var partition = 0; partition < GenerationChecker.Partitions; partition++)
                 {
-                    checker.Stored(partition, State.Consumers.Find(Name)?.FindOffset(Name, partition)?.Offset ?? 0);
+                    checker.Stored(partition, OffsetOf(partition));
                 }
             }
         }

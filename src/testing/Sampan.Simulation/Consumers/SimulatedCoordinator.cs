@@ -70,6 +70,19 @@ internal sealed class SimulatedCoordinator(ConsumerWorkload workload, SimulatedS
         }
     }
 
+    /// <summary>Answers a request for an offset after a linearizable read, also before it is ready.</summary>
+    public void FetchOffset(int partition)
+    {
+        var check = workload.Checker.BeginFetch(partition);
+        workload.Clients.TryAsk(store, ConsumerWorkload.Group, [], isFromLeader: false, call =>
+        {
+            if (call.Failure is null && SimulatedCatalog.Find(store) is { } catalog)
+            {
+                check(catalog.OffsetOf(partition));
+            }
+        });
+    }
+
     /// <summary>Proposes a command in this term. Some are delayed, so that later ones overtake them.</summary>
     public void Propose(IStateCommand<CatalogState> command, Action then)
     {
@@ -87,7 +100,7 @@ internal sealed class SimulatedCoordinator(ConsumerWorkload workload, SimulatedS
     // The commands of this term have been applied here, and so have all earlier ones.
     private void Load()
     {
-        if ((store.Machines?.Find(ConsumerWorkload.Group) as CheckedMachine)?.Tested is SimulatedCatalog catalog)
+        if (SimulatedCatalog.Find(store) is { } catalog)
         {
             var stored = ConsumerCoordinator.CopyMemberships(catalog.State);
             _coordinator = new ConsumerCoordinator(stored, run: term, workload.World.Timeline.Now);

@@ -74,7 +74,8 @@ internal sealed class SimulatedMember(ConsumerWorkload workload, string? instanc
     {
         var consumer = new Consumer(
             _id, instance, "member", "host", SessionTimeoutMs, RebalanceTimeoutMs, [new("range", [])], []);
-        var request = new JoinRequest(SimulatedCatalog.Name, ConsumerProtocol.ConsumerType, consumer, GetsIdFirst: true);
+        var request = new JoinRequest(
+            SimulatedCatalog.Name, ConsumerProtocol.ConsumerType, consumer, GetsIdFirst: true);
         Send((host, then) => host.Ask((one, ticket, now) => one.Join(ticket, request, now), then), answer =>
         {
             // Each assignment is another one, so that two of the same generation conflict.
@@ -105,7 +106,9 @@ internal sealed class SimulatedMember(ConsumerWorkload workload, string? instanc
             {
                 CommittedOffset offset = new(partition, workload.Checker.NextOffset(claim.Generation), string.Empty);
                 TopicOffsets[] topics = [new(SimulatedCatalog.Name, [offset])];
-                host.Propose(new CommitOffsets(claim.Group, claim.Generation, topics), static () => { });
+                host.Propose(
+                    new CommitOffsets(claim.Group, claim.Generation, topics),
+                    () => workload.Checker.Answered(partition, offset.Offset));
             }
 
             then(new ConsumerAnswer(0, error));

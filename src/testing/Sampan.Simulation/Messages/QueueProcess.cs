@@ -42,6 +42,10 @@ internal sealed class QueueProcess : IAttachedFiles, IDisposable
     /// <summary>Whether all calls of its regions have ended. Only outside the rounds of its threads.</summary>
     public bool IsIdle => _busyUntil <= Process.Now;
 
+    /// <summary>Whether a directory contains files or folders of the queue.</summary>
+    public static bool HasNamesIn(string directory) =>
+        directory is StoreLifecycle.DataPath || directory.StartsWith(Folder, StringComparison.Ordinal);
+
     /// <summary>Opens the region of a group.</summary>
     public SimulatedQueueRegion Create(GroupId group, MessageQueueChecker checker) => new(
         this, group, Call(() => (QueueMachine)_factory.Create(QueueStores.RegionOf(group))), checker);

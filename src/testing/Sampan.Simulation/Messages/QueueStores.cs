@@ -32,14 +32,18 @@ internal sealed class QueueStores
             ProducerLifetime = TimeSpan.FromDays(1000),
             OpenFilesMax = prng.Chance(1, 2) ? 2 : 100,
         };
+        Delays = new DelayChecker(world.Checkers[new GroupId(1)].History);
         foreach (var (group, checker) in world.Checkers)
         {
-            _checkers.Add(group, new MessageQueueChecker(checker.History));
+            _checkers.Add(group, new MessageQueueChecker(checker.History, Delays));
         }
     }
 
     /// <summary>The partitions that producers and consumers use in each region.</summary>
     public static IReadOnlyList<PartitionId> Partitions { get; } = [new(1, 0), new(1, 1), new(2, 0)];
+
+    /// <summary>Checks the delayed messages of all regions.</summary>
+    public DelayChecker Delays { get; }
 
     /// <summary>The region that a group stores.</summary>
     public static GroupId RegionOf(GroupId group) => new((1UL << 33) + group.Value);

@@ -7,8 +7,8 @@ using Sampan.Simulation.Workloads;
 namespace Sampan.Simulation.Messages;
 
 /// <summary>
-/// Producers, consumers and retention of queue regions. At the end, all batches are acknowledged, the consumers have
-/// read them, and each replica has the messages of its index.
+/// Producers, consumers, delays and retention of queue regions. At the end, all batches are acknowledged, the consumers
+/// have read them, all delayed messages are delivered, and each replica has the messages of its index.
 /// </summary>
 internal sealed class QueueWorkload : IFinishingClients
 {
@@ -18,6 +18,7 @@ internal sealed class QueueWorkload : IFinishingClients
     private readonly Prng _prng;
     private readonly List<SimulatedProducer> _producers = [];
     private readonly List<SimulatedConsumer> _consumers = [];
+    private readonly List<SimulatedDelays> _delays = [];
     private bool _hasEnded;
 
     /// <summary>Creates the clients.</summary>
@@ -32,6 +33,12 @@ internal sealed class QueueWorkload : IFinishingClients
             var (group, partition) = (world.AnyGroup(prng), QueueStores.Partitions[i % QueueStores.Partitions.Count]);
             _producers.Add(new SimulatedProducer(this, group, partition, id: i, prng.Fork()));
             _consumers.Add(new SimulatedConsumer(this, group, partition, prng.Fork()));
+        }
+
+        // Two sources deliver to the same partitions.
+        for (var i = 0; i < 2; i++)
+        {
+            _delays.Add(new SimulatedDelays(this, world.AnyGroup(prng), number: i, prng.Fork()));
         }
     }
 
@@ -55,20 +62,32 @@ internal sealed class QueueWorkload : IFinishingClients
     {
         _producers.ForEach(producer => Repeat(producer.Act, millisecondsMax: 30));
         _consumers.ForEach(consumer => Repeat(consumer.Act, millisecondsMax: 60));
+        _delays.ForEach(delays => Repeat(delays.Send, millisecondsMax: 150));
+        _delays.ForEach(delays => Repeat(delays.Act, millisecondsMax: 60));
         Repeat(TrimByRetention, millisecondsMax: 200);
         Repeat(Stores.MaybeDamage, millisecondsMax: 1000);
     }
 
     /// <inheritdoc/>
-    public void Stop() => HasStopped = true;
+    public void Stop()
+    {
+        HasStopped = true;
+
+        // Clocks can be hours apart, so the delayed messages are all due only on a much later day.
+        foreach (var store in World.Stores)
+        {
+            store.WallSkew = TimeSpan.FromDays(30);
+        }
+    }
 
     /// <inheritdoc/>
-    public bool HaveAllEnded() => _hasEnded |=
-        _producers.TrueForAll(producer => producer.IsDone) && _consumers.TrueForAll(consumer => consumer.IsDone);
+    public bool HaveAllEnded() => _hasEnded |= Stores.Delays.Waiting == 0
+        && _producers.TrueForAll(producer => producer.IsDone) && _consumers.TrueForAll(consumer => consumer.IsDone);
 
     /// <inheritdoc/>
-    public string Describe() => _producers.TrueForAll(producer => producer.IsDone)
-        ? "a consumer has not read all messages (I-95)"
+    public string Describe() =>
+        Stores.Delays.Waiting > 0 ? $"{Stores.Delays.Waiting} delayed messages are not delivered (I-98)"
+        : _producers.TrueForAll(producer => producer.IsDone) ? "a consumer has not read all messages (I-95)"
         : "a batch is not acknowledged (I-94)";
 
     /// <summary>Reads all messages of every running replica.</summary>
@@ -80,9 +99,8 @@ internal sealed class QueueWorkload : IFinishingClients
             {
                 if (QueueStores.Find(store, group) is { } region && store.Machines?.Find(group) is { } machine)
                 {
-                    var checker = Stores.CheckerOf(group);
-                    region.Run(
-                        "fetch", () => checker.CheckAll("I-93", $"store {store.Id}", region.Machine, machine.LastIndex));
+                    var (checker, name) = (Stores.CheckerOf(group), $"store {store.Id}");
+                    region.Run("fetch", () => checker.CheckAll("I-93", name, region.Machine, machine.LastIndex));
                 }
             }
         }

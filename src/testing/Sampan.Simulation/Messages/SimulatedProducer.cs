@@ -10,7 +10,8 @@ namespace Sampan.Simulation.Messages;
 /// An idempotent producer for one partition. As librdkafka does, it has up to five batches without an answer, and sends
 /// each again until it is acknowledged. Its requests use changing stores, so they overtake each other.
 /// </summary>
-internal sealed class SimulatedProducer(QueueWorkload workload, GroupId group, PartitionId partition, long id, Prng prng)
+internal sealed class SimulatedProducer(
+    QueueWorkload workload, GroupId group, PartitionId partition, long id, Prng prng)
 {
     private const int UnansweredMax = 5;
 

@@ -23,7 +23,9 @@ internal sealed class StoreReleases
         _world = world;
         // Its own random numbers, so that the rest of a run does not depend on it.
         _prng = new Prng(world.Options.Seed + 0x4E1);
-        AreMixed = world.Options.HasFaults && _prng.Chance(1, 8);
+
+        // A cluster gets queue regions only when all stores can request attached files.
+        AreMixed = world.Options.HasFaults && world.Queue is null && _prng.Chance(1, 8);
         _earlier.UnionWith(AreMixed ? stores : []);
     }
 

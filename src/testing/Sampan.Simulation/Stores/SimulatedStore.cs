@@ -4,6 +4,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation.Checks;
 using Sampan.Simulation.Faults;
+using Sampan.Simulation.Messages;
 using Sampan.Simulation.Workloads;
 using Sampan.Testing.Files;
 using Sampan.Testing.Workers;
@@ -21,6 +22,7 @@ internal sealed class SimulatedStore
     private TimeSpan _wallSkew;
     private bool _losesPowerInCall;
     private bool _hasFailedCalls;
+    private bool _needsReboot;
     private bool _isRestored;
 
     /// <summary>A store with an empty disk.</summary>
@@ -309,6 +311,11 @@ internal sealed class SimulatedStore
     private void CallFailing(FileCall call, FileFailure failure)
     {
         _hasFailedCalls = true;
+
+        // Queue regions rely on the administrator here (docs/internals/queue-format.md): until the file system is
+        // mounted again, it can show names that the disk lacks, and no later sync writes them.
+        _needsReboot |= _world.Queue is not null && call.Kind == FileCallKind.SyncDirectory
+            && QueueProcess.HasNamesIn(call.Path);
         _world.FaultCounts.Count((failure, call.Kind) switch
         {
             (FileFailure.NoSpace, _) => FaultKind.DiskFull,
@@ -339,6 +346,7 @@ internal sealed class SimulatedStore
         }
 
         _processRun = null;
+        (losesPower, _needsReboot) = (losesPower || _needsReboot, false);
         var diedAt = processRun.Process.DiedAt;
         _world.Trace.Add(Id, losesPower ? "lost its power" : "died", $"at {diedAt.Ticks / 10_000.0:F4} ms");
         _files = losesPower ? _files.Crash(_prng.Fork(), diedAt) : _files.Kill(diedAt);

@@ -190,7 +190,7 @@ internal sealed class StoreLifecycle : IWorkerAlarm
     // The claims of a message are checked against the disk at the time it is sent.
     private void CheckLeaving(StoreMessage message)
     {
-        _world.Trace.Add(_owner.Id, "sends", message.Raft ?? (object)message.Kind);
+        _world.Trace.Add(_owner.Id, "sends", message.Raft ?? message.Snapshot?.Kind ?? (object)message.Kind);
         if (message.Raft is { } raft && _world.Checkers.TryGetValue(message.Group, out var checker))
         {
             checker.Leaving(_image, _owner.Id, raft, Process.Now);

@@ -198,7 +198,7 @@ public sealed class SimulatedProcess
         }
     }
 
-    /// <summary>Lets the running thread wait until an instant, as for a lock. Has no effect outside of rounds.</summary>
+    /// <summary>Lets the running thread wait until an instant, as for a lock. Only within a round.</summary>
     public void WaitUntil(Instant at)
     {
         if (_running is not null && at > _running.LocalTime)
