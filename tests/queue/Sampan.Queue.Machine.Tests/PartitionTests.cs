@@ -199,6 +199,21 @@ public sealed class PartitionTests
     }
 
     [Fact]
+    public void Ten_thousand_partitions_need_less_than_20_MB()
+    {
+        using var writer = new TestReplica();
+        var batch = new TestBatch(1) { Producer = (1, 0, 0) }.Encode();
+        writer.Apply(QueueCommands.Append(
+            [.. Enumerable.Range(0, 10_000).Select(number => new PartitionBatch(new(7, number), batch))]));
+        var stored = State.QueueState.Join(writer.Machine.State.Freeze().Parts);
+
+        // All that is allocated for the state and for its encoded parts is more than what stays.
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Equal(10_001, State.QueueState.Decode(stored)?.Freeze().Parts.Count);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 20_000_000);
+    }
+
+    [Fact]
     public void Status_follows_each_change_of_the_files()
     {
         var log = TestReplica.RandomLog(6, 200);

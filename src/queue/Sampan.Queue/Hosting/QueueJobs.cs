@@ -58,8 +58,8 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
         ];
     }
 
-    /// <summary>Writes checkpoints. One that fails does not keep the other regions from deleting their files.</summary>
-    public static bool WriteCheckpoints(QueueMachine[] machines, CancellationToken stopping)
+    // A region whose checkpoint fails must not keep the others from deleting their files.
+    private static bool WriteCheckpoints(QueueMachine[] machines, CancellationToken stopping)
     {
         var areWritten = true;
         foreach (var machine in machines.TakeWhile(_ => !stopping.IsCancellationRequested))
@@ -72,7 +72,8 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
 
     private async Task WatchDiskAsync(CancellationToken stopping)
     {
-        await using var registration = stopping.Register(queue.Disk.BeginStop).ConfigureAwait(false);
+        // Disposing the registration could prevent its call, because the cancellation can end this job first.
+        _ = stopping.Register(queue.Disk.BeginStop);
         await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
         var space = queue.Regions.Space;
         space.HasMessages = true;

@@ -98,7 +98,8 @@ internal sealed class RegionStore : IDisposable
     /// </summary>
     public async Task ManageAsync(StoreHost host, CancellationToken stopping)
     {
-        await using var registration = stopping.Register(Database.BeginStop).ConfigureAwait(false);
+        // Disposing the registration could prevent its call, because the cancellation can end this job first.
+        _ = stopping.Register(Database.BeginStop);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var agent = new RegionAgent(host, this, new RegionReporter(host, this, _options), _requestTimeout);
         Task[] parts = [FlushAsync(host, ended.Token), agent.RunAsync(ended.Token)];

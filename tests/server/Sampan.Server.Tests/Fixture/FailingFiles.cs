@@ -18,6 +18,9 @@ internal sealed class FailingFiles : IFileSystem
 
     public bool IsFull { get; set; }
 
+    /// <summary>Files whose path begins like this get no further bytes, as on a full disk.</summary>
+    public string? FullPath { get; set; }
+
     // The thread that writes the log has one of these names. The number of processors decides which.
     private bool Fails => IsBroken || (IsBrokenForWriter && Thread.CurrentThread.Name is "raft" or "log-writer");
 
@@ -51,7 +54,16 @@ internal sealed class FailingFiles : IFileSystem
 
         public int Read(long offsetBytes, Span<byte> into) => file.Read(offsetBytes, into);
 
-        public void Write(long offsetBytes, ReadOnlySpan<byte> from) => file.Write(offsetBytes, from);
+        public void Write(long offsetBytes, ReadOnlySpan<byte> from)
+        {
+            if (owner.FullPath is { } full && path.StartsWith(full, StringComparison.Ordinal)
+                && offsetBytes + from.Length > file.LengthBytes)
+            {
+                throw new FileSystemException(FileFailure.NoSpace, "write", path, "No space left on device");
+            }
+
+            file.Write(offsetBytes, from);
+        }
 
         public void SetLength(long lengthBytes) => file.SetLength(lengthBytes);
 

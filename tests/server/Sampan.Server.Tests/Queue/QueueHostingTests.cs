@@ -179,8 +179,8 @@ public sealed class QueueHostingTests : IDisposable
         await SendAsync(producer, values);
     }
 
-    private static Task SendAsync(IProducer<Null, string> producer, string[] values) =>
-        Task.WhenAll(values.Select(value => producer.ProduceAsync(_orders, new() { Value = value })));
+    private static async Task SendAsync(IProducer<Null, string> producer, string[] values) =>
+        await Task.WhenAll(values.Select(value => producer.ProduceAsync(_orders, new() { Value = value })));
 
     private static async Task<Sampan.Queue.Catalog.Topic> TopicAsync(TestStore member) =>
         await member.Server.Queue.FindTopicAsync("orders", CancellationToken.None)
