@@ -31,6 +31,10 @@ internal static class Decompression
             {
                 ExpandSnappy(bytes.Span, output);
             }
+            else if (compression == 4)
+            {
+                return ExpandZstandard(bytes.Span, output);
+            }
             else
             {
                 ExpandStream(compression, bytes, output);
@@ -48,17 +52,25 @@ internal static class Decompression
     private static void ExpandStream(int compression, ReadOnlyMemory<byte> bytes, ExpandedBytes output)
     {
         using var input = new MemoryStream(bytes.ToArray());
-        using Stream stream = compression switch
-        {
-            1 => new GZipStream(input, CompressionMode.Decompress),
-            3 => LZ4Stream.Decode(input),
-            _ => new DecompressionStream(input),
-        };
+        using Stream stream = compression == 1
+            ? new GZipStream(input, CompressionMode.Decompress)
+            : LZ4Stream.Decode(input);
         Span<byte> part = stackalloc byte[8192];
         while (stream.Read(part) is > 0 and var length)
         {
             part[..length].CopyTo(output.Extend(length));
         }
+    }
+
+    // A stream would allocate the window that the frame announces, up to 128 MiB. One call uses its output as the
+    // window. If the frame does not state its size, the library returns an upper bound.
+    private static ReadOnlyMemory<byte> ExpandZstandard(ReadOnlySpan<byte> bytes, ExpandedBytes output)
+    {
+        var into = output.Extend((long)Math.Min(Decompressor.GetDecompressedSize(bytes), ExpandedBytes.SizeBytesMax));
+        using var decompressor = new Decompressor();
+        return decompressor.TryUnwrap(bytes, into, out var length)
+            ? output.Written[..length]
+            : throw ExpandedBytes.TooLarge();
     }
 
     private static void ExpandSnappy(ReadOnlySpan<byte> rest, ExpandedBytes output)

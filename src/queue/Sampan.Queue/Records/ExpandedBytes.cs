@@ -14,12 +14,16 @@ internal sealed class ExpandedBytes
     /// <summary>The bytes so far.</summary>
     public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, _length);
 
+    /// <summary>Returns the exception for more bytes than the limit.</summary>
+    public static InvalidDataException TooLarge() =>
+        new("the messages of the batch have more than 16 MiB without compression");
+
     /// <summary>Adds so many bytes, which the caller must fill.</summary>
     public Span<byte> Extend(long length)
     {
         if (length > SizeBytesMax - _length)
         {
-            throw new InvalidDataException("the messages of the batch have more than 16 MiB without compression");
+            throw TooLarge();
         }
 
         var start = _length;

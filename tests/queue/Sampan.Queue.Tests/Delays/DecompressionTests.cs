@@ -42,6 +42,13 @@ public sealed class DecompressionTests
         Assert.Equal([typeof(InvalidDataException)], failures.OfType<Type>().Distinct());
     }
 
+    [Fact]
+    public void The_window_that_a_Zstandard_frame_announces_takes_no_memory()
+    {
+        // The frame has a window of 1 GiB, no size, and one block with one byte.
+        Assert.Equal([7], Expand(4, [0x28, 0xB5, 0x2F, 0xFD, 0, 20 << 3, 9, 0, 0, 7]).ToArray());
+    }
+
     private static ReadOnlyMemory<byte> Expand(int compression, byte[] bytes) =>
         Decompression.Expand(compression == SnappyInBlocks ? 2 : compression, bytes);
 
