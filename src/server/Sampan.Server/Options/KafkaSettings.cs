@@ -25,6 +25,11 @@ public static class KafkaSettings
     /// <summary>The highest value of <see cref="Partitions"/>.</summary>
     public const int PartitionsMax = 1000;
 
+    private const string RequestLimit = "max-request-bytes";
+
+    // Batches of 1 MiB, the commands that move delayed messages, and large consumer groups must fit into a log entry.
+    private const int RequestBytesMin = 1_572_864;
+
     /// <summary>Returns the address at which the member listens; null if it is not given.</summary>
     internal static IPEndPoint? ReadEndpoint(Settings settings, IEnumerable<IPEndPoint> others) =>
         settings[Listen].Length == 0 ? null
@@ -32,6 +37,8 @@ public static class KafkaSettings
             Listen, "an IP address of this machine or localhost, and a port, as in 127.0.0.1:9092")
         : others.Any(other => SettingReader.AreSame(other, endpoint)) ? throw settings.Wrong(
             Listen, "an address with a different port than the client, peer and metrics URLs")
+        : long.TryParse(settings[RequestLimit], CultureInfo.InvariantCulture, out var limit) && limit < RequestBytesMin
+            ? throw settings.Wrong(RequestLimit, $"at least {RequestBytesMin} on a member with --{Listen}")
         : endpoint;
 
     /// <summary>Returns the address to which clients connect; null if it is not given.</summary>
