@@ -2,6 +2,8 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Confluent.Kafka;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Configuration;
@@ -36,11 +38,13 @@ internal sealed class QueueClient : IDisposable
             tags: null,
             new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60] });
 
-        // Without these checks, a parameter that was renamed in a new version would silently be 0 or null.
-        Json = new JsonSerializerOptions(provider.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions)
+        // Without these checks, a member that was renamed in a new version would silently be 0 or null.
+        var json = provider.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
+        Json = new JsonSerializerOptions(json)
         {
             RespectRequiredConstructorParameters = true,
             RespectNullableAnnotations = true,
+            TypeInfoResolver = json.TypeInfoResolver?.WithAddedModifier(RequireProperties),
         };
         _producer = BuildProducer(batchMessagesMax: 10_000);
         _singleProducer = new(() => BuildProducer(batchMessagesMax: 1));
@@ -114,6 +118,20 @@ internal sealed class QueueClient : IDisposable
         if (_singleProducer.IsValueCreated)
         {
             _singleProducer.Value.Dispose();
+        }
+    }
+
+    // A property can be missing if it is nullable, or if a sender with the same type can omit it.
+    private static void RequireProperties(JsonTypeInfo type)
+    {
+        var omitsDefaults = type.Options.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingDefault;
+        foreach (var property in type.Properties)
+        {
+            property.IsRequired |= !omitsDefaults && property is
+            {
+                Get: not null, Set: not null, IsSetNullable: false,
+                AssociatedParameter: null, ShouldSerialize: null, IsExtensionData: false,
+            };
         }
     }
 
