@@ -92,7 +92,8 @@ internal sealed class DeadLetterChecks(QueueStore queue) : IAlarmChecks
     {
         try
         {
-            var answer = await queue.QueryAsync(region, QueueQueries.Partitions(-1), cancellation).ConfigureAwait(false);
+            var answer = await queue.QueryAsync(region, QueueQueries.Partitions(-1), cancellation)
+                .ConfigureAwait(false);
             return QueueQueries.ParsePartitions(answer.Span);
         }
         catch (RaftException)
