@@ -48,4 +48,11 @@ internal sealed class CatalogState
 
     /// <summary>The highest ID that a producer has had.</summary>
     public long LastProducerId { get; set; }
+
+    /// <summary>Producers with a lower ID got it before this catalog existed, from an earlier cluster.</summary>
+    public long FirstProducerId { get; set; }
+
+    /// <summary>The names of the topics that were deleted last, beginning with the oldest.</summary>
+    [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+    public List<string> DeletedTopics { get; } = [];
 }

@@ -8,7 +8,11 @@ namespace Sampan.Queue.Catalog;
 /// <param name="Id">The ID. A later topic has a higher ID, even if it has the same name.</param>
 /// <param name="Regions">For each partition, the value of the group ID of its queue region.</param>
 /// <param name="Settings">The settings that were set explicitly, ordered by name.</param>
-internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting[] Settings)
+/// <param name="FirstProducerId">
+/// A producer with a lower ID may have sent to an earlier topic with this name, so its sequence numbers do not have to
+/// begin with 0. For librdkafka, a refusal would be a fatal error.
+/// </param>
+internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting[] Settings, long FirstProducerId = 0)
 {
     /// <summary>The longest name, as in Kafka.</summary>
     public const int NameLengthMax = 249;

@@ -97,6 +97,6 @@ internal static class TopicSettings
 
     /// <summary>Returns the error for an unknown setting. It quotes only a name that is safe to print.</summary>
     public static string DescribeUnknown(string name) => Topic.FindNameProblem(name) is null
-        ? $"topics have no setting {name}"
+        ? $"Unknown name: topics have no setting {name}"
         : "the name of a setting is not valid";
 }

@@ -23,4 +23,7 @@ internal enum QueueCommandKind
 
     /// <summary>Leaves a gap in the offsets of all partitions, after a lost majority.</summary>
     Skip = 6,
+
+    /// <summary>Like <see cref="Append"/>, but an unknown producer may begin with any sequence number.</summary>
+    Resume = 7,
 }

@@ -43,6 +43,14 @@ internal static class QueueCommands
         return command;
     }
 
+    /// <summary>Like <see cref="Append"/>, for producers that may have sent to a topic that no longer exists.</summary>
+    public static byte[] Resume(params ReadOnlySpan<PartitionBatch> batches)
+    {
+        var command = Append(batches);
+        command[0] = (byte)QueueCommandKind.Resume;
+        return command;
+    }
+
     /// <summary>Trims partitions. The command has a result for each. An offset below the start is no error.</summary>
     public static byte[] Trim(params ReadOnlySpan<PartitionTrim> trims)
     {
@@ -149,7 +157,7 @@ internal static class QueueCommands
     /// </summary>
     public static string? NameOf(ReadOnlySpan<byte> command) => KindOf(command) switch
     {
-        >= QueueCommandKind.Append and <= QueueCommandKind.Skip => null,
+        >= QueueCommandKind.Append and <= QueueCommandKind.Resume => null,
         var other => string.Create(CultureInfo.InvariantCulture, $"queue-{(int)other}"),
     };
 

@@ -15,11 +15,13 @@ public sealed class FormatTests
     private const string State = $$"""
         {"Format":1,"Members":{"900":{"Store":900,"KafkaId":1,"Host":"a","Port":9092} },
          "Topics":{"orders":{"Name":"orders","Id":86400000,"Regions":[7,8,9],
-           "Settings":[{"Name":"cleanup.policy","Value":"delete,compact"},{"Name":"retention.ms","Value":"5"}]} },
+           "Settings":[{"Name":"cleanup.policy","Value":"delete,compact"},{"Name":"retention.ms","Value":"5"}],
+           "FirstProducerId":90596966400000} },
          "Consumers":{"Groups":{"packing":{"Membership":{{Members}},"UsedAt":"1970-01-02T00:00:00+00:00",
            "Offsets":{"orders":{"1":{"Partition":1,"Offset":42,"Metadata":"note"} } } } },
            "OffsetCount":1,"MetadataLength":4},
-         "Version":8,"LastKafkaId":2,"LastTopicId":86400001,"LastProducerId":86400000000}
+         "Version":8,"LastKafkaId":2,"LastTopicId":86400001,"LastProducerId":90596966400005,
+         "FirstProducerId":90596966400000,"DeletedTopics":["old"]}
         """;
 
     private static readonly (string Name, string Json)[] _log =
@@ -27,7 +29,7 @@ public sealed class FormatTests
         ("set-member", """{"Store":900,"Host":"a","Port":9092}"""),
         ("set-member", """{"Store":800,"Host":"b","Port":9092}"""),
         ("remove-member", """{"Store":800}"""),
-        ("next-producer-id", "{}"),
+        ("next-producer-id", """{"Owner":5}"""),
         ("create-topic", """
             {"Name":"orders","Partitions":2,"Settings":[{"Name":"retention.ms","Value":"5"}],"Regions":[7,8],
              "IsDryRun":false}

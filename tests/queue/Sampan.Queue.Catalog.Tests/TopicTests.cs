@@ -17,14 +17,16 @@ public sealed class TopicTests
     public void IDs_ascend_also_after_the_state_was_lost()
     {
         var (topic, producer) = (_catalog.State.LastTopicId, _catalog.Apply(new NextProducerId()));
-        Assert.Equal(producer + 1, _catalog.Apply(new NextProducerId()));
+        var next = _catalog.Apply(new NextProducerId(NextProducerId.OwnerOf("ann")));
+        Assert.True(next > producer);
+        Assert.Equal((true, false), (NextProducerId.BelongsTo(next, "ann"), NextProducerId.BelongsTo(next, "bob")));
         _catalog.Apply(new DeleteTopic("orders"));
         Assert.Equal(topic + 1, _catalog.Apply(new CreateTopic("orders", 1, [], [7])).Topic?.Id);
 
         var restored = new TestCatalog();
         restored.Advance(2);
 
-        Assert.True(restored.Apply(new NextProducerId()) > producer + 1);
+        Assert.True(restored.Apply(new NextProducerId()) > next);
         Assert.True(restored.Apply(new CreateTopic("later", 1, [], [7])).Topic?.Id > topic + 1);
     }
 

@@ -37,6 +37,9 @@ public sealed class FormatTests
         Assert.Equal(
             "02" + "0700000000000000" + "03000000" + "0900000000000000" + "01",
             Convert.ToHexString(QueueCommands.Trim(new PartitionTrim(new(7, 3), 9, ClosesFile: true))));
+        Assert.Equal(
+            "07" + "0700000000000000" + "03000000" + "01000000" + "AA",
+            Convert.ToHexString(QueueCommands.Resume(new PartitionBatch(new(7, 3), new byte[] { 0xAA }))));
         Assert.Equal("03" + "0700000000000000", Convert.ToHexString(QueueCommands.Drop(7)));
         Assert.Equal(
             "04" + "0700000000000000" + "03000000" + "0800000000000000" + "0900000000000000"

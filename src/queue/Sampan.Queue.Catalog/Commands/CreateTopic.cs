@@ -37,7 +37,10 @@ internal sealed record CreateTopic(
             Name,
             Math.Max(state.LastTopicId + 1, context.Time.ToUnixTimeMilliseconds()),
             PartitionPlacement.Choose(state, Regions, Partitions),
-            [.. Settings.OrderBy(setting => setting.Name, StringComparer.Ordinal)]);
+            [.. Settings.OrderBy(setting => setting.Name, StringComparer.Ordinal)],
+            state.DeletedTopics.Contains(Name)
+                ? Math.Max(state.FirstProducerId, state.LastProducerId + 1)
+                : state.FirstProducerId);
         if (!IsDryRun)
         {
             state.Topics.Add(Name, topic);

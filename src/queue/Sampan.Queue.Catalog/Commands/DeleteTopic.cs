@@ -8,6 +8,8 @@ namespace Sampan.Queue.Catalog.Commands;
 /// <param name="Id">The ID that the topic must have, or 0 for any.</param>
 internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogState, TopicResult>
 {
+    private const int RememberedNamesMax = 1000;
+
     /// <inheritdoc/>
     public TopicResult Apply(CatalogState state, CommandContext context)
     {
@@ -17,6 +19,9 @@ internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogS
         }
 
         state.Topics.Remove(Name);
+        state.DeletedTopics.Remove(Name);
+        state.DeletedTopics.Add(Name);
+        state.DeletedTopics.RemoveRange(0, Math.Max(0, state.DeletedTopics.Count - RememberedNamesMax));
         state.Consumers.RemoveTopic(Name);
         state.Version++;
         return TopicResult.Done(topic);

@@ -47,6 +47,8 @@ internal sealed partial class CommandApplier
             return Skip(reader, command.TimeTicks);
         }
 
+        var resumes = kind == QueueCommandKind.Resume;
+        kind = resumes ? QueueCommandKind.Append : kind;
         if (CountParts(kind, reader) is not { } count)
         {
             return [];
@@ -64,7 +66,7 @@ internal sealed partial class CommandApplier
         {
             var id = reader.Partition();
             var result = kind == QueueCommandKind.Append
-                ? Append(id, reader.Bytes(reader.Int32()), command.TimeTicks)
+                ? Append(id, reader.Bytes(reader.Int32()), command.TimeTicks, resumes)
                 : Trim(id, reader.Int64(), reader.Flag());
             if (isResultWanted)
             {
@@ -95,7 +97,7 @@ internal sealed partial class CommandApplier
         return reader.IsDamaged || (kind == QueueCommandKind.Drop && count != 1) ? null : count;
     }
 
-    private PartitionResult Append(PartitionId id, ReadOnlySpan<byte> batch, long timeTicks)
+    private PartitionResult Append(PartitionId id, ReadOnlySpan<byte> batch, long timeTicks, bool resumes = false)
     {
         // Any client of the service Groups can propose a command. A wrong CRC would later count as damage everywhere.
         if (!id.IsValid || RecordBatch.CheckHeaderAndCrc(batch) != BatchProblem.None)
@@ -109,7 +111,7 @@ internal sealed partial class CommandApplier
         }
 
         partition ??= new Partition(id);
-        var outcome = partition.Producers.Check(batch, out var offset);
+        var outcome = partition.Producers.Check(batch, resumes, out var offset);
         if (outcome == QueueOutcome.Done)
         {
             offset = partition.EndOffset;

@@ -22,7 +22,7 @@ internal sealed class PartitionProducers
     public int EncodedBytes => 12 + _producers.Values.Sum(producer => 24 + (producer.Batches.Count * 16));
 
     /// <summary>Decides about a batch. For a duplicate, <paramref name="offset"/> is its offset, else -1.</summary>
-    public QueueOutcome Check(ReadOnlySpan<byte> batch, out long offset)
+    public QueueOutcome Check(ReadOnlySpan<byte> batch, bool resumes, out long offset)
     {
         offset = -1;
         var (id, sequence) = (RecordBatch.ProducerId(batch), RecordBatch.BaseSequence(batch));
@@ -34,7 +34,9 @@ internal sealed class PartitionProducers
         if (!_producers.TryGetValue(id, out var producer))
         {
             // Otherwise a second batch could overtake a first one that was refused.
-            return sequence == 0 || id <= _highestExpired ? QueueOutcome.Done : QueueOutcome.OutOfOrderSequence;
+            return sequence == 0 || resumes || id <= _highestExpired
+                ? QueueOutcome.Done
+                : QueueOutcome.OutOfOrderSequence;
         }
 
         var epoch = RecordBatch.ProducerEpoch(batch);

@@ -21,7 +21,7 @@ internal static class ConsumerApis
             new(13, 0, 4, 4, members.LeaveGroupAsync),
             new(14, 0, 5, 4, members.SyncGroupAsync),
             new(15, 0, 5, 5, groups.DescribeGroupsAsync),
-            new(16, 0, 4, 3, groups.ListGroupsAsync),
+            new(16, 0, 5, 3, groups.ListGroupsAsync),
             new(42, 0, 2, 2, groups.DeleteGroupsAsync),
             new(47, 0, 0, short.MaxValue, offsets.OffsetDeleteAsync),
         ];

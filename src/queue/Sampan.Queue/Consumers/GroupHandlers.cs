@@ -12,6 +12,9 @@ internal sealed class GroupHandlers(CoordinatorHost host)
     private const sbyte GroupKey = 0;
     private const sbyte TransactionKey = 1;
 
+    // The type of a consumer group that uses JoinGroup and SyncGroup.
+    private const string Classic = "classic";
+
     // Bits of Kafka's operations.
     private const int ReadAndDelete = (1 << 3) | (1 << 6);
     private const int Describe = 1 << 8;
@@ -83,6 +86,8 @@ internal sealed class GroupHandlers(CoordinatorHost host)
         var (request, response) = (call.Request, call.Response);
         var states = (call.Version >= 4 ? request.ReadValues(request.ReadString) : [])
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var types = call.Version >= 5 ? request.ReadValues(request.ReadString) : [];
+        var wantsClassic = types.Count == 0 || types.Contains(Classic, StringComparer.OrdinalIgnoreCase);
         var stored = await ReadStoredAsync(cancellation).ConfigureAwait(false);
         var term = await host.FindAsync(cancellation).ConfigureAwait(false);
         var groups = stored is null || term is null ? [] : term.Call((coordinator, _) => stored.Keys
@@ -92,7 +97,7 @@ internal sealed class GroupHandlers(CoordinatorHost host)
                 (coordinator.FindMembers(name) ?? stored[name]).ProtocolType,
                 State: coordinator.GetPhase(name).ToString()))
             .ToList());
-        groups.RemoveAll(group => !call.Rights.MaySeeGroup(group.Name)
+        groups.RemoveAll(group => !wantsClassic || !call.Rights.MaySeeGroup(group.Name)
             || (states.Count > 0 && !states.Contains(group.State)));
         call.WriteThrottleTime(from: 1);
         response.WriteError(stored is null ? KafkaError.CoordinatorNotAvailable
@@ -103,6 +108,7 @@ internal sealed class GroupHandlers(CoordinatorHost host)
             response.WriteString(group.Name);
             response.WriteString(group.ProtocolType);
             call.WriteString(group.State, from: 4);
+            call.WriteString(Classic, from: 5);
         });
     }
 

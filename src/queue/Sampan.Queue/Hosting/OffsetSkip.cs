@@ -1,5 +1,6 @@
 using Sampan.Model;
 using Sampan.Queue.Catalog;
+using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
 
@@ -32,8 +33,9 @@ internal static class OffsetSkip
                 DelayedTopic.Is(topic.Name) ? here.Select(id => DelayedTopic.StageOf(id, DelayedTopic.DueStage)) : []);
         }
 
-        // The time in microseconds is above the IDs of producers, and above the end offsets that no replica knows.
-        var now = queue.Time.GetUtcNow().ToUnixTimeMilliseconds() * 1000;
-        return QueueCommands.Skip(lastProducer: now, firstOffset: isEmpty ? now : 0, partitions);
+        // The time in microseconds is above the end offsets that no replica knows.
+        var now = queue.Time.GetUtcNow();
+        return QueueCommands.Skip(
+            NextProducerId.LowestAt(now), firstOffset: isEmpty ? now.ToUnixTimeMilliseconds() * 1000 : 0, partitions);
     }
 }

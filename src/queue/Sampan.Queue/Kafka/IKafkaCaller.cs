@@ -3,6 +3,9 @@ namespace Sampan.Queue.Kafka;
 /// <summary>The user of one connection. Any thread.</summary>
 internal interface IKafkaCaller
 {
+    /// <summary>The name from the login or the certificate, also before the users are enabled; else empty.</summary>
+    string User { get; }
+
     /// <summary>
     /// Waits until this member knows whether the cluster has users. Throws a
     /// <see cref="MultiRaft.Abstractions.RaftException"/> if it cannot find out.

@@ -17,6 +17,9 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
     /// <summary>What the caller may do.</summary>
     public required KafkaRights Rights { get; init; }
 
+    /// <inheritdoc cref="IKafkaCaller.User"/>
+    public string User { get; init; } = string.Empty;
+
     /// <summary>The setting <c>client.id</c> of the client; empty if it has none.</summary>
     public string ClientId { get; init; } = string.Empty;
 

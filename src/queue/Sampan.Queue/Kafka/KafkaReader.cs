@@ -16,6 +16,8 @@ internal sealed class KafkaReader(ReadOnlyMemory<byte> bytes, bool isFlexible)
     /// </summary>
     public const int ElementsMax = 120_000;
 
+    private const int ClientIdBytesMax = 255;
+
     private ReadOnlyMemory<byte> _rest = bytes;
     private int _elementsLeft = ElementsMax;
 
@@ -56,6 +58,15 @@ internal sealed class KafkaReader(ReadOnlyMemory<byte> bytes, bool isFlexible)
         return length <= short.MaxValue && Utf8.IsValid(text)
             ? Encoding.UTF8.GetString(text)
             : throw new InvalidDataException("a string is too long or not UTF-8");
+    }
+
+    /// <summary>
+    /// Reads the beginning of the client ID in a header. The ID is only displayed, so it does not have to be UTF-8.
+    /// </summary>
+    public string ReadClientId()
+    {
+        var text = ReadInt16() is var length and not -1 ? Take(length).Span : default;
+        return Encoding.UTF8.GetString(text[..Math.Min(text.Length, ClientIdBytesMax)]);
     }
 
     /// <summary>

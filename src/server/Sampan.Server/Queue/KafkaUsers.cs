@@ -59,9 +59,21 @@ internal sealed class KafkaUsers(UserDirectory users, GrpcUsers logins, Func<Can
 
     private sealed class ConnectionUser(KafkaUsers users, string address, string? certificateName) : IKafkaCaller
     {
-        // Guards the caller. No other lock is taken while it is held.
+        // Guards the two fields below. No other lock is taken while it is held.
         private readonly Lock _gate = new();
         private Caller? _caller = certificateName is null ? null : new Caller(certificateName, Caller.ByCertificate);
+        private string _user = certificateName ?? string.Empty;
+
+        public string User
+        {
+            get
+            {
+                lock (_gate)
+                {
+                    return _user;
+                }
+            }
+        }
 
         public Task WaitForUsersAsync(CancellationToken cancellation) =>
             users._caughtUp.Task.IsCompleted ? Task.CompletedTask : users.CatchUpAsync(cancellation);
@@ -80,7 +92,7 @@ internal sealed class KafkaUsers(UserDirectory users, GrpcUsers logins, Func<Can
                 .ConfigureAwait(false);
             lock (_gate)
             {
-                _caller = caller;
+                (_caller, _user) = (caller, name);
             }
 
             return isAccepted;

@@ -62,9 +62,7 @@ public sealed class KafkaDefinitionTests : IDisposable
     {
         var name = $"{request}{version}";
         var topic = request is "CreateTopics" ? "other" + name : name;
-        await socket.CallAsync($"19 0 #1 '{topic} i1 h1 #0 #0 i0");
-        await QueueMembers.UntilAsync(() => member.Server.Queue.Leads(
-            new(member.Server.Queue.Catalog.View.FindTopic(topic)?.Regions[0] ?? 0)));
+        await socket.CreateTopicAsync(topic);
         Assert.Equal((KafkaError.None, 0), await socket.ProduceAsync(topic));
         _given = new(StringComparer.Ordinal)
         {
@@ -73,6 +71,7 @@ public sealed class KafkaDefinitionTests : IDisposable
             ["Protocols.Name"] = "range", ["Mechanism"] = "PLAIN", ["NumPartitions"] = "1", ["Count"] = "2",
             ["ReplicationFactor"] = "1", ["Configs.Name"] = "retention.ms", ["ConfigurationKeys"] = "retention.ms",
             ["Value"] = "600000", ["IncludeSynonyms"] = "1", ["StatesFilter"] = "Stable",
+            ["TypesFilter"] = "Classic",
         };
         foreach (var field in "Name Topic TopicNames ResourceName GroupId Groups GroupsNames".Split(' '))
         {

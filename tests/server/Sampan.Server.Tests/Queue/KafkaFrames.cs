@@ -14,6 +14,17 @@ internal static class KafkaFrames
     public static byte[] Batch(int valueBytes = 3) =>
         BatchWriter.Write([new(0, 1000, new byte[] { 7 }, new byte[valueBytes], 1, new byte[] { 2, 104, 1 })], 1000);
 
+    /// <summary>Returns a batch of an idempotent producer.</summary>
+    public static byte[] BatchOf(long producer, int sequence, short epoch = 0)
+    {
+        var batch = Batch();
+        BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(43), producer);
+        BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(51), epoch);
+        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(53), sequence);
+        Seal(batch);
+        return batch;
+    }
+
     /// <summary>Corrects the length and the CRC in the header of a batch.</summary>
     public static void Seal(byte[] batch)
     {
@@ -72,6 +83,8 @@ internal static class KafkaFrames
     /// <summary>A caller with all rights, whose login always succeeds.</summary>
     internal sealed class Root : IKafkaCaller
     {
+        public string User => "root";
+
         public Task WaitForUsersAsync(CancellationToken cancellation) => Task.CompletedTask;
 
         public KafkaRights? FindRights() => KafkaRights.All;

@@ -152,7 +152,7 @@ public sealed class KafkaLimitsTests : IDisposable
         }
 
         using var socket = new KafkaSocket(member);
-        await socket.CallAsync("19 0 #1 'last i1 h1 #0 #0 i0");
+        await socket.CreateTopicAsync("last");
         Assert.Equal((KafkaError.None, 0), await socket.ProduceAsync("last"));
     }
 
@@ -172,9 +172,7 @@ public sealed class KafkaLimitsTests : IDisposable
         prepare?.Invoke(member);
         await member.StartAsync();
         using var socket = new KafkaSocket(member);
-        await socket.CallAsync("19 0 #1 'orders i1 h1 #0 #0 i0");
-        await QueueMembers.UntilAsync(() => member.Server.Queue.Leads(
-            new(member.Server.Queue.Catalog.View.FindTopic(Orders)?.Regions[0] ?? 0)));
+        await socket.CreateTopicAsync(Orders);
         return member;
     }
 }

@@ -9,9 +9,13 @@ namespace Sampan.Server.Tests.Queue;
 internal sealed class KafkaSocket : IDisposable
 {
     private readonly TcpClient _client = new() { NoDelay = true };
+    private readonly TestStore _member;
 
-    public KafkaSocket(TestStore member) =>
+    public KafkaSocket(TestStore member)
+    {
+        _member = member;
         _client.Connect(member.Options.KafkaEndpoint ?? throw new InvalidOperationException("It has no Kafka port."));
+    }
 
     /// <summary>Sends bytes after a size, which can promise more.</summary>
     public async Task SendAsync(byte[] bytes, int? size = null)
@@ -53,6 +57,22 @@ internal sealed class KafkaSocket : IDisposable
         var response = await CallAsync($"0 3 null h-1 i0 #1 '{topic} #1 i0 *", batch);
         _ = (response.ReadInt32(), response.ReadString(), response.ReadInt32(), response.ReadInt32());
         return ((KafkaError)response.ReadInt16(), response.ReadInt64());
+    }
+
+    /// <summary>Creates a topic with one partition, and waits until the member leads it.</summary>
+    public async Task CreateTopicAsync(string topic)
+    {
+        await CallAsync($"19 0 #1 '{topic} i1 h1 #0 #0 i0");
+        var queue = _member.Server.Queue;
+        await QueueMembers.UntilAsync(() => queue.Leads(new(queue.Catalog.View.FindTopic(topic)?.Regions[0] ?? 0)));
+    }
+
+    /// <summary>Returns the ID for a new idempotent producer.</summary>
+    public async Task<long> InitProducerAsync()
+    {
+        var response = await CallAsync("22 0 null i0");
+        Assert.Equal((0, 0), (response.ReadInt32(), response.ReadInt16()));
+        return response.ReadInt64();
     }
 
     public void Dispose() => _client.Dispose();

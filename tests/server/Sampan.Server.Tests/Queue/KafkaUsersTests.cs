@@ -61,6 +61,55 @@ public sealed class KafkaUsersTests : IDisposable
     }
 
     [Fact]
+    public async Task A_user_cannot_use_the_producer_ID_of_another()
+    {
+        await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
+
+        // A producer keeps its ID when the users are enabled.
+        using var early = new KafkaSocket(member);
+        await LogInAsync(early, "\0ann\0secret");
+        await early.CreateTopicAsync("orders");
+        var id = await early.InitProducerAsync();
+        await EnableUsersAsync(member);
+        using var ann = new KafkaSocket(member);
+        using var bob = new KafkaSocket(member);
+        await LogInAsync(ann, "\0ann\0secret");
+        await LogInAsync(bob, "\0bob\0secret");
+        Assert.Equal((KafkaError.None, 0), await ann.ProduceAsync("orders", KafkaFrames.BatchOf(id, 0)));
+
+        // These would return ann's offset, make her next batch count as a retry, and fence her.
+        foreach (var (sequence, epoch) in new (int, short)[] { (0, 0), (1, 0), (0, 1) })
+        {
+            var batch = KafkaFrames.BatchOf(id, sequence, epoch);
+            Assert.Equal((KafkaError.ClusterAuthorizationFailed, -1), await bob.ProduceAsync("orders", batch));
+        }
+
+        var own = await bob.InitProducerAsync();
+        Assert.Equal((KafkaError.None, 1), await bob.ProduceAsync("orders", KafkaFrames.BatchOf(own, 0)));
+        Assert.Equal((KafkaError.None, 2), await ann.ProduceAsync("orders", KafkaFrames.BatchOf(id, 1)));
+    }
+
+    [Theory]
+    [InlineData("17 1 'PLAIN", "\0ann\0hunter2")]
+    [InlineData("17 1 'PLAIN", "\0[\u001b[2J\nann\0hunter2")]
+    [InlineData("17 1 'PLAIN", "ann:hunter2")]
+    [InlineData("17 1 'SCRAM-SHA-256", "\0ann\0hunter2")]
+    [InlineData("17 0 'PLAIN", "\0ann\0hunter2")]
+    public async Task A_refused_login_shows_its_password_nowhere(string handshake, string login)
+    {
+        await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
+        await EnableUsersAsync(member);
+        using var socket = new KafkaSocket(member);
+        await socket.CallAsync(handshake);
+        var message = Encoding.UTF8.GetBytes(login);
+        await socket.SendAsync(handshake is "17 0 'PLAIN" ? message : KafkaFrames.Request("36 0 *", message));
+
+        Assert.Equal(-1, (await socket.ReceiveAsync()).AsSpan().IndexOf("hunter2"u8));
+        await member.Lines.WhenAsync("Kafka connections closed");
+        Assert.All(member.Lines.All, line => Assert.DoesNotMatch(@"hunter2|secret|\p{Cc}", line));
+    }
+
+    [Fact]
     public async Task Confluents_client_logs_in_over_TLS_and_a_plain_connection_is_refused()
     {
         using var files = new TlsFiles(_folder);
@@ -110,11 +159,11 @@ public sealed class KafkaUsersTests : IDisposable
         return (KafkaError)(await socket.CallAsync("36 0 *", Encoding.UTF8.GetBytes(message))).ReadInt16();
     }
 
-    // The user ann may only send to orders. Returns the headers for requests of root.
+    // The users ann and bob may only send to orders. Returns the headers for requests of root.
     private static async Task<Metadata> EnableUsersAsync(TestStore member)
     {
         await member.PutAsync("leader", "elected");
-        foreach (var name in new[] { "root", "ann" })
+        foreach (var name in new[] { "root", "ann", "bob" })
         {
             await member.CallAsync<AuthUserAddRequest, AuthUserAddResponse>(new() { Name = name, Password = "secret" });
             await member.CallAsync<AuthRoleAddRequest, AuthRoleAddResponse>(new() { Name = name });
@@ -125,6 +174,8 @@ public sealed class KafkaUsersTests : IDisposable
         var key = ByteString.CopyFromUtf8("/sampan/messages/orders");
         await member.CallAsync<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>(
             new() { Name = "ann", Perm = new Permission { PermType = Permission.Types.Type.Write, Key = key } });
+        await member.CallAsync<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
+            new() { User = "bob", Role = "ann" });
         await member.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
         var login = await member.CallAsync<AuthenticateRequest, AuthenticateResponse>(
             new() { Name = "root", Password = "secret" });

@@ -144,11 +144,12 @@ internal sealed class KafkaConnection : IDisposable
             rights = _caller.FindRights() ?? throw NoUser();
         }
 
-        var (clientId, isFlexible) = (header.ReadNullableString(), version >= api.FlexibleFrom);
+        var (clientId, isFlexible) = (header.ReadClientId(), version >= api.FlexibleFrom);
         var call = new KafkaCall(version, new KafkaReader(header.Rest, isFlexible), new KafkaWriter(isFlexible))
         {
             Rights = rights,
-            ClientId = clientId ?? string.Empty,
+            User = _caller.User,
+            ClientId = clientId,
             ClientHost = _host,
             Cursors = _cursors,
             Proposed = proposed,

@@ -27,7 +27,7 @@ internal sealed class ProduceRequest(QueueStore store)
         {
             (batch.Error, batch.Message) = acks is < -1 or > 1 ? (KafkaError.InvalidRequiredAcks, null)
                 : isTransactional ? (KafkaError.TransactionalIdAuthorizationFailed, NoTransactions)
-                : Check(batch);
+                : Check(call, batch);
             if (batch is { Error: KafkaError.None, Topic: { } topic } && DelayedTopic.Is(topic.Name))
             {
                 // The connection's next request waits for Proposed, so a wait here keeps the order.
@@ -39,7 +39,7 @@ internal sealed class ProduceRequest(QueueStore store)
         Task[] appends =
         [
             .. led.Where(batch => batch.Error == KafkaError.None)
-                .GroupBy(batch => batch.Region)
+                .GroupBy(batch => (batch.Region, batch.Resumes))
                 .SelectMany(Pack)
                 .Select(batches => AppendAsync(batches, cancellation)),
         ];
@@ -77,8 +77,8 @@ internal sealed class ProduceRequest(QueueStore store)
             if (!isTransactional)
             {
                 await store.EnsureAsync(cancellation).ConfigureAwait(false);
-                id = await store.Catalog.ProposeAsync(new NextProducerId(), term: null, cancellation)
-                    .ConfigureAwait(false);
+                var command = new NextProducerId(NextProducerId.OwnerOf(call.User));
+                id = await store.Catalog.ProposeAsync(command, term: null, cancellation).ConfigureAwait(false);
                 error = KafkaError.None;
             }
         }
@@ -93,11 +93,14 @@ internal sealed class ProduceRequest(QueueStore store)
         call.Response.WriteInt16(error == KafkaError.None ? (short)0 : (short)-1);
     }
 
-    private static (KafkaError Error, string? Message) Check(Batch batch) => RecordBatch.Check(batch.Bytes.Span) switch
+    private static (KafkaError, string?) Check(KafkaCall call, Batch batch) => RecordBatch.Check(batch.Bytes.Span) switch
     {
         BatchProblem.OldFormat => (KafkaError.UnsupportedForMessageFormat, "messages need the format of Kafka 0.11"),
         _ when batch.Topic?.BatchBytesMax is { } limit && batch.Bytes.Length > limit =>
             (KafkaError.MessageTooLarge, $"the batch has {batch.Bytes.Length} bytes, and max.message.bytes is {limit}"),
+        BatchProblem.None when !call.Rights.IsRoot && batch.Producer >= 0
+            && !NextProducerId.BelongsTo(batch.Producer, call.User) =>
+            (KafkaError.ClusterAuthorizationFailed, "the producer ID belongs to another user"),
         BatchProblem.None => (KafkaError.None, null),
         BatchProblem.Corrupt => (KafkaError.CorruptMessage, "the length or the CRC of the batch is wrong"),
         BatchProblem.UnknownCompression => (KafkaError.UnsupportedCompressionType, "the compression is unknown"),
@@ -105,7 +108,8 @@ internal sealed class ProduceRequest(QueueStore store)
         _ => (KafkaError.InvalidRecord, "the data is not one batch whose messages agree with its header"),
     };
 
-    // A command is never larger than one with the largest batch, which is known to fit into a log entry.
+    // A command is never larger than one with the largest batch, which fits into a log entry: the server
+    // refuses a lower request limit together with a Kafka port.
     private static IEnumerable<List<Batch>> Pack(IEnumerable<Batch> region)
     {
         var (packed, bytes) = (new List<Batch>(), 0);
@@ -152,7 +156,8 @@ internal sealed class ProduceRequest(QueueStore store)
     {
         try
         {
-            var command = QueueCommands.Append([.. batches.Select(batch => new PartitionBatch(batch.Id, batch.Bytes))]);
+            PartitionBatch[] parts = [.. batches.Select(batch => new PartitionBatch(batch.Id, batch.Bytes))];
+            var command = batches[0].Resumes ? QueueCommands.Resume(parts) : QueueCommands.Append(parts);
             var results = await store.ProposeAsync(batches[0].Region, command, cancellation).ConfigureAwait(false);
             foreach (var (position, batch) in batches.Index())
             {
@@ -172,5 +177,10 @@ internal sealed class ProduceRequest(QueueStore store)
         public ReadOnlyMemory<byte> Bytes { get; set; } = bytes;
 
         public string? Message { get; set; }
+
+        // These two need a batch that has passed its check.
+        public long Producer => RecordBatch.ProducerId(Bytes.Span);
+
+        public bool Resumes => Producer >= 0 && Producer < Topic?.FirstProducerId;
     }
 }

@@ -1,0 +1,102 @@
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
+using Sampan.Queue.Kafka;
+using Sampan.TestClusters;
+
+namespace Sampan.Server.Tests.Queue;
+
+/// <summary>Purpose: what users have reported about Kafka and compatible servers does not happen here.</summary>
+public sealed class KafkaReportsTests : IAsyncLifetime
+{
+    private const string Orders = "orders";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-reports-").FullName;
+    private readonly TestStore _member;
+
+    public KafkaReportsTests() => _member = new TestStore(QueueMembers.OptionsOf(1, _folder)[0]);
+
+    public Task InitializeAsync() => _member.StartAsync();
+
+    public async Task DisposeAsync()
+    {
+        await _member.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    // For librdkafka, a refused sequence number is a fatal error: librdkafka 3584, Redpanda 22670.
+    [Fact]
+    public async Task An_idempotent_producer_continues_after_its_messages_or_its_topic_were_deleted()
+    {
+        using var producer = QueueMembers.Producer(QueueMembers.AddressOf(_member));
+        using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+        var partition = new TopicPartition(Orders, 0);
+        Assert.Equal(0, await SendAsync());
+        await admin.DeleteRecordsAsync([new(partition, Offset.End)]);
+        Assert.Equal(1, await SendAsync());
+
+        await admin.DeleteTopicsAsync([Orders]);
+        await admin.CreateTopicsAsync([new() { Name = Orders, NumPartitions = 1 }]);
+        Assert.Equal((0, 1), (await SendAsync(), await SendAsync()));
+
+        async Task<long> SendAsync() => (await producer.ProduceAsync(partition, new() { Value = "a" })).Offset.Value;
+    }
+
+    // A developer has deleted the data of the cluster, and the application is still running.
+    [Fact]
+    public async Task A_producer_of_an_earlier_cluster_continues()
+    {
+        using var socket = new KafkaSocket(_member);
+        await socket.CreateTopicAsync(Orders);
+
+        Assert.Equal((KafkaError.None, 0), await socket.ProduceAsync(Orders, KafkaFrames.BatchOf(1000, sequence: 7)));
+    }
+
+    // KAFKA-14359. The exception for a topic that was created again must not apply to other topics and producers.
+    [Fact]
+    public async Task A_second_batch_does_not_overtake_the_first_one()
+    {
+        using var socket = new KafkaSocket(_member);
+        await socket.CreateTopicAsync(Orders);
+        var earlier = await socket.InitProducerAsync();
+        await socket.CallAsync("20 0 #1 'orders i0");
+        await socket.CreateTopicAsync(Orders);
+        await socket.CreateTopicAsync("other");
+        var later = await socket.InitProducerAsync();
+
+        foreach (var (topic, producer) in new[] { ("other", earlier), (Orders, later) })
+        {
+            var (error, _) = await socket.ProduceAsync(topic, KafkaFrames.BatchOf(producer, sequence: 1));
+            Assert.Equal(KafkaError.OutOfOrderSequenceNumber, error);
+        }
+
+        var batch = KafkaFrames.BatchOf(earlier, sequence: 7);
+        Assert.Equal((KafkaError.None, 0), await socket.ProduceAsync(Orders, batch));
+        Assert.Equal((KafkaError.None, 0), await socket.ProduceAsync(Orders, batch));
+        var (afterGap, _) = await socket.ProduceAsync(Orders, KafkaFrames.BatchOf(earlier, sequence: 9));
+        Assert.Equal(KafkaError.OutOfOrderSequenceNumber, afterGap);
+    }
+
+    // A subscription of librdkafka always sends false, whatever allow.auto.create.topics says: librdkafka 3395.
+    [Fact]
+    public async Task Metadata_creates_a_topic_only_if_the_client_allows_it()
+    {
+        using var socket = new KafkaSocket(_member);
+        await socket.CallAsync("3 4 #1 'unwanted b0");
+        await socket.CallAsync("3 4 #1 'wanted b1");
+
+        Assert.Equal(["wanted"], _member.Server.Queue.Catalog.View.Topics.Select(topic => topic.Name));
+    }
+
+    [Fact]
+    public async Task Consumer_groups_are_listed_by_their_type()
+    {
+        using var producer = QueueMembers.Producer(QueueMembers.AddressOf(_member));
+        using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+        await admin.CreateTopicsAsync([new() { Name = Orders, NumPartitions = 1 }]);
+        await admin.AlterConsumerGroupOffsetsAsync([new("packing", [new(Orders, 0, 0)])]);
+
+        var classic = await admin.ListConsumerGroupsAsync(new() { MatchTypes = [ConsumerGroupType.Classic] });
+        Assert.Equal([("packing", ConsumerGroupType.Classic)], classic.Valid.Select(one => (one.GroupId, one.Type)));
+        Assert.Empty((await admin.ListConsumerGroupsAsync(new() { MatchTypes = [ConsumerGroupType.Consumer] })).Valid);
+    }
+}
