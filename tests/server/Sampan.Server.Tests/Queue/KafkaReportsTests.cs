@@ -1,6 +1,9 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using Sampan.Io;
 using Sampan.Queue.Kafka;
+using Sampan.Queue.Kafka.Connections;
+using Sampan.Queue.Kafka.Requests;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Queue;
@@ -85,6 +88,25 @@ public sealed class KafkaReportsTests : IAsyncLifetime
         await socket.CallAsync("3 4 #1 'wanted b1");
 
         Assert.Equal(["wanted"], _member.Server.Queue.Catalog.View.Topics.Select(topic => topic.Name));
+    }
+
+    [Fact]
+    public async Task The_first_fetch_of_an_empty_partition_does_not_wait()
+    {
+        using var socket = new KafkaSocket(_member);
+        await socket.CreateTopicAsync(Orders);
+        await socket.CallAsync("2 1 i-1 #1 'orders #1 i0 l-1");
+        var apis = KafkaRequests.Create(_member.Server.Queue, 64 << 20, _ => { });
+        var service = new KafkaService(apis, new BootTimeProvider(), 64 << 20);
+        using var connection = new KafkaConnection(service, Stream.Null, new KafkaFrames.Root(), "h", default);
+        var fetch = KafkaFrames.Request("1 4 i-1 i60000 i1 i999 b0 #1 'orders #1 i0 l0 i999");
+
+        var first = connection.HandleAsync(fetch, null).AsTask();
+        var second = connection.HandleAsync(fetch, null).AsTask();
+
+        Assert.Equal((true, false), (first.IsCompleted, second.IsCompleted));
+        await socket.ProduceAsync(Orders);
+        (await second).Lease?.Dispose();
     }
 
     [Fact]

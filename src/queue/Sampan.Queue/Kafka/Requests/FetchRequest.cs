@@ -41,6 +41,9 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses)
         topics = epoch > 0 ? [] : topics;
         var led = await Partitions.FindLedAsync(store, topics, call.Rights.MayReceive, cancellation)
             .ConfigureAwait(false);
+
+        // librdkafka begins with the first partition whose offset it knows. A wait would delay all the others.
+        wait = led.TrueForAll(partition => call.Cursors.ContainsKey(partition.Id)) ? wait : TimeSpan.Zero;
         var buffer = new BatchBuffer(responses);
         try
         {
