@@ -32,7 +32,7 @@ public enum SimulatedWorkload
     Regions = 5,
 
     /// <summary>
-    /// The registers beside regions of the message queue, with producers that retry, consumers, and retention.
+    /// The registers beside regions of the message queue, with producers that retry, consumers, delays and retention.
     /// </summary>
     Queue = 6,
 

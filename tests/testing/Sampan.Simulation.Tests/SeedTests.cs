@@ -102,6 +102,14 @@ public sealed class SeedTests
         Assert.InRange(Run(options).QueueSuccesses, least, int.MaxValue);
     }
 
+    /// <summary>Other workloads begin this seed with a release that cannot transfer the files of a queue.</summary>
+    [Fact]
+    public void Queue_regions_never_run_on_the_earlier_release()
+    {
+        var report = Run(new SimulationOptions { Seed = 302, Workload = SimulatedWorkload.Queue });
+        Assert.DoesNotContain(FaultKind.StoreUpgraded, report.Faults.Keys);
+    }
+
     /// <summary>Learners that are far behind, an unreadable snapshot and a late move are no violations.</summary>
     [Theory]
     [Trait("Level", "Slow")]

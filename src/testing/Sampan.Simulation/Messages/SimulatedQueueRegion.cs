@@ -111,10 +111,13 @@ internal sealed class SimulatedQueueRegion(
         {
             action();
         }
-        catch (Exception cause) when (cause is FileSystemException
-            || (cause is StorageDamagedException && process.HasFailed))
+        catch (FileSystemException)
         {
             // A fetch returns an error, which the client retries.
+        }
+        catch (StorageDamagedException) when (process.HasFailed)
+        {
+            // The store is about to stop.
         }
     });
 
