@@ -54,6 +54,8 @@ void Build()
     }
 
     sources["src/engine/Sampan.Base/SeededBug.cs"] = Sources.SeededBug;
+    sources["src/regions/Sampan.Placement/Runner.cs"] =
+        """[assembly: System.Runtime.CompilerServices.InternalsVisibleTo("runner")]""";
     sources["runner/runner.csproj"] = Sources.Runner;
     sources["runner/Hunter.cs"] = Sources.Hunter;
     sources["runner/Program.cs"] = string.Join('\n', File.ReadAllLines(Path.Combine(root, "eng", "faults", "sim.cs"))
