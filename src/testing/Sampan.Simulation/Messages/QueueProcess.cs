@@ -112,7 +112,8 @@ internal sealed class QueueProcess : IAttachedFiles, IDisposable
     /// <summary>
     /// Sometimes opens a region on a copy of the disk as a power failure now would leave it, and passes it to a check.
     /// </summary>
-    public void MaybeCheckDisk(GroupId group, MessageQueueChecker checker, string invariant, Action<QueueMachine> check)
+    public void MaybeCheckDisk(
+        GroupId group, MessageQueueChecker checker, string invariant, Action<QueueMachine, IAttachedFiles> check)
     {
         if (HasFailed || !Process.IsAlive || _store.IsDamaged || !_prng.Chance(1, 3))
         {
@@ -127,8 +128,12 @@ internal sealed class QueueProcess : IAttachedFiles, IDisposable
             _options,
             static _ => { },
             cause => checker.Fail(invariant, $"a power failure would damage store {_store.Id}: {cause.Message}"));
-        check((QueueMachine)factory.Create(QueueStores.RegionOf(group)));
+        check((QueueMachine)factory.Create(QueueStores.RegionOf(group)), factory);
     }
+
+    /// <summary>Returns bytes of a region's file as this process sees them, without a call of the disk.</summary>
+    public ReadOnlySpan<byte> Peek(GroupId group, AttachedRange range) =>
+        _files.Peek($"{Folder}/q{group.Value}/{range.File}").AsSpan((int)range.OffsetBytes, (int)range.LengthBytes);
 
     /// <inheritdoc/>
     public IAttachedSource? OpenAttached(GroupId group, ISnapshotSource snapshot) =>

@@ -53,7 +53,7 @@ internal sealed class SimulatedQueueRegion(
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
     {
-        process.MaybeCheckDisk(group, checker, "I-97", copy =>
+        process.MaybeCheckDisk(group, checker, "I-97", (copy, _) =>
         {
             if (copy.AppliedIndex < snapshot.Meta.Last.Index)
             {
@@ -70,12 +70,17 @@ internal sealed class SimulatedQueueRegion(
         if (_checkpoint is not { } prepared)
         {
             _checkpoint = process.Call(machine.PrepareCheckpoint);
+            if (_checkpoint is not null)
+            {
+                process.MaybeCheckDisk(group, checker, "I-97", CatchUp);
+            }
+
             return;
         }
 
         _checkpoint = null;
         process.Call(prepared.Write);
-        process.MaybeCheckDisk(group, checker, "I-89", copy =>
+        process.MaybeCheckDisk(group, checker, "I-89", (copy, _) =>
         {
             if (copy.AppliedIndex < machine.DurableIndex)
             {
@@ -120,6 +125,44 @@ internal sealed class SimulatedQueueRegion(
             // The store is about to stop.
         }
     });
+
+    // A power failure can leave a file with its full length but without its bytes. A transfer rarely follows before the
+    // file grows, so this replica sends its own state to what the failure would leave of it.
+    private void CatchUp(QueueMachine copy, IAttachedFiles files)
+    {
+        using var snapshot = new OwnSnapshot(machine.AppliedIndex, QueueState.Join(machine.State.Freeze().Parts));
+        using var sink = files.ReceiveAttached(copy.Group, snapshot);
+        while (sink?.NextMissing() is { } range)
+        {
+            if (range.LengthBytes > 0)
+            {
+                sink.Write(range.File, range.OffsetBytes, process.Peek(group, range));
+            }
+        }
+
+        copy.Install(snapshot);
+        checker.CheckAll("I-97", "after a power failure and a transfer, a replica", copy, machine.AppliedIndex);
+    }
+
+    private sealed class OwnSnapshot(ulong index, byte[] state) : ISnapshotSource
+    {
+        public SnapshotMeta Meta { get; } =
+            new(new LogId(0, index), new ConfigurationEntry(0, Configuration.Empty), timeTicks: 0);
+
+        public ReadOnlyMemory<byte> Manifest => default;
+
+        public IReadOnlyList<SnapshotFile> Files { get; } = [new(QueueState.FileName, state.Length, Crc32C: 0)];
+
+        public int Read(string file, long offsetBytes, Span<byte> into)
+        {
+            state.AsSpan((int)offsetBytes, into.Length).CopyTo(into);
+            return into.Length;
+        }
+
+        public void Dispose()
+        {
+        }
+    }
 
     private sealed class Writer(QueueProcess process, ISnapshotWriter writer) : ISnapshotWriter
     {
