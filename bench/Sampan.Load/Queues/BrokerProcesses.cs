@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 
 namespace Sampan.Load.Queues;
 
@@ -18,12 +17,6 @@ internal sealed class BrokerProcesses : IDisposable
         using var process = Process.GetProcessById(id);
         return process.TotalProcessorTime.TotalSeconds;
     }
-
-    /// <summary>The bytes that a process has caused to be written to disks. Needs Linux.</summary>
-    public static long WrittenBytesOf(int id) => File.ReadLines(Path.Combine("/proc", $"{id}", "io"))
-        .Select(line => line.Split(": "))
-        .Where(parts => parts[0] is "write_bytes")
-        .Sum(parts => long.Parse(parts[1], CultureInfo.InvariantCulture));
 
     /// <summary>Starts a process and returns its ID.</summary>
     public int Start(ProcessStartInfo start)

@@ -11,7 +11,7 @@ namespace Sampan.Load.Queues;
 /// Three nodes of RabbitMQ with quorum queues and publisher confirms. They have their own port mapper (epmd) and
 /// cookie, and listen only on the loopback address.
 /// </summary>
-internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker
+internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker, IDisposable
 {
     private const int AmqpPorts = 300;
     private const int DistributionPorts = 310;
@@ -25,9 +25,9 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker
     private readonly List<int> _ids = [];
 
     /// <inheritdoc/>
-    public IReadOnlyList<int> ProcessIds => _ids;
+    public double ReadCpuSeconds() => _ids.Sum(BrokerProcesses.CpuSecondsOf);
 
-    /// <inheritdoc/>
+    /// <summary>Starts the nodes with empty data directories, and waits until they answer.</summary>
     public async Task StartAsync(CancellationToken cancellation)
     {
         var mapper = Describe("epmd");

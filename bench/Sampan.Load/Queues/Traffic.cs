@@ -49,7 +49,7 @@ internal sealed class Traffic(Workload workload, IBroker broker, TimeProvider ti
             (_latencies, _sent) = (new LatencyHistogram(), 0);
         }
 
-        var (cpu, written, begun) = (CpuSeconds(), WrittenBytes(), time.GetTimestamp());
+        var (written, cpu, begun) = (DiskCounter.ReadWrittenBytes(), broker.ReadCpuSeconds(), time.GetTimestamp());
         try
         {
             await (workload.Callers == 0
@@ -72,8 +72,8 @@ internal sealed class Traffic(Workload workload, IBroker broker, TimeProvider ti
             _sent,
             _sent / seconds,
             _latencies.Quantile(0.99),
-            (CpuSeconds() - cpu) * 1e3 / (bytes / 1e6),
-            (WrittenBytes() - written) / (bytes * Copies));
+            (broker.ReadCpuSeconds() - cpu) * 1e3 / (bytes / 1e6),
+            (DiskCounter.ReadWrittenBytes() - written) / (bytes * Copies));
     }
 
     private async Task CallAsync(ITopic topic, long begun, TimeSpan duration, CancellationToken cancellation)
@@ -131,8 +131,4 @@ internal sealed class Traffic(Workload workload, IBroker broker, TimeProvider ti
             return _sent - _latencies.Count;
         }
     }
-
-    private double CpuSeconds() => broker.ProcessIds.Sum(BrokerProcesses.CpuSecondsOf);
-
-    private long WrittenBytes() => broker.ProcessIds.Sum(BrokerProcesses.WrittenBytesOf);
 }

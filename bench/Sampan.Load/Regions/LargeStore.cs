@@ -55,18 +55,20 @@ internal static class LargeStore
         var rate = (keys.SizeBytes >> 20) / run.Time.GetElapsedTime(begin).TotalSeconds;
         await cluster.SettleAsync().ConfigureAwait(false);
         await cluster.ShowDecisionsAsync().ConfigureAwait(false);
-        var moved = (await ReadSentBytesAsync(run).ConfigureAwait(false) / 2 / keys.SizeBytes) - 1;
+        var sent = await ReadSentBytesAsync(run, ServerCluster.Endpoints).ConfigureAwait(false);
+        var moved = (sent / 2 / keys.SizeBytes) - 1;
         var regions = (await cluster.ReadRegionsAsync().ConfigureAwait(false)).Count;
         var (size, disk) = (keys.SizeBytes >> 20, cluster.MeasureFiles(member: 0) >> 20);
         run.Note($"{size} MiB loaded at {rate:F0} MiB/s: {regions} regions, moves {moved:F2}x, {disk} MiB of files");
         return moved;
     }
 
-    private static async Task<double> ReadSentBytesAsync(RegionRun run)
+    /// <summary>Returns the bytes that these members have sent to others since their start.</summary>
+    public static async Task<double> ReadSentBytesAsync(RegionRun run, IEnumerable<Uri> members)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var bytes = 0.0;
-        foreach (var endpoint in ServerCluster.Endpoints)
+        foreach (var endpoint in members)
         {
             var text = await http.GetStringAsync(new Uri(endpoint, "metrics"), run.Cancellation).ConfigureAwait(false);
             bytes += text.Split('\n')

@@ -16,20 +16,22 @@ internal sealed class RegionCluster : IDisposable
     public const int Members = 3;
 
     private const int PeerPorts = 100;
+    private const int KafkaPorts = 200;
 
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan _waitMax = TimeSpan.FromMinutes(15);
 
     private readonly RegionRun _run;
     private readonly long _memoryBytes;
+    private readonly bool _hasQueue;
     private readonly string _path = Directory.CreateTempSubdirectory("sampan-load-").FullName;
     private readonly Process?[] _processes = new Process?[Members];
     private readonly SampanClient _client = new([.. Enumerable.Range(0, Members).Select(AddressOf)]);
     private readonly RemoteGroup<PlacementState> _placement;
 
-    private RegionCluster(RegionRun run, long memoryBytes)
+    private RegionCluster(RegionRun run, long memoryBytes, bool hasQueue)
     {
-        (_run, _memoryBytes) = (run, memoryBytes);
+        (_run, _memoryBytes, _hasQueue) = (run, memoryBytes, hasQueue);
         _placement = _client.Group(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
         Store = _client.KeyValues();
     }
@@ -40,14 +42,42 @@ internal sealed class RegionCluster : IDisposable
     /// <summary>The most memory that one of the running members has had.</summary>
     public long PeakBytes => Running().Max(process => process.PeakWorkingSet64);
 
+    /// <summary>The most memory that one of the running members has now.</summary>
+    public long ResidentBytes => Running().Max(process => process.WorkingSet64);
+
     /// <summary>Returns the size of a member's files, or of those in one of its folders.</summary>
-    public long MeasureFiles(int member, string folder = "") =>
-        new DirectoryInfo(Path.Combine(_path, $"m{member}", folder))
-            .EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
+    public long MeasureFiles(int member, string folder = "", string pattern = "*") =>
+        new DirectoryInfo(Path.Combine(_path, $"m{member}", folder)) is { Exists: true } found
+            ? found.EnumerateFiles(pattern, SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0)
+            : 0;
 
     /// <summary>Returns the address of a member for clients.</summary>
     public static string AddressOf(int member) =>
         string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{Programs.FirstPort + member}");
+
+    /// <summary>Returns the address of a member for Kafka clients.</summary>
+    public static string KafkaAddressOf(int member) => new Uri(AddressOf(KafkaPorts + member)).Authority;
+
+    /// <summary>Starts members with a port for Kafka clients, and waits until each answers.</summary>
+    public static async Task<RegionCluster> StartWithQueueAsync(RegionRun run)
+    {
+        var cluster = new RegionCluster(run, memoryBytes: 0, hasQueue: true);
+        try
+        {
+            for (var member = 0; member < Members; member++)
+            {
+                cluster.Start(member, isJoining: false);
+            }
+
+            await Task.WhenAll(Enumerable.Range(0, Members).Select(cluster.AwaitAnswerAsync)).ConfigureAwait(false);
+            return cluster;
+        }
+        catch
+        {
+            cluster.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Starts a cluster, and waits until the placement group knows all members and the first region.</summary>
     /// <param name="run">The run.</param>
@@ -55,7 +85,7 @@ internal sealed class RegionCluster : IDisposable
     /// <param name="memoryBytes">The memory that each member may use; 0 for all.</param>
     public static async Task<RegionCluster> StartAsync(RegionRun run, bool isPaused, long memoryBytes = 0)
     {
-        var cluster = new RegionCluster(run, memoryBytes);
+        var cluster = new RegionCluster(run, memoryBytes, hasQueue: false);
         try
         {
             for (var member = 0; member < Members; member++)
@@ -82,6 +112,11 @@ internal sealed class RegionCluster : IDisposable
         string[] peers = [.. Enumerable.Range(PeerPorts, Members).Select(AddressOf)];
         var start = ServerProcess.Describe(Programs.Sampan, isEtcd: false, _path, member, AddressOf(member), peers);
         start.ArgumentList[start.ArgumentList.IndexOf("new")] = isJoining ? "existing" : "new";
+        if (_hasQueue)
+        {
+            Array.ForEach(["--listen-kafka-address", KafkaAddressOf(member)], start.ArgumentList.Add);
+        }
+
         if (_memoryBytes > 0)
         {
             start.Environment["DOTNET_GCHeapHardLimit"] = _memoryBytes.ToString("X", CultureInfo.InvariantCulture);
@@ -95,6 +130,13 @@ internal sealed class RegionCluster : IDisposable
                 Console.Error.WriteLine($"m{member}: {line.Data}");
             }
         };
+    }
+
+    /// <summary>Waits until a member answers a linearizable read of etcd's keys.</summary>
+    public Task AwaitAnswerAsync(int member)
+    {
+        var read = FirstRead.WaitAsync(cluster: null, new Uri(AddressOf(member)), _run.Time, _run.Cancellation);
+        return WaitAsync(() => Task.FromResult(read.IsCompletedSuccessfully));
     }
 
     /// <summary>Kills a member.</summary>
@@ -124,6 +166,15 @@ internal sealed class RegionCluster : IDisposable
         }).ConfigureAwait(false);
         Start(member, isJoining: true);
     }
+
+    /// <summary>Waits until there is a member besides these, and each region has three members as voters.</summary>
+    public Task AwaitRepairAsync(IReadOnlyList<ulong> before) => WaitAsync(async () =>
+    {
+        var stores = await ReadStoresAsync().ConfigureAwait(false);
+        var regions = await _placement.ReadAsync(new ListRegions(), _run.Cancellation).ConfigureAwait(false);
+        return stores.Except(before).Any() && regions.Select(region => region.Report).OfType<ReportedRegion>()
+            .Where(region => region.HasContents).All(region => region.Voters.Intersect(stores).Count() == Members);
+    });
 
     /// <summary>Returns the CPU time that the running members have used.</summary>
     public double ReadCpuSeconds() => Running().Sum(process => process.TotalProcessorTime.TotalSeconds);

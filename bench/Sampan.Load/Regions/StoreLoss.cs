@@ -56,13 +56,7 @@ internal static class StoreLoss
         async Task RestoreAsync()
         {
             await cluster.ReplaceAsync(Lost).ConfigureAwait(false);
-            await cluster.WaitAsync(async () =>
-            {
-                var stores = await cluster.ReadStoresAsync().ConfigureAwait(false);
-                var regions = await cluster.ReadRegionsAsync().ConfigureAwait(false);
-                return stores.Except(before).Any()
-                    && regions.All(region => region.Voters.Intersect(stores).Count() == RegionCluster.Members);
-            }).ConfigureAwait(false);
+            await cluster.AwaitRepairAsync(before).ConfigureAwait(false);
 
             // A member becomes a voter when it has the snapshot on its disk, and installs it afterwards.
             await cluster.CatchUpAsync(Lost, await cluster.ReadRegionsAsync().ConfigureAwait(false))

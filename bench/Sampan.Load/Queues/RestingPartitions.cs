@@ -1,0 +1,40 @@
+using Sampan.Load.Kit;
+using Sampan.Load.Regions;
+
+namespace Sampan.Load.Queues;
+
+/// <summary>Compares members with 10,000 partitions and with 12. Each has a message, and no client is connected.</summary>
+internal static class RestingPartitions
+{
+    private const string Topic = "rest";
+
+    // The last checkpoints are written after a minute.
+    private static readonly TimeSpan _settling = TimeSpan.FromSeconds(75);
+    private static readonly TimeSpan _measured = TimeSpan.FromMinutes(1);
+
+    /// <summary>Returns the additional memory and CPU time of a member.</summary>
+    public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
+    {
+        var few = await MeasureAsync(run, partitions: 12).ConfigureAwait(false);
+        var many = await MeasureAsync(run, partitions: 10_000).ConfigureAwait(false);
+        return
+        [
+            new("10,000 partitions at rest: additional memory", many.Megabytes - few.Megabytes, 20, "MB"),
+            new("10,000 partitions at rest: additional CPU time", many.Percent - few.Percent, 0.1, "% of a core"),
+        ];
+    }
+
+    private static async Task<(double Megabytes, double Percent)> MeasureAsync(RegionRun run, int partitions)
+    {
+        using var cluster = await RegionCluster.StartWithQueueAsync(run).ConfigureAwait(false);
+        await KafkaClients.CreateTopicAsync(Topic, partitions, run.Cancellation).ConfigureAwait(false);
+        await KafkaClients.FillAsync(Topic, partitions, partitions, run.Cancellation).ConfigureAwait(false);
+        await run.WaitAsync(_settling).ConfigureAwait(false);
+        var before = cluster.ReadCpuSeconds();
+        await run.WaitAsync(_measured).ConfigureAwait(false);
+        var percent = (cluster.ReadCpuSeconds() - before) / _measured.TotalSeconds / RegionCluster.Members * 100;
+        var megabytes = cluster.ResidentBytes / 1e6;
+        run.Note($"rest: with {partitions} partitions, a member needs {megabytes:F0} MB and {percent:F2} % of a core");
+        return (megabytes, percent);
+    }
+}
