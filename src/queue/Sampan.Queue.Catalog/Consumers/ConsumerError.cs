@@ -9,6 +9,9 @@ internal enum ConsumerError : short
     /// <summary>The topic or the partition does not exist.</summary>
     UnknownTopicOrPartition = 3,
 
+    /// <summary>The offsets cannot be read at present. The client asks again.</summary>
+    RequestTimedOut = 7,
+
     /// <summary>The text of an offset is too long.</summary>
     OffsetMetadataTooLarge = 12,
 

@@ -190,8 +190,8 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
         }
         catch (RaftException)
         {
-            // All clients look for the coordinator again after this error, and then retry.
-            return (ConsumerError.NotCoordinator, CopyOffsets(null, topics));
+            // After NOT_COORDINATOR, librdkafka would not retry, and not read these partitions until a rebalance.
+            return (ConsumerError.RequestTimedOut, CopyOffsets(null, topics));
         }
 
         TopicOffsets[] Copy(CatalogState state) => CopyOffsets(state.Consumers.Find(group), topics);
