@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Sampan.Etcd.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -10,7 +11,8 @@ namespace Sampan.Etcd;
 /// added to the group's configuration: earlier releases refuse a configuration with addresses, also in the log of a
 /// member that returns to one. Until then, an upgrade can be undone. Any thread.
 /// </summary>
-internal sealed class EarlierReleases
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class EarlierReleases
 {
     private readonly GroupClient _group;
     private readonly ulong _member;
@@ -38,7 +40,8 @@ internal sealed class EarlierReleases
             ? ExcludeAsync(cancellation)
             : ValueTask.CompletedTask;
 
-    private async ValueTask ExcludeAsync(CancellationToken cancellation)
+    /// <summary>The same for a feature that has no command in etcd's group.</summary>
+    public async ValueTask ExcludeAsync(CancellationToken cancellation)
     {
         if (_group.Status is null)
         {

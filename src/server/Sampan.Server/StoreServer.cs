@@ -405,6 +405,7 @@ public sealed class StoreServer : IAsyncDisposable
             groups,
             new GroupClient(EtcdGroup.Id, groups, _etcdOptions.RequestTimeout, _time),
             group,
+            group == CatalogAccess.Id ? _etcdOptions : null,
             _text,
             cancellation)
         : throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, "the store has not started");

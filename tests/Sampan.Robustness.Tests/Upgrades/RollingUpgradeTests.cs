@@ -1,7 +1,10 @@
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using Google.Protobuf;
 using Grpc.Core;
 using Sampan.Cli;
 using Sampan.Protocol.Etcd;
+using Sampan.Robustness.Tests.Queues;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 
@@ -80,9 +83,63 @@ public sealed class RollingUpgradeTests
         await AssertSameDataAsync(cluster);
     }
 
-    private static async Task RestartAsync(MemberCluster cluster, int member, string program)
+    [EarlierReleaseFact]
+    public async Task The_queue_is_refused_until_all_members_are_upgraded()
+    {
+        using var cluster = new MemberCluster(EarlierReleaseFactAttribute.Program);
+        await cluster.ReadyAsync(0, 1, 2);
+        var first = cluster.Members[0];
+        await RestartAsync(cluster, 0, MemberCluster.Present, hasQueue: true);
+        await RestartAsync(cluster, 1, MemberCluster.Present, hasQueue: true);
+        await AssertQueueIsRefusedAsync(cluster);
+
+        // Neither the setting nor the refused client prevents the return.
+        await RestartAsync(cluster, 2, MemberCluster.Present, hasQueue: true);
+        await RestartAsync(cluster, 0, EarlierReleaseFactAttribute.Program);
+        await AssertSameDataAsync(cluster);
+
+        // Producers that retry get their acknowledgments when the last member is upgraded.
+        await using (var clients = new QueueClients(cluster, seed: 1))
+        {
+            var refusals = cluster.Members[1..].SelectMany(member => member.Said)
+                .Where(line => line.Contains("the message queue cannot start", StringComparison.Ordinal));
+            clients.Send();
+            await cluster.UntilAsync("a member logs the refusal", () => Task.FromResult(refusals.Any()));
+            Assert.Equal(0, clients.History.Acknowledged);
+            await RestartAsync(cluster, 0, MemberCluster.Present, hasQueue: true);
+            await clients.MoreAsync(100);
+            await clients.CheckAsync();
+        }
+
+        await QueueFiles.AreCopiedAsync(cluster);
+        await StopAsync(cluster, 0);
+        (first.Program, first.MoreFlags) = ([EarlierReleaseFactAttribute.Program, "server"], []);
+        first.Start();
+        await cluster.UntilAsync("the earlier release refuses the data", () => Task.FromResult(!first.IsRunning));
+        Assert.Equal(1, first.ExitCode);
+    }
+
+    private static async Task AssertQueueIsRefusedAsync(MemberCluster cluster)
+    {
+        using var admin = new AdminClientBuilder(
+            new AdminClientConfig { BootstrapServers = cluster.Members[0].KafkaAddress })
+            .SetLogHandler((_, _) => { })
+            .Build();
+        var refusal = string.Empty;
+        await cluster.UntilAsync("an answer that is no timeout", async () =>
+        {
+            var failure = await Assert.ThrowsAnyAsync<KafkaException>(
+                () => admin.CreateTopicsAsync([new TopicSpecification { Name = "orders", NumPartitions = 1 }]));
+            refusal = failure.Message;
+            return (failure as CreateTopicsException)?.Results[0].Error.Code == ErrorCode.PolicyViolation;
+        });
+        TroubleshootingPage.Explains("runs an earlier release", "upgrade", refusal);
+    }
+
+    private static async Task RestartAsync(MemberCluster cluster, int member, string program, bool hasQueue = false)
     {
         await StopAsync(cluster, member);
+        cluster.Members[member].MoreFlags = hasQueue ? QueueClients.FlagsOf(cluster.Members[member]) : [];
         cluster.Members[member].Program = [program, "server"];
         cluster.Members[member].Start();
         await cluster.ReadyAsync(0, 1, 2);

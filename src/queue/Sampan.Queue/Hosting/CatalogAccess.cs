@@ -165,7 +165,10 @@ internal sealed class CatalogAccess
         catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownCommand)
         {
             throw new RaftException(
-                exception.Code, exception.Outcome, $"the message queue cannot start: {exception.Message}", exception);
+                exception.Code,
+                exception.Outcome,
+                $"the message queue cannot start while a member runs an earlier release: {exception.Message}",
+                exception);
         }
 
         await ChangeSignal.WaitAsync(_registered.Task, _options.RequestTimeout, _time, cancellation)

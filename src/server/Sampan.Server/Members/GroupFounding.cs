@@ -1,4 +1,5 @@
 using Sampan.Composition;
+using Sampan.Etcd;
 using Sampan.Etcd.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -45,10 +46,16 @@ internal sealed class GroupFounding
     /// </summary>
     /// <remarks>
     /// A late or repeated record changes nothing: it has an ID of its own, so the record with the first voters remains,
-    /// and the leader decides only on groups without that one.
+    /// and the leader decides only on groups without that one. The oldest release does not say which groups it has, so
+    /// it is excluded first if <paramref name="excluding"/> is given.
     /// </remarks>
     public static async Task DemandAsync(
-        IGroupDirectory groups, GroupClient etcd, GroupId group, OperatorText text, CancellationToken cancellation)
+        IGroupDirectory groups,
+        GroupClient etcd,
+        GroupId group,
+        EtcdServiceOptions? excluding,
+        OperatorText text,
+        CancellationToken cancellation)
     {
         if (groups.TryGet(group, out _))
         {
@@ -63,15 +70,20 @@ internal sealed class GroupFounding
 
         try
         {
+            if (excluding is not null)
+            {
+                await new EarlierReleases(etcd, excluding).ExcludeAsync(cancellation).ConfigureAwait(false);
+            }
+
             await etcd.ProposeRepeatedlyAsync(GroupRecord.EncodeDemand(group), cancellation).ConfigureAwait(false);
         }
-        catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownCommand)
+        catch (RaftException failure) when (failure.Code is RaftErrorCode.UnknownCommand or RaftErrorCode.InvalidChange)
         {
             throw new RaftException(
-                exception.Code,
-                exception.Outcome,
-                $"group {group} cannot be created before all members are updated: {text.Of(exception.Message)}",
-                exception);
+                RaftErrorCode.UnknownCommand,
+                failure.Outcome,
+                $"group {group} cannot be created before all members are updated: {text.Of(failure.Message)}",
+                failure);
         }
     }
 

@@ -173,6 +173,12 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
     private Members WriteMembers(KafkaCall call)
     {
         var (response, all) = (call.Response, store.Catalog.View.Members);
+        if (store.Catalog.Status is null && store.Options.Address is { } own)
+        {
+            // Without a controller, an admin client sends no request, and so never learns why the queue cannot start.
+            all = [new KafkaMember(store.StoreId, KafkaId: 0, own.Host, own.Port)];
+        }
+
         var connected = all.Where(member => store.IsConnected(member.Store)).ToList();
         var members = new Members(IdsOf(all), IdsOf(connected));
         response.WriteStructs(connected, member =>
