@@ -100,10 +100,15 @@ public sealed class ClusterTests : IDisposable
     [Trait("Level", "Slow")]
     public async Task A_cluster_has_all_parts()
     {
-        await using var host = await StartAsync();
+        SampanResource? cluster = null;
+        await using var host = await RunningHost.StartAsync(builder =>
+            cluster = builder.AddSampan("cluster", members: 3).WithDataPath(Path.Combine(_folder, "data")).Resource);
         await host.HealthyAsync("cluster");
+        Assert.NotNull(cluster);
         var endpoints = string.Join(',', await host.ReadUrlsAsync());
         using var script = new ChildProcess(
+            "env",
+            $"KAFKA={await cluster.KafkaAddresses.GetValueAsync(CancellationToken.None)}",
             Path.Combine(RepositoryRoot.Path, "eng", "packaging", "every-part"),
             endpoints,
             "dotnet",

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Confluent.Kafka;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
 using Sampan.TestSupport.Processes;
@@ -12,6 +13,9 @@ namespace Sampan.Windows.Tests;
 /// </summary>
 public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 {
+    // It only ends a wait that hangs.
+    private static readonly TimeSpan _limit = TimeSpan.FromMinutes(3);
+
     private static string Sampan => Path.Combine(WineFactAttribute.Programs, "sampan", "sampan.exe");
 
     [WineFact]
@@ -55,6 +59,50 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     }
 
     [WineFact]
+    public async Task Messages_survive_a_kill_and_their_files_are_deleted_after_they_were_read()
+    {
+        var port = Ports.TakeConsecutive(9);
+        using var dev = wine.Start(
+            Sampan, "dev", "--port", $"{port}", "--kafka-port", $"{port + 6}", "--data-dir", @"C:\queue");
+        var servers = (await dev.LineAsync("Kafka clients: ")).Split(' ')[^1].Trim();
+        var kill = await dev.LineAsync("taskkill /F /PID ");
+        var config = new ProducerConfig { BootstrapServers = servers, EnableIdempotence = true };
+        using var producer = new ProducerBuilder<Null, string>(config).Build();
+        var partition = new TopicPartition("orders", 0);
+        await dev.WhileRunningAsync(producer.ProduceAsync(partition, new() { Value = "before" }));
+        await wine.RunAsync(Wine.Program, "taskkill", "/F", "/PID", Number().Match(kill).Value);
+        await dev.WhileRunningAsync(producer.ProduceAsync(partition, new() { Value = "after" }));
+        await dev.LineAsync(" is back as process ");
+
+        using var consumer = new ConsumerBuilder<Null, string>(
+            new ConsumerConfig { BootstrapServers = servers, GroupId = "packing" }).Build();
+        consumer.Assign(new TopicPartitionOffset(partition, Offset.Beginning));
+        Assert.Equal("before", consumer.Consume(_limit)?.Message.Value);
+        Assert.Equal("after", consumer.Consume(_limit)?.Message.Value);
+        consumer.Close();
+
+        Assert.NotEmpty(FindFiles());
+        using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+        await admin.DeleteTopicsAsync([partition.Topic], new() { RequestTimeout = _limit });
+        using var limit = new CancellationTokenSource(_limit, TimeProvider.System);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100), TimeProvider.System);
+        while (FindFiles().Length > 0)
+        {
+            await dev.WhileRunningAsync(timer.WaitForNextTickAsync(limit.Token).AsTask());
+        }
+
+        dev.Signal("INT");
+        Assert.Equal(0, await dev.EndAsync());
+
+        string[] FindFiles() =>
+        [
+            .. Directory.GetDirectories(Path.Combine(wine.Drive, "queue"), "store*")
+                .Select(store => Path.Combine(store, "queue")).Where(Directory.Exists)
+                .SelectMany(folder => Directory.GetFiles(folder, "*-0-0", SearchOption.AllDirectories)),
+        ];
+    }
+
+    [WineFact]
     public async Task Data_that_an_earlier_version_wrote_on_Linux_is_there()
     {
         await wine.StopAsync();
@@ -66,9 +114,8 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         await wine.StopAsync();
     }
 
-    // The limit only ends a request that hangs.
     private static SampanClient Connect(params string[] addresses) =>
-        new(new SampanClientOptions { Addresses = addresses, RequestTimeout = TimeSpan.FromMinutes(3) });
+        new(new SampanClientOptions { Addresses = addresses, RequestTimeout = _limit });
 
     [GeneratedRegex("(?<=\")[^\"]+", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Quoted();

@@ -2,7 +2,9 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using OpenQA.Selenium;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Clients.Tests.Page;
 
@@ -118,6 +120,27 @@ public sealed class PageTests
         }
 
         browser.Expect("#problems li:first-child", "1 region has lost a copy with a removed member.");
+    }
+
+    [ClientFact("chromium", "chromedriver", "kcat")]
+    public async Task Topics_and_the_lag_of_consumer_groups_are_shown()
+    {
+        var kafka = $"127.0.0.1:{Ports.Take(1)[0]}";
+        await using var cluster = await LocalCluster.StartAsync(
+            members: 1, hasPage: true, more: ("listen-kafka-address", kafka));
+        var kcat = $"kcat -b {kafka} -m 60 -q";
+        await ChildProcess.OutputOfAsync("sh", "-ec", $"""
+            seq 2 | {kcat} -P -t orders -p 0
+            {kcat} -G '{Markup}' -X auto.offset.reset=earliest -e orders
+            seq 5 | {kcat} -P -t orders -p 0
+            """);
+
+        using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");
+        browser.Expect("#topic-rows td:nth-child(2)", "7");
+        browser.Expect("#lag-rows td:first-child", Markup);
+        browser.Expect("#lag-rows td:last-child", "5");
+        browser.Expect("#region-rows", "q1");
+        Assert.Equal(0L, browser.Read("document.images.length"));
     }
 
     [ClientFact("chromium", "chromedriver")]
