@@ -109,6 +109,9 @@ internal sealed class QueueProcess : IAttachedFiles, IDisposable
     public bool IsEnding(Exception cause) =>
         (HasFailed || !Process.IsAlive) && cause is not SimulationFailedException;
 
+    /// <summary>Whether the exception reports damage that was injected. A store handles that when it starts.</summary>
+    public bool IsInjectedDamage(Exception cause) => _store.IsDamaged && cause is StorageDamagedException;
+
     /// <summary>
     /// Sometimes opens a region on a copy of the disk as a power failure now would leave it, and passes it to a check.
     /// </summary>

@@ -172,11 +172,17 @@ internal sealed class CheckedMachine : ISimulatedMachine
             _checker.Failed(failure);
             throw;
         }
-        catch (Exception cause) when ((_machine as SimulatedQueueRegion)?.Process.IsEnding(cause) != true
-            && (call is not nameof(Install) || cause is not (FileSystemException or SimulatedCrashException)))
+        catch (Exception cause) when (!IsFaultOfStore(call, cause))
         {
             _checker.Threw(_store, LastIndex, call, cause);
         }
+    }
+
+    private bool IsFaultOfStore(string call, Exception cause)
+    {
+        var queue = (_machine as SimulatedQueueRegion)?.Process;
+        return queue?.IsEnding(cause) == true || (call is nameof(Install)
+            && (cause is FileSystemException or SimulatedCrashException || queue?.IsInjectedDamage(cause) == true));
     }
 
     private sealed class Writer(ISnapshotWriter registers, ISnapshotWriter machine) : ISnapshotWriter
