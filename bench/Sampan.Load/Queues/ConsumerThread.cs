@@ -8,8 +8,13 @@ internal sealed class ConsumerThread : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
 
     /// <summary>Starts it at the beginning of the topic.</summary>
-    public ConsumerThread(string servers, string topic, Action<byte[]> handler) => Ended = Task.Factory.StartNew(
-        () => Consume(servers, topic, handler), _stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public ConsumerThread(string servers, string topic, Action<byte[]> handler)
+    {
+#pragma warning disable RS0030 // The client only has a blocking call, and the caller needs its exception.
+        Ended = Task.Factory.StartNew(
+            () => Consume(servers, topic, handler), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+#pragma warning restore RS0030
+    }
 
     /// <summary>Fails if the consumer or the handler does.</summary>
     public Task Ended { get; }

@@ -7,7 +7,7 @@ using Sampan.Load.Regions;
 
 namespace Sampan.Load.Queues;
 
-/// <summary>Sends a million delayed messages, of which one is due each millisecond, and receives the first ones.</summary>
+/// <summary>Sends a million delayed messages, one for each millisecond, and receives the first ones.</summary>
 internal static class DelayedMessages
 {
     private const string Topic = "due";

@@ -4,8 +4,8 @@ using Sampan.Load.Regions;
 namespace Sampan.Load.Queues;
 
 /// <summary>
-/// Fills a topic. Then a member is stopped while a tenth is added, and finally it is replaced by an empty one. No client
-/// sends while a member catches up.
+/// Fills a topic. Then a member is stopped while a tenth is added, and finally it is replaced by an empty one. No
+/// client sends while a member catches up.
 /// </summary>
 internal static class LargeQueue
 {
@@ -49,8 +49,8 @@ internal static class LargeQueue
             new("rate of a repair, as a multiple of that of keys", rate / keysRate, 2, "x") { IsMinimum = true },
         ];
 
-        Task FillAsync(int added) =>
-            KafkaClients.FillAsync(Topic, Partitions, (long)(added * Megabyte / Traffic.MessageBytes), run.Cancellation);
+        Task FillAsync(int added) => KafkaClients.FillAsync(
+            Topic, Partitions, (long)(added * Megabyte / Traffic.MessageBytes), run.Cancellation);
     }
 
     private static Task<double> ReadSentBytesAsync(RegionRun run) =>

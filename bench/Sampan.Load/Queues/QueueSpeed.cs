@@ -66,7 +66,7 @@ internal sealed class QueueSpeed(RegionRun run, long warmUpBytes)
         }
     }
 
-    private IReadOnlyList<Figure> FindFigures(bool isCompared)
+    private Figure[] FindFigures(bool isCompared)
     {
         var stream = Median(Own, Workload.Stream);
         Figure[] own =

@@ -3,7 +3,7 @@ using Sampan.Load.Regions;
 
 namespace Sampan.Load.Queues;
 
-/// <summary>Compares members with 10,000 partitions and with 12. Each has a message, and no client is connected.</summary>
+/// <summary>Compares idle members with 10,000 partitions and with 12. Each partition has a message.</summary>
 internal static class RestingPartitions
 {
     private const string Topic = "rest";

@@ -56,9 +56,10 @@ internal sealed class HandlerCall<T, THandler>(
         }
         catch (JsonException failure)
         {
-            // The failure quotes the message, so it must not reach the log as an inner exception.
+#pragma warning disable MA0054 // The failure quotes the message, so it must not reach the log as an inner exception.
             throw new RejectedMessageException(
                 $"The message is not the JSON of {typeof(T).Name}: {PlainText.Line(failure.Message)}");
+#pragma warning restore MA0054
         }
     }
 }

@@ -9,7 +9,9 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: what users have reported about Kafka and compatible servers does not happen here.</summary>
+#pragma warning disable CA1001 // xunit calls DisposeAsync.
 public sealed class KafkaReportsTests : IAsyncLifetime
+#pragma warning restore CA1001
 {
     private const string Orders = "orders";
 

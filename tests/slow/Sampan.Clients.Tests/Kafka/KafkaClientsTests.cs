@@ -7,7 +7,9 @@ namespace Sampan.Clients.Tests.Kafka;
 
 /// <summary>Four separate implementations of Kafka's protocol exchange messages through <c>sampan dev</c>.</summary>
 [Collection("One cluster at a time")]
+#pragma warning disable CA1001 // xunit calls DisposeAsync.
 public sealed class KafkaClientsTests : IAsyncLifetime
+#pragma warning restore CA1001
 {
     private const string Peers = "artifacts/peers";
 
