@@ -57,7 +57,8 @@ public sealed class KafkaTextTests : IDisposable
         {
             var join = KafkaFrames.Request($"11 0 '{group} i600000 ' 'consumer #1 'range *", []);
             var id = text[..Math.Min(text.Length, short.MaxValue)];
-            await socket.SendAsync([.. join[..8], (byte)(id.Length >> 8), (byte)(id.Length & 255), .. id, .. join[11..]]);
+            byte[] length = [(byte)(id.Length >> 8), (byte)(id.Length & 255)];
+            await socket.SendAsync([.. join[..8], .. length, .. id, .. join[11..]]);
             Assert.Equal([0, 0], (await socket.ReceiveAsync())?[4..6] ?? []);
             Assert.InRange((await socket.CallAsync($"15 0 #1 '{group}")).Rest.Length, 50, 1000);
         }

@@ -93,7 +93,7 @@ internal sealed class ProduceRequest(QueueStore store)
         call.Response.WriteInt16(error == KafkaError.None ? (short)0 : (short)-1);
     }
 
-    private static (KafkaError, string?) Check(KafkaCall call, Batch batch) => RecordBatch.Check(batch.Bytes.Span) switch
+    private static (KafkaError, string?) Check(KafkaCall call, Batch batch) => batch.Check() switch
     {
         BatchProblem.OldFormat => (KafkaError.UnsupportedForMessageFormat, "messages need the format of Kafka 0.11"),
         _ when batch.Topic?.BatchBytesMax is { } limit && batch.Bytes.Length > limit =>
@@ -177,6 +177,8 @@ internal sealed class ProduceRequest(QueueStore store)
         public ReadOnlyMemory<byte> Bytes { get; set; } = bytes;
 
         public string? Message { get; set; }
+
+        public BatchProblem Check() => RecordBatch.Check(Bytes.Span);
 
         // These two need a batch that has passed its check.
         public long Producer => RecordBatch.ProducerId(Bytes.Span);
