@@ -92,7 +92,7 @@ internal sealed class QueueSpeed(RegionRun run, long warmUpBytes)
     }
 
     private string Describe() =>
-        "\n| workload | system | messages/s | p99 until the handler, ms | CPU ms for a MB | bytes written for a byte |\n"
+        "\n| workload | system | messages/s | p99 until the handler, ms | CPU ms per MB | bytes written per byte |\n"
         + "|---|---|--:|--:|--:|--:|\n"
         + string.Join('\n', _results.Select(one => (one.Workload, one.System)).Distinct()
             .GroupBy(one => one.Workload)
