@@ -88,7 +88,7 @@ internal static class ProjectTable
         },
         new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"])
         {
-            Friends = ["KeyValues", "Queue", "Regions"],
+            Friends = ["Cli", "KeyValues", "Queue", "Regions"],
         },
         new(
             "Regions.Machine",
@@ -206,6 +206,7 @@ internal static class ProjectTable
             Packages = [Protobuf, .. _grpcClient, "Grpc.Net.ClientFactory"],
             MayLock = true,
             MayInject = true,
+            Friends = ["Cli"],
         },
         new("EtcdClient", ProjectKind.Async, ["Io", "Protocol"], FirstEventId: 12000)
         {
@@ -383,7 +384,7 @@ internal static class ProjectTable
             ],
             IsWeb = true,
             MayLock = true,
-            Friends = ["Kubernetes.Tests", "Npgsql.Tests"],
+            Friends = ["Kubernetes.Tests", "Npgsql.Tests", "Server.Tests"],
         },
         new("Aspire.Hosting", ProjectKind.Async, ["Cli"])
         {
