@@ -98,8 +98,12 @@ internal static class DevCommand
                 .Select(other => $"{NameOf(other)}={Url(port + offsets[other] + 1)}")),
             ["initial-cluster-token"] = Token,
             ["enable-ui"] = "true",
-            [KafkaSettings.Listen] = kafkaPort == 0 ? string.Empty : KafkaSettings.Loopback(kafkaPort),
         };
+        if (kafkaPort != 0)
+        {
+            flags[KafkaSettings.Listen] = KafkaSettings.Loopback(kafkaPort);
+        }
+
         var options = ServerOptions.From(
             Settings.Gather(flags, new Dictionary<string, string>(StringComparer.Ordinal), filePath: null));
 
