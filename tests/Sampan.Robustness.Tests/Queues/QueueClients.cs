@@ -244,7 +244,7 @@ internal sealed class QueueClients : IAsyncDisposable
         consumer.Subscribe(Topic);
         for (var reads = 0; !_end.IsCancellationRequested;)
         {
-            if (consumer.Consume(_pollTime) is not { } read)
+            if (Poll(consumer) is not { } read)
             {
                 continue;
             }
@@ -262,6 +262,23 @@ internal sealed class QueueClients : IAsyncDisposable
                 consumer.Unsubscribe();
                 consumer.Subscribe(Topic);
             }
+        }
+    }
+
+    private ConsumeResult<Null, byte[]>? Poll(IConsumer<Null, byte[]> consumer)
+    {
+        try
+        {
+            return consumer.Consume(_pollTime);
+        }
+        catch (ConsumeException failure)
+            when (failure.Error.Reason.StartsWith("Failed to fetch committed offset", StringComparison.Ordinal))
+        {
+            // The coordinator was killed during this request. The client repeats it only for a new assignment.
+            _logs.Enqueue(failure.Message);
+            consumer.Unsubscribe();
+            consumer.Subscribe(Topic);
+            return null;
         }
     }
 

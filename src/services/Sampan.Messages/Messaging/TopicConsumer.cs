@@ -146,6 +146,12 @@ internal sealed class TopicConsumer(
                 // The topic was deleted. The client finds the new one when it refreshes its metadata.
                 TryEnsureTopics();
             }
+            else if (failure.Error.Reason.StartsWith("Failed to fetch committed offset", StringComparison.Ordinal))
+            {
+                // The client would not read these partitions until the next rebalance. Only the text tells this case.
+                consumer.Unsubscribe();
+                consumer.Subscribe([settings.Topic, settings.RetryTopic]);
+            }
         }
     }
 
