@@ -137,7 +137,7 @@ public sealed class PageTests
 
         using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");
         browser.Expect("#topic-rows td:nth-child(2)", "7");
-        browser.Expect("#lag-rows td:first-child", Markup);
+        browser.Expect("#lag-rows th", Markup);
         browser.Expect("#lag-rows td:last-child", "5");
         browser.Expect("#region-rows", "q1");
         Assert.Equal(0L, browser.Read("document.images.length"));
