@@ -83,8 +83,9 @@ internal static class KafkaTargets
 
     private static IEnumerable<byte[]> Batches()
     {
-        // The value of the message has eight zeros, from position 7 on. Snappy and LZ4 repeat the first one.
-        var plain = KafkaFrames.Batch(valueBytes: 8);
+        // The value of the message has 16 zeros, from position 7 on. Snappy and LZ4 repeat the first one. In LZ4, a
+        // repetition must begin at least 12 bytes before the end.
+        var plain = KafkaFrames.Batch(valueBytes: 16);
         var records = plain[RecordBatch.HeaderBytes..];
         using var gzip = new MemoryStream();
         using (var stream = new GZipStream(gzip, CompressionLevel.Fastest))
@@ -93,8 +94,8 @@ internal static class KafkaTargets
         }
 
         using var zstd = new ZstdSharp.Compressor();
-        byte[] snappy = [(byte)records.Length, 7 << 2, .. records[..8], 13, 1, 3 << 2, .. records[15..]];
-        byte[] lz4 = [0x83, .. records[..8], 1, 0, 0x40, .. records[15..]];
+        byte[] snappy = [(byte)records.Length, 7 << 2, .. records[..8], 13, 1, 11 << 2, .. records[15..]];
+        byte[] lz4 = [0x83, .. records[..8], 1, 0, 0xC0, .. records[15..]];
         return
         [
             plain, With(1, gzip.ToArray()), With(2, snappy),
