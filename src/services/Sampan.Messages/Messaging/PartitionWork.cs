@@ -6,7 +6,7 @@ namespace Sampan.Messaging;
 /// The messages of one partition that are not done yet. Messages with the same key are delivered one after the other.
 /// The consumer's thread calls the methods, and deliveries end on any thread.
 /// </summary>
-/// <param name="deliver">Completes when a message is done. It is canceled if the message is given up.</param>
+/// <param name="deliver">Completes when a message is done. It is canceled if the message is abandoned.</param>
 internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, CancellationToken, Task> deliver)
     : IDisposable
 {
@@ -60,7 +60,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
 
         async Task RunAsync()
         {
-            // If a message is given up, the later messages of its key are given up too.
+            // If a message is abandoned, the later messages of its key are abandoned too.
             var isDone = (previous is null || await previous.ConfigureAwait(false))
                 && await Failures.OfAsync(deliver(received, _leaving.Token)).ConfigureAwait(false) is null;
             lock (_gate)
@@ -97,7 +97,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
     /// <summary>Gives up the messages whose calls have not begun.</summary>
     public void Leave() => _leaving.Cancel();
 
-    /// <summary>Waits until each message is done or given up.</summary>
+    /// <summary>Waits until each message is done or abandoned.</summary>
     public void Drain()
     {
         lock (_gate)
