@@ -88,6 +88,10 @@ internal sealed class PowerDisk
             throw new IOException($"{exception.Message} Open are: {OpenFiles()}", exception);
         }
 
+        // A mount namespace that was created meanwhile has a copy of the mount, which keeps the failed file system
+        // alive. Deleting the mount point removes all copies.
+        Directory.Delete(Path);
+        Directory.CreateDirectory(Path);
         Mount();
         var unsynced = new FileInfo(NameOfUnsynced(_cuts));
         Forgotten += unsynced is { Exists: true, Length: > 0 } ? 0 : 1;
