@@ -110,6 +110,11 @@ public sealed class SeedTests
         Assert.DoesNotContain(FaultKind.StoreUpgraded, report.Faults.Keys);
     }
 
+    [Fact]
+    public void A_store_starts_although_its_snapshot_names_a_damaged_file_of_the_queue() => Assert.True(
+        Run(new SimulationOptions { Seed = 20_261_228_479, Events = 5000, Workload = SimulatedWorkload.Queue })
+            .QueueSuccesses > 0);
+
     /// <summary>Learners that are far behind, an unreadable snapshot and a late move are no violations.</summary>
     [Theory]
     [Trait("Level", "Slow")]

@@ -19,7 +19,10 @@ internal sealed class LogChecker
     public void Marked(ReplicaTrack track, StoreRecord mark)
     {
         var image = track.Image;
-        if (mark.Snapshot is { } taken && track.Core is { } core && taken.Last.Index > core.AppliedIndex)
+
+        // A start repeats the marker of an intact snapshot, even if it cannot install it for a damaged attached file.
+        if (mark.Snapshot is { } taken && track.Core is { } core && taken.Last.Index > core.AppliedIndex
+            && taken.Last.Index != image.RepeatedMarkerIndex)
         {
             _history.Fail("I-09", $"{track} took {taken}, and has applied {core.AppliedIndex}");
         }

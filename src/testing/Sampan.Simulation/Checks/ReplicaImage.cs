@@ -51,6 +51,9 @@ internal sealed class ReplicaImage
     /// </summary>
     public SnapshotMeta? NewestKeptMarker => _marks.TakeLast(2).MaxBy(mark => mark.Last.Index);
 
+    /// <summary>The index of the last snapshot that was recorded a second time, or 0.</summary>
+    public ulong RepeatedMarkerIndex { get; private set; }
+
     /// <summary>The recorded snapshot before that one, if it is still recorded.</summary>
     public SnapshotMeta? OlderMarker => _marks.OrderBy(mark => mark.Last.Index).SkipLast(1).LastOrDefault();
 
@@ -232,7 +235,8 @@ internal sealed class ReplicaImage
         Invariant.Holds(snapshot is not null);
         if (snapshot.Last.Index >= Base.Index || !_marks.Exists(mark => mark.Last == Base))
         {
-            _marks.RemoveAll(mark => mark.Last.Index == snapshot.Last.Index);
+            var isRepeated = _marks.RemoveAll(mark => mark.Last.Index == snapshot.Last.Index) > 0;
+            RepeatedMarkerIndex = isRepeated ? snapshot.Last.Index : RepeatedMarkerIndex;
             _marks.Add(snapshot);
         }
     }

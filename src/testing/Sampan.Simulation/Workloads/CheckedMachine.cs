@@ -106,8 +106,9 @@ internal sealed class CheckedMachine : ISimulatedMachine
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
     {
-        _registers.Install(snapshot);
+        // A queue region can refuse a snapshot, and the replica then continues without it.
         Guard("Install", () => _machine.Install(new Source(snapshot)));
+        _registers.Install(snapshot);
         _checker.Stood(_store, LastIndex, Digest(LastIndex));
     }
 
