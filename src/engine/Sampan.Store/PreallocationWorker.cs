@@ -13,11 +13,20 @@ internal sealed class PreallocationWorker : IWorker
 {
     private const int RetryDelayWhenFull = 10;
 
+    // Groups with the same load compact their logs at the same time, which frees many segments at once. A busy log
+    // keeps them. Otherwise it would soon fill new ones with zeros, and so write each byte twice.
+    private const int BusySurplusMax = 8;
+
+    // A log is busy for this long after it has grown by a segment.
+    private static readonly TimeSpan _busyTime = TimeSpan.FromSeconds(10);
+
     private readonly SegmentedLog _log;
     private readonly TimeProvider _time;
     private readonly TimeSpan _interval;
     private readonly IStoreEvents _events;
     private bool _wasFull;
+    private int _segmentCount;
+    private Instant _busyUntil;
 
     /// <summary>Creates a worker that checks the log once per interval.</summary>
     public PreallocationWorker(SegmentedLog log, TimeProvider time, TimeSpan interval, IStoreEvents events)
@@ -26,6 +35,7 @@ internal sealed class PreallocationWorker : IWorker
         _time = time;
         _interval = interval;
         _events = events;
+        _segmentCount = log.SegmentCount;
     }
 
     /// <inheritdoc/>
@@ -34,7 +44,9 @@ internal sealed class PreallocationWorker : IWorker
     /// <inheritdoc/>
     public Instant RunOnce()
     {
-        var status = _log.Preallocate();
+        var count = _log.SegmentCount;
+        (_busyUntil, _segmentCount) = (count > _segmentCount ? Now.After(_busyTime) : _busyUntil, count);
+        var status = _log.Preallocate(Now < _busyUntil && !_log.MustSpareRoom ? BusySurplusMax : 0);
         Report();
         return status switch
         {

@@ -155,16 +155,16 @@ internal sealed class PreallocatedFiles : IDisposable
     }
 
     /// <summary>Does one limited step of the preparation. Called by the preparing thread.</summary>
-    public PreallocationStatus Prepare()
+    /// <param name="surplusMax">The number of recycled segments that stay although they have no slot.</param>
+    public PreallocationStatus Prepare(int surplusMax)
     {
         if (Interlocked.Exchange(ref _retired, null) is { } retired)
         {
             return TryRecycle(retired) ? PreallocationStatus.Working : PreallocationStatus.NoSpace;
         }
 
-        if (_surplus.Count > 0)
+        if (_surplus.Count > 0 && MaybeReduceSurplus(surplusMax))
         {
-            ReduceSurplus();
             return PreallocationStatus.Working;
         }
 
@@ -274,17 +274,23 @@ internal sealed class PreallocatedFiles : IDisposable
         && Count + (_unfinished is null ? 0 : 1) < SlotCount && TryAdd(segment);
 
     // After a crash, the next start deletes the rest.
-    private void ReduceSurplus()
+    private bool MaybeReduceSurplus(int surplusMax)
     {
         if (TryKeep(_surplus[^1]))
         {
             _surplus.RemoveAt(_surplus.Count - 1);
+        }
+        else if (_surplus.Count <= surplusMax && _surplus.TrueForAll(one => one.File.LengthBytes == _segmentBytes))
+        {
+            return false;
         }
         else if (!TryShorten(_surplus[0].File))
         {
             Abandon(_surplus[0]);
             _surplus.RemoveAt(0);
         }
+
+        return true;
     }
 
     private void PrepareNew()

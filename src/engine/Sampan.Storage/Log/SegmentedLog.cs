@@ -15,7 +15,7 @@ namespace Sampan.Storage.Log;
 /// <remarks>
 /// <para>
 /// Threads: one thread, the log writer, calls <see cref="Append"/> and <see cref="MarkIdle"/>. The same or one other
-/// thread calls <see cref="Preallocate"/>. Any thread can call <see cref="Read"/>.
+/// thread calls <see cref="Preallocate()"/>. Any thread can call <see cref="Read"/>.
 /// </para>
 /// <para>
 /// Durability: batch n is written after batch n - 1 was synced, or was written again by recovery. So at most one batch
@@ -266,12 +266,15 @@ public sealed partial class SegmentedLog : ILogStorage, IDisposable
     /// <see cref="SegmentCount"/> changed or the disk may have space again. Without these calls, no segment is
     /// recycled, and the writer creates each new segment during an append, until the disk is full.
     /// </summary>
-    public PreallocationStatus Preallocate()
+    public PreallocationStatus Preallocate() => Preallocate(surplusMax: 0);
+
+    /// <summary>The same, but keeps up to this number of additional recycled segments for later use.</summary>
+    public PreallocationStatus Preallocate(int surplusMax)
     {
         ThrowIfFailed();
         try
         {
-            return _preallocated.Prepare();
+            return _preallocated.Prepare(surplusMax);
         }
         catch (Exception failure)
         {

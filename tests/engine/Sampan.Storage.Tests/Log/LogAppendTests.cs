@@ -20,7 +20,7 @@ public sealed class LogAppendTests
         using var preallocated = new PreallocatedFiles(disk, "/", segmentBytes: 8 << 20, lastNumber: 0);
         var before = disk.CountOf(FileCallKind.SyncData);
 
-        preallocated.Prepare();
+        preallocated.Prepare(surplusMax: 0);
 
         Assert.Equal((0, before + 1), (preallocated.Count, disk.CountOf(FileCallKind.SyncData)));
     }

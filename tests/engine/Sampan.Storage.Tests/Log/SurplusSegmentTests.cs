@@ -52,6 +52,20 @@ public sealed class SurplusSegmentTests
         Assert.Equal(files, _disk.List(LogScripts.Folder).Count);
     }
 
+    [Fact]
+    public void A_busy_log_keeps_some_until_it_is_quiet()
+    {
+        using var log = OpenCompacted();
+        foreach (var surplusMax in new[] { 2, 0 })
+        {
+            while (log.Preallocate(surplusMax) == PreallocationStatus.Working)
+            {
+            }
+
+            Assert.Equal(log.SegmentCount + 4 + surplusMax, _disk.List(LogScripts.Folder).Count);
+        }
+    }
+
     private SegmentedLog OpenCompacted()
     {
         var log = SegmentedLog.Open(_disk, LogScripts.Folder, _options, out _);
