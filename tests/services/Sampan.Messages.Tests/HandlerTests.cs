@@ -72,6 +72,24 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     }
 
     [Fact]
+    public async Task A_producer_is_replaced_after_a_fatal_error()
+    {
+        // The cluster refuses transactions, which is fatal for the first producer.
+        var ids = new Queue<string?>(["transfer", null]);
+        using var producer = new Messaging.SharedProducer(() => new ProducerBuilder<byte[]?, byte[]?>(
+            new ProducerConfig { BootstrapServers = queue.Server.KafkaAddress, TransactionalId = ids.Dequeue() })
+            .SetLogHandler((_, _) => { }));
+        var refusal = producer.Use(first => Assert.Throws<KafkaException>(() => first.InitTransactions(Limit)));
+        Assert.True(refusal.Error.IsFatal);
+
+        // The client reports the error on its own thread.
+        Assert.True(SpinWait.SpinUntil(() => producer.Use(_ => ids.Count == 0), Limit));
+        await producer.SendAsync(_topic, new() { Value = [.. "apples"u8] }, CancellationToken.None);
+
+        Assert.Equal("apples", (await queue.ReadAsync(_topic, 1))[0].Value);
+    }
+
+    [Fact]
     public async Task In_order_a_failing_message_holds_back_only_its_key()
     {
         var repaired = new TaskCompletionSource();
@@ -168,6 +186,7 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
             () => app.Sender.SendLaterAsync(
                 number == 7 ? "missing" : _topic, new Order("ann", number), "ann", _soon, CancellationToken.None))));
         Assert.Equal(7, Assert.Single(failures.Index(), one => one.Item is not null).Index);
+        Assert.Contains("missing was refused. The topic must exist", failures[7]?.Message, StringComparison.Ordinal);
         Assert.Distinct((await app.HandledAsync(19)).Select(message => message.Value.Number));
     }
 

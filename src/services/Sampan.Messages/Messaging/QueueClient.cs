@@ -17,10 +17,10 @@ namespace Sampan.Messaging;
 internal sealed class QueueClient : IDisposable
 {
     private readonly Dictionary<string, string> _settings;
-    private readonly IProducer<byte[]?, byte[]?> _producer;
+    private readonly SharedProducer _producer;
 
     // Sends each message in a batch of its own.
-    private readonly Lazy<IProducer<byte[]?, byte[]?>> _singleProducer;
+    private readonly SharedProducer _singleProducer;
 
     public QueueClient(IServiceProvider provider)
     {
@@ -46,8 +46,11 @@ internal sealed class QueueClient : IDisposable
             RespectNullableAnnotations = true,
             TypeInfoResolver = json.TypeInfoResolver?.WithAddedModifier(RequireProperties),
         };
-        _producer = BuildProducer(batchMessagesMax: 10_000);
-        _singleProducer = new(() => BuildProducer(batchMessagesMax: 1));
+        _producer = new(() => DescribeProducer(batchMessagesMax: 10_000));
+        _singleProducer = new(() => DescribeProducer(batchMessagesMax: 1));
+
+        // A wrong setting fails the start of the application, and not its first message.
+        _ = _producer.Use(producer => producer.Name);
     }
 
     public TimeProvider Time { get; }
@@ -75,23 +78,16 @@ internal sealed class QueueClient : IDisposable
     public async Task SendAsync(
         string topic, Message<byte[]?, byte[]?> message, TimeSpan? delay, CancellationToken stop)
     {
-        if (delay is { } time)
-        {
-            var milliseconds = (long)Math.Ceiling(time.TotalMilliseconds);
-            MessageHeaders.Add(message.Headers, "topic", topic);
-            MessageHeaders.Add(message.Headers, "delay", $"{milliseconds.ToString(CultureInfo.InvariantCulture)}ms");
-        }
-
         try
         {
-            await _producer.ProduceAsync(delay is null ? topic : TopicNames.Delayed, message, stop)
-                .ConfigureAwait(false);
+            var sent = delay is { } time
+                ? SendLaterAsync(topic, message, time, stop)
+                : _producer.SendAsync(topic, message, stop);
+            await sent.ConfigureAwait(false);
         }
-        catch (KafkaException refusal) when (delay is not null
-            && refusal.Error.Code is ErrorCode.InvalidRecord or ErrorCode.TopicAuthorizationFailed)
+        catch (KafkaException refusal) when (Explain(refusal.Error.Code, topic, delay is not null) is { } reason)
         {
-            // One wrong message makes the cluster refuse a whole batch, which has messages for other topics too.
-            await _singleProducer.Value.ProduceAsync(TopicNames.Delayed, message, stop).ConfigureAwait(false);
+            throw new KafkaException(new Error(refusal.Error.Code, reason), refusal);
         }
     }
 
@@ -101,8 +97,11 @@ internal sealed class QueueClient : IDisposable
         try
         {
             // A subscription does not create its topics, but a producer's request for their partitions does.
-            using var admin = new DependentAdminClientBuilder(_producer.Handle).Build();
-            var answer = admin.GetMetadata(topic, TimeSpan.FromSeconds(5));
+            var answer = _producer.Use(producer =>
+            {
+                using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+                return admin.GetMetadata(topic, TimeSpan.FromSeconds(5));
+            });
             return answer.Topics.Find(one => one.Error.IsError)?.Error.Reason;
         }
         catch (KafkaException failure)
@@ -115,10 +114,7 @@ internal sealed class QueueClient : IDisposable
     public void Dispose()
     {
         _producer.Dispose();
-        if (_singleProducer.IsValueCreated)
-        {
-            _singleProducer.Value.Dispose();
-        }
+        _singleProducer.Dispose();
     }
 
     // A property can be missing if it is nullable, or if a sender with the same type can omit it.
@@ -135,7 +131,38 @@ internal sealed class QueueClient : IDisposable
         }
     }
 
-    private IProducer<byte[]?, byte[]?> BuildProducer(int batchMessagesMax) =>
+    // The client's own errors name neither the topic nor the reason that the cluster gave.
+    private static string? Explain(ErrorCode code, string topic, bool isDelayed) => code switch
+    {
+        ErrorCode.InvalidRecord when isDelayed => $"The delayed message for {topic} was refused. The topic must exist, "
+            + "the message must fit its max.message.bytes, and the delay can be at most 10 years.",
+        ErrorCode.TopicAuthorizationFailed => $"The user needs write permission for /sampan/messages/{topic}"
+            + (isDelayed ? $" and for /sampan/messages/{TopicNames.Delayed}." : "."),
+        ErrorCode.UnknownTopicOrPart or ErrorCode.Local_UnknownTopic =>
+            $"The topic {(isDelayed ? TopicNames.Delayed : topic)} does not exist, and the cluster does not create it "
+            + "for this user. Create it with `sampan topics create`.",
+        _ => null,
+    };
+
+    private async Task SendLaterAsync(
+        string topic, Message<byte[]?, byte[]?> message, TimeSpan delay, CancellationToken stop)
+    {
+        var milliseconds = (long)Math.Ceiling(delay.TotalMilliseconds);
+        MessageHeaders.Add(message.Headers, "topic", topic);
+        MessageHeaders.Add(message.Headers, "delay", $"{milliseconds.ToString(CultureInfo.InvariantCulture)}ms");
+        try
+        {
+            await _producer.SendAsync(TopicNames.Delayed, message, stop).ConfigureAwait(false);
+        }
+        catch (KafkaException refusal)
+            when (refusal.Error.Code is ErrorCode.InvalidRecord or ErrorCode.TopicAuthorizationFailed)
+        {
+            // One wrong message makes the cluster refuse a whole batch, which has messages for other topics too.
+            await _singleProducer.SendAsync(TopicNames.Delayed, message, stop).ConfigureAwait(false);
+        }
+    }
+
+    private ProducerBuilder<byte[]?, byte[]?> DescribeProducer(int batchMessagesMax) =>
         new ProducerBuilder<byte[]?, byte[]?>(new ProducerConfig(CopySettings())
         {
             EnableIdempotence = true,
@@ -144,5 +171,5 @@ internal sealed class QueueClient : IDisposable
             MessageMaxBytes = 1 << 20,
             MessageTimeoutMs = 30_000,
             Partitioner = Partitioner.Murmur2Random, // as in the cluster's delays, and in Java's client
-        }).SetLogHandler((_, line) => Write(line)).Build();
+        }).SetLogHandler((_, line) => Write(line));
 }
