@@ -40,7 +40,7 @@ internal static class ConsumersCommand
               sampan consumers reset packing orders --to earliest
             """)
         {
-            lag, Reset(connection),
+            lag, Reset(connection), Delete(connection),
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(
             parsed, client => ShowAsync(parsed, new QueueAccess(client, cancellation), name: null)));
@@ -58,8 +58,7 @@ internal static class ConsumersCommand
         {
             return name is null
                 ? await RegionCommand.SayAsync(parsed, "There are no consumer groups.").ConfigureAwait(false)
-                : throw new CommandException(
-                    $"There is no consumer group {PlainText.Line(name)}. `sampan consumers` lists all");
+                : throw Unknown(name);
         }
 
         // The ends are read after the offsets, so no lag is too low.
@@ -161,15 +160,41 @@ internal static class ConsumersCommand
                 lag += LagOf(offsets[^1], status);
             }
 
+            var isNew = (await queue.ReadConsumersAsync(consumers).ConfigureAwait(false)).Length == 0;
             Require(await queue.ProposeAsync(
                 new CommitOffsets(consumers, Generation: -1, [new(topic.Name, [.. offsets])])).ConfigureAwait(false));
             var place = parsed.GetValue(only) is { } one ? $"partition {one} of {topic.Name}" : topic.Name;
+            var done = isNew ? "Created the consumer group" : "Reset";
             return await RegionCommand.SayAsync(
-                parsed, $"Reset {PlainText.Line(consumers)}. Its lag in {place} is {QueueAccess.Number(lag)}.")
+                parsed, $"{done} {PlainText.Line(consumers)}. Its lag in {place} is {QueueAccess.Number(lag)}.")
                 .ConfigureAwait(false);
         }));
         return command;
     }
+
+    private static Command Delete(ConnectionOptions connection)
+    {
+        var group = new Argument<string>("GROUP") { Description = "The consumer group. Stop its consumers first." };
+        var command = new Command("delete", "Deletes a consumer group with its offsets.") { group };
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+        {
+            // A command would create a queue that was never used.
+            var (queue, name) = (new QueueAccess(client, cancellation), parsed.GetRequiredValue(group));
+            var error = (await queue.ReadTopicsAsync().ConfigureAwait(false)).Length == 0
+                ? ConsumerError.GroupIdNotFound
+                : (await queue.ProposeAsync(new DeleteConsumerGroup(name)).ConfigureAwait(false)).Error;
+            return await RegionCommand.SayAsync(parsed, error switch
+            {
+                ConsumerError.None => $"Deleted the consumer group {PlainText.Line(name)}.",
+                ConsumerError.GroupIdNotFound => throw Unknown(name),
+                _ => throw new CommandException("Nothing was changed: the group has members. Stop them first"),
+            }).ConfigureAwait(false);
+        }));
+        return command;
+    }
+
+    private static CommandException Unknown(string name) =>
+        new($"There is no consumer group {PlainText.Line(name)}. `sampan consumers` lists all");
 
     /// <summary>Returns the partitions that the option <c>--partition</c> selects.</summary>
     public static IEnumerable<int> PartitionsOf(Topic topic, int? only) =>

@@ -9,6 +9,7 @@ using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Queries;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
 
 namespace Sampan.Cli.Queue;
 
@@ -120,6 +121,11 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
     /// <summary>Adds a value of all partitions of a topic; null if a region did not answer.</summary>
     public long? Sum(Topic topic, Func<int, PartitionStatus, long> valueOf) => Enumerable.Range(0, topic.Partitions)
         .Aggregate((long?)0, (sum, number) => sum + (Find(topic, number) is { } one ? valueOf(number, one) : null));
+
+    /// <summary>Like <see cref="Sum"/>, but with the hidden partitions in which delayed messages wait.</summary>
+    public long? SumStored(Topic topic, Func<PartitionStatus, long> valueOf) => Sum(topic, (number, _) => Enumerable
+        .Range(0, DelayedTopic.DueStage + 1)
+        .Sum(stage => valueOf(_partitions.GetValueOrDefault(DelayedTopic.StageOf(new(topic.Id, number), stage)))));
 
     /// <summary>Returns the exit code. If a region did not answer, the command fails and names it.</summary>
     public Task<int> FinishAsync(InvocationConfiguration console) => _failures.Count == 0

@@ -26,7 +26,8 @@ internal static class TopicsCommand
             "Lists, creates, changes, deletes and reads topics.",
             """
             Settings have the names that they have in Kafka. These have an effect:
-            retention.ms, retention.bytes, cleanup.policy and max.message.bytes.
+            retention.ms, retention.bytes, cleanup.policy, max.message.bytes and
+            message.timestamp.type.
 
             Examples:
               sampan topics
@@ -65,8 +66,8 @@ internal static class TopicsCommand
             table.AddTexts(
                 topic.Name,
                 QueueAccess.Number(topic.Partitions),
-                QueueAccess.Number(queue.Sum(topic, (_, status) => status.CountFrom(0))),
-                queue.Sum(topic, (_, status) => status.SizeBytes) is { } size ? Amounts.Bytes(size) : "unknown",
+                QueueAccess.Number(queue.SumStored(topic, status => status.CountFrom(0))),
+                queue.SumStored(topic, status => status.SizeBytes) is { } size ? Amounts.Bytes(size) : "unknown",
                 SettingsOf(topic));
         }
 

@@ -67,7 +67,7 @@ public sealed partial class QueueCommandTests : IDisposable
         Assert.Contains("must be 0 to 1", await FailAsync("consumers reset packing orders --to 0 --partition 2"));
         Assert.Contains("There is no consumer group packing.", await FailAsync("consumers lag packing"));
         Assert.Equal(
-            "Reset packing. Its lag in partition 0 of orders is 1.",
+            "Created the consumer group packing. Its lag in partition 0 of orders is 1.",
             await RunAsync("consumers reset packing orders --to 2 --partition 0"));
         Assert.Contains("packing 0 orders 2", await RunAsync("consumers"));
         Assert.Contains("orders 0 0 2 3 1 orders 1 0 none 1 1", await RunAsync("consumers lag packing"));
@@ -78,11 +78,25 @@ public sealed partial class QueueCommandTests : IDisposable
             consumer.Subscribe("orders");
             Assert.Equal("c", consumer.Consume().Message.Value);
             Assert.Contains("the group has members", await FailAsync("consumers reset packing orders --to latest"));
+            Assert.Contains("the group has members", await FailAsync("consumers delete packing"));
             consumer.Close();
         }
 
         Assert.EndsWith("orders is 4.", await RunAsync("consumers reset shipping orders --to earliest"));
-        Assert.EndsWith("orders is 0.", await RunAsync("consumers reset shipping orders --to latest"));
+        Assert.Equal(
+            "Reset shipping. Its lag in orders is 0.", await RunAsync("consumers reset shipping orders --to latest"));
+        Assert.Equal("Deleted the consumer group shipping.", await RunAsync("consumers delete shipping"));
+        Assert.Contains("There is no consumer group shipping.", await FailAsync("consumers delete shipping"));
+
+        // A delayed message still counts when it has moved from its partition to a hidden one.
+        Headers headers = [new Header("topic", [.. "orders"u8]), new Header("delay", [.. "30d"u8])];
+        await producer.ProduceAsync("sampan.delayed", new() { Value = "later", Headers = headers });
+        while (!(await RunAsync("topics read sampan.delayed")).Contains("0 of 0", StringComparison.Ordinal))
+        {
+            await Task.Yield();
+        }
+
+        Assert.Contains("sampan.delayed 3 1 ", await RunAsync("topics"));
     }
 
     [Fact]
