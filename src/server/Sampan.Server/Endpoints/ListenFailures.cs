@@ -23,7 +23,7 @@ internal static class ListenFailures
             : string.Empty;
         return exception.SocketErrorCode == SocketError.AddressAlreadyInUse
             ? $"The {whose} port {failed} is in use; stop what listens there, or choose another by --{setting} "
-                + "(dev: --port)."
+                + (setting is "listen-kafka-address" ? "(dev: --kafka-port)." : "(dev: --port).")
             : $"Cannot listen for {whose}s at {failed} (--{setting}): {exception.Message.TrimEnd('.')}.{reserved}";
     }
 }

@@ -152,7 +152,7 @@ public sealed record ServerOptions
     public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// For tests: the size of the queue's files and the distance of its checkpoints, equal on all members; 0: 64 MiB.
+    /// For tests: the size of the queue's files and the distance of its checkpoints, equal on all members; 0: default.
     /// </summary>
     public int QueueFileBytes { get; init; }
 

@@ -36,9 +36,13 @@ export function showQueue() {
   ].join(' '));
   find('topics-table').hidden = topics.length === 0;
   find('lags-table').hidden = lags.length === 0;
+
+  // A plain 0 would look like lost messages.
+  const bound = users.length < members.length ? 'at least ' : '';
   fillRows(find('topic-rows'), topics.slice(0, rowsMax)
-    .map(({ topic, value }) => [topic, number(messages.get(topic) ?? 0), bytes(value)]));
-  fillRows(find('lag-rows'), lags.slice(0, rowsMax).map(({ group, topic, value }) => [group, topic, number(value)]));
+    .map(({ topic, value }) => [topic, bound + number(messages.get(topic) ?? 0), bound + bytes(value)]));
+  fillRows(find('lag-rows'), lags.slice(0, rowsMax)
+    .map(({ group, topic, value }) => [group, topic, bound + number(value)]));
 }
 
 // An election takes a moment, so one sample without a leader is no problem.

@@ -212,7 +212,8 @@ export async function pollRegions() {
       level: 'warn',
       isOfRegions: true,
       text: 'The regions cannot be read, so some keys or messages may be unavailable.',
-      advice: `${error.message} \`sampan group placement status\` shows whether their list has a leader.`,
+      advice: `${error.message.replace(/\.$/, '')}. `
+        + '`sampan group placement status` shows whether their list has a leader.',
     }];
     find('regions-show').hidden = !needsUser;
     setText(find('regions-note'), needsUser ? 'Only users with the role root see them.' : error.message);

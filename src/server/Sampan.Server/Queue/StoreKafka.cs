@@ -18,14 +18,17 @@ using Sampan.Server.Options;
 namespace Sampan.Server.Queue;
 
 /// <summary>
-/// The port for Kafka clients. It uses TLS if any client port does, because passwords would otherwise have an
-/// unprotected way into the cluster. One caller listens, starts it once, and disposes it.
+/// The port for Kafka clients. It uses TLS if any client port does. It also accepts plain connections where a client
+/// port does, so that clients can change to TLS one at a time. One caller listens, starts it once, and disposes it.
 /// </summary>
 internal sealed class StoreKafka : IDisposable
 {
     private const int ConnectionsMax = 10_000;
     private const long BudgetBytesMax = 256 << 20;
     private const int MemoryShare = 16;
+
+    // The first byte of a connection with TLS. As that of a request's size, it would be above the limit.
+    private const byte TlsHandshake = 0x16;
 
     private static readonly TimeSpan _handshakeTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _acceptPause = TimeSpan.FromMilliseconds(100);
@@ -131,11 +134,12 @@ internal sealed class StoreKafka : IDisposable
             address = AddressText.Plain($"{remote}");
             socket.NoDelay = true;
             using var plain = new NetworkStream(socket);
-            using var secure = tls is null ? null : new SslStream(plain);
+            using var limit = new CancellationTokenSource(_handshakeTime, _service.Time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stopping);
+            var isPlain = tls is null || await IsAllowedPlainAsync(socket, either.Token).ConfigureAwait(false);
+            using var secure = isPlain ? null : new SslStream(plain);
             if (tls is not null && secure is not null)
             {
-                using var limit = new CancellationTokenSource(_handshakeTime, _service.Time);
-                using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stopping);
                 await secure.AuthenticateAsServerAsync(tls.OptionsFor(remote), either.Token).ConfigureAwait(false);
             }
 
@@ -161,6 +165,17 @@ internal sealed class StoreKafka : IDisposable
         {
             host.Events.FailJob("answer Kafka clients", exception);
         }
+    }
+
+    // A plain client port on loopback does not allow plain connections from the network.
+    private async Task<bool> IsAllowedPlainAsync(Socket socket, CancellationToken cancellation)
+    {
+        var local = (socket.LocalEndPoint as IPEndPoint)?.Address.MapToIPv6();
+        var first = new byte[1];
+        return _options.ClientEndpoints.Except(_options.TlsClientEndpoints).Select(plain => plain.Address)
+                .Any(one => one.Equals(IPAddress.Any) || one.Equals(IPAddress.IPv6Any) || one.MapToIPv6().Equals(local))
+            && await socket.ReceiveAsync(first, SocketFlags.Peek, cancellation).ConfigureAwait(false) == 1
+            && first[0] != TlsHandshake;
     }
 
     private void Refuse(string client, string reason)

@@ -109,8 +109,11 @@ public sealed class KafkaUsersTests : IDisposable
         Assert.All(member.Lines.All, line => Assert.DoesNotMatch(@"hunter2|secret|\p{Cc}", line));
     }
 
-    [Fact]
-    public async Task Confluents_client_logs_in_over_TLS_and_a_plain_connection_is_refused()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("127.0.0.2")]
+    [InlineData("127.0.0.1")]
+    public async Task A_client_logs_in_over_TLS_and_a_plain_one_needs_a_plain_URL_at_its_address(string? plainHost)
     {
         using var files = new TlsFiles(_folder);
         var port = Ports.Take(1)[0];
@@ -118,9 +121,10 @@ public sealed class KafkaUsersTests : IDisposable
             1,
             ("client-cert-auth", "false"), ("trusted-ca-file", string.Empty),
             ("listen-kafka-address", $"127.0.0.1:{port}"), ("advertise-kafka-address", $"localhost:{port}"))[0];
+        IPEndPoint[] plainUrls = plainHost is null ? [] : [new(IPAddress.Parse(plainHost), Ports.Take(1)[0])];
         options = options with
         {
-            ClientEndpoints = [.. options.ClientEndpoints.Select(Loopback)],
+            ClientEndpoints = [.. options.ClientEndpoints.Select(Loopback), .. plainUrls],
             TlsClientEndpoints = [.. options.TlsClientEndpoints.Select(Loopback)],
             PeerEndpoint = Loopback(options.PeerEndpoint),
         };
@@ -139,6 +143,12 @@ public sealed class KafkaUsersTests : IDisposable
 
         Assert.Equal(0, (await producer.ProduceAsync("orders", new() { Value = "2 apples" })).Offset.Value);
         using var plain = new KafkaSocket(member);
+        if (plainHost is "127.0.0.1")
+        {
+            Assert.Equal(KafkaError.None, await LogInAsync(plain, "\0root\0secret"));
+            return;
+        }
+
         await AssertClosesAsync(plain, "18 0");
         await member.Lines.WhenAsync("the port uses TLS");
 
