@@ -40,8 +40,8 @@ internal sealed class CatalogState
     /// <summary>Rises whenever a member or a topic changes.</summary>
     public long Version { get; set; }
 
-    /// <summary>The highest ID that a member has had in Kafka's protocol.</summary>
-    public int LastKafkaId { get; set; }
+    /// <summary>The ID that the next new member gets in Kafka's protocol.</summary>
+    public int NextKafkaId { get; set; }
 
     /// <summary>The highest ID that a topic has had.</summary>
     public long LastTopicId { get; set; }

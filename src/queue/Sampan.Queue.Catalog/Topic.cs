@@ -33,6 +33,10 @@ internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting
     [JsonIgnore]
     public int BatchBytesMax => (int)GetNumber(TopicSettings.MaxMessageBytes);
 
+    /// <summary>Whether the leader replaces the timestamps of the producer with its own time.</summary>
+    [JsonIgnore]
+    public bool HasAppendTime => FindSetting(TopicSettings.TimestampType) is "LogAppendTime";
+
     /// <summary>Returns why a topic cannot have this name, or null if it can.</summary>
     public static string? FindNameProblem(string name) =>
         name.Length is > 0 and <= NameLengthMax && name is not ("." or "..")

@@ -21,6 +21,9 @@ internal static class TopicSettings
     /// <summary>The age at which messages are deleted, or -1.</summary>
     public const string RetentionMs = "retention.ms";
 
+    /// <summary>Whether the producer or the leader sets the timestamps of messages.</summary>
+    public const string TimestampType = "message.timestamp.type";
+
     private const string Unlimited = "9223372036854775807";
     private const string Either = "true, false";
 
@@ -31,13 +34,13 @@ internal static class TopicSettings
         new(MaxMessageBytes, Number, "1048588", Max: 1_048_588),
         new(RetentionBytes, LongNumber, "-1", Min: -1),
         new(RetentionMs, LongNumber, "604800000", Min: -1),
+        new(TimestampType, Word, "CreateTime", "CreateTime, LogAppendTime"),
 
         // Any other value would promise something that Sampan does not do.
         new("max.compaction.lag.ms", LongNumber, Unlimited, Min: long.MaxValue),
         new("message.timestamp.after.max.ms", LongNumber, Unlimited, Min: long.MaxValue),
         new("message.timestamp.before.max.ms", LongNumber, Unlimited, Min: long.MaxValue),
         new("message.timestamp.difference.max.ms", LongNumber, Unlimited, Min: long.MaxValue),
-        new("message.timestamp.type", Word, "CreateTime", "CreateTime"),
         new("remote.storage.enable", SettingKind.Boolean, "false", "false"),
 
         // These settings only tune Kafka. They are stored, so that existing scripts work, and have no effect.

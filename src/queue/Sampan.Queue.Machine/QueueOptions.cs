@@ -15,7 +15,7 @@ internal sealed record QueueOptions
         IndexIntervalBytes = 256 << 10,
         ProducerLifetime = TimeSpan.FromDays(1),
         ProducersMax = 10_000,
-        CheckpointBytes = 64 << 20,
+        CheckpointBytes = 16 << 20,
         CheckpointPartitionBytes = 256 << 10,
         CheckpointInterval = TimeSpan.FromMinutes(1),
         OpenFilesMax = 4096,

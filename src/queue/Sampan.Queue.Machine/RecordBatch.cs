@@ -15,6 +15,9 @@ internal static class RecordBatch
     /// <summary>The position from which the CRC covers a batch.</summary>
     public const int CheckedFromBytes = 21;
 
+    /// <summary>The leader epoch of all stored batches. It never rises, because no new leader truncates one.</summary>
+    public const int LeaderEpoch = 0;
+
     private const int TransactionFlags = 0x30;
 
     /// <summary>The offset of the first message.</summary>
@@ -68,11 +71,11 @@ internal static class RecordBatch
     /// <summary>Whether the CRC in the header matches this whole batch.</summary>
     public static bool HasValidCrc(ReadOnlySpan<byte> batch) => Crc32C.Of(batch[CheckedFromBytes..]) == Crc(batch);
 
-    /// <summary>Sets the offset of the first message, and the leader epoch to -1. The CRC covers neither.</summary>
+    /// <summary>Sets the offset of the first message, and the leader epoch. The CRC covers neither.</summary>
     public static void Place(Span<byte> batch, long baseOffset)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch, baseOffset);
-        BinaryPrimitives.WriteInt32BigEndian(batch[12..], -1);
+        BinaryPrimitives.WriteInt32BigEndian(batch[12..], LeaderEpoch);
     }
 
     /// <summary>

@@ -152,7 +152,7 @@ public sealed class CoordinatorTests
         _catalog.Save();
 
         var restarted = _catalog.AnswerTo(join);
-        Assert.NotEqual(restarted.MemberId, restarted.Leader, StringComparer.Ordinal);
+        Assert.Equal((restarted.MemberId, first.MemberId), (restarted.Leader, restarted.FormerLeader));
         Assert.Equal(ConsumerError.FencedInstanceId, _catalog.Heartbeat(first, "pod-0"));
         _catalog.ChangeLeader();
         Assert.Equal(ConsumerError.None, _catalog.Heartbeat(second));

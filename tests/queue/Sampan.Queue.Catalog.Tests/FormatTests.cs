@@ -13,14 +13,14 @@ public sealed class FormatTests
         """;
 
     private const string State = $$"""
-        {"Format":1,"Members":{"900":{"Store":900,"KafkaId":1,"Host":"a","Port":9092} },
+        {"Format":1,"Members":{"900":{"Store":900,"KafkaId":0,"Host":"a","Port":9092} },
          "Topics":{"orders":{"Name":"orders","Id":86400000,"Regions":[7,8,9],
            "Settings":[{"Name":"cleanup.policy","Value":"delete,compact"},{"Name":"retention.ms","Value":"5"}],
            "FirstProducerId":90596966400000} },
          "Consumers":{"Groups":{"packing":{"Membership":{{Members}},"UsedAt":"1970-01-02T00:00:00+00:00",
-           "Offsets":{"orders":{"1":{"Partition":1,"Offset":42,"Metadata":"note"} } } } },
+           "Offsets":{"orders":{"1":{"Partition":1,"Offset":42,"Metadata":"note","LeaderEpoch":0} } } } },
            "OffsetCount":1,"MetadataLength":4},
-         "Version":8,"LastKafkaId":2,"LastTopicId":86400001,"LastProducerId":90596966400005,
+         "Version":8,"NextKafkaId":2,"LastTopicId":86400001,"LastProducerId":90596966400005,
          "FirstProducerId":90596966400000,"DeletedTopics":["old"]}
         """;
 
@@ -44,7 +44,8 @@ public sealed class FormatTests
         ("save-membership", $$"""{"Group":"packing","Membership":{{Members}}}"""),
         ("commit-offsets", """
             {"Group":"packing","Generation":2,"Topics":[{"Topic":"orders","Offsets":[
-              {"Partition":0,"Offset":7,"Metadata":""},{"Partition":1,"Offset":42,"Metadata":"note"}]}]}
+              {"Partition":0,"Offset":7,"Metadata":"","LeaderEpoch":-1},
+              {"Partition":1,"Offset":42,"Metadata":"note","LeaderEpoch":0}]}]}
             """),
         ("delete-offsets", """{"Group":"packing","Topics":[{"Topic":"orders","Partitions":[0]}]}"""),
         ("delete-consumer-group", """{"Group":"packing","IfExpired":false}"""),

@@ -33,10 +33,10 @@ public sealed class TopicTests
     [Fact]
     public void A_member_keeps_its_ID_and_no_other_gets_it()
     {
-        Assert.Equal(1, _catalog.Apply(new SetMember(900, "a", 9092)));
-        Assert.Equal(1, _catalog.Apply(new SetMember(900, "b", 9092)));
+        Assert.Equal(0, _catalog.Apply(new SetMember(900, "a", 9092)));
+        Assert.Equal(0, _catalog.Apply(new SetMember(900, "b", 9092)));
         Assert.True(_catalog.Apply(new RemoveMember(900)));
-        Assert.Equal(2, _catalog.Apply(new SetMember(800, "b", 9092)));
+        Assert.Equal(1, _catalog.Apply(new SetMember(800, "b", 9092)));
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class TopicTests
     [InlineData("cleanup.policy", "")]
     [InlineData("max.message.bytes", "2000000")]
     [InlineData("max.compaction.lag.ms", "1000")]
-    [InlineData("message.timestamp.type", "LogAppendTime")]
+    [InlineData("message.timestamp.type", "ReceiveTime")]
     [InlineData("min.cleanable.dirty.ratio", "NaN")]
     public void A_wrong_setting_is_refused_with_its_name(string name, string value)
     {

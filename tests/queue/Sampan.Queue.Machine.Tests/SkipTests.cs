@@ -18,7 +18,7 @@ public sealed class SkipTests
         Assert.Equal(
             "06" + "0200000000000000" + "0300000000000000" + "070000000000000000000000", Convert.ToHexString(command));
         var gap = Convert.ToHexString(replica.Read(0).Bytes);
-        Assert.Equal("0000000000000003" + "00000031" + "FFFFFFFF" + "02", gap[..34]);
+        Assert.Equal("0000000000000003" + "00000031" + "00000000" + "02", gap[..34]);
         Assert.Equal("0000" + "3B9AC9FF" + new string('F', 60) + "00000000", gap[42..]);
     }
 

@@ -65,7 +65,7 @@ internal sealed record ChangeSettings(
                     : before.Except(words, StringComparer.Ordinal));
                 break;
             default:
-                return $"{name} does not support this kind of change";
+                return $"this kind of change is not allowed for {name}, which can be set or deleted";
         }
 
         values[name] = value;

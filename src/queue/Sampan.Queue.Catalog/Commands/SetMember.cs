@@ -17,13 +17,13 @@ internal sealed record SetMember(ulong Store, string Host, int Port) : ICommand<
             throw new CommandException("the address of a member needs a host and a port from 1 to 65535");
         }
 
-        if (state.LastKafkaId == 0)
+        if (state.NextKafkaId == 0)
         {
             // No client can have reached this catalog yet.
             state.FirstProducerId = NextProducerId.LowestAt(context.Time);
         }
 
-        var id = state.Members.TryGetValue(Store, out var known) ? known.KafkaId : ++state.LastKafkaId;
+        var id = state.Members.TryGetValue(Store, out var known) ? known.KafkaId : state.NextKafkaId++;
         state.Members[Store] = new KafkaMember(Store, id, Host, Port);
         state.Version++;
         return id;

@@ -4,4 +4,5 @@ namespace Sampan.Queue.Catalog.Consumers;
 /// <param name="Partition">The partition.</param>
 /// <param name="Offset">The offset of the next message.</param>
 /// <param name="Metadata">A text of the consumer; usually empty.</param>
-internal sealed record CommittedOffset(int Partition, long Offset, string Metadata);
+/// <param name="LeaderEpoch">The leader epoch that the consumer has sent, or -1. Only clients use it.</param>
+internal sealed record CommittedOffset(int Partition, long Offset, string Metadata, int LeaderEpoch = -1);

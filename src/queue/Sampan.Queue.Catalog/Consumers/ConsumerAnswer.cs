@@ -23,6 +23,11 @@ internal sealed record ConsumerAnswer(long Ticket, ConsumerError Error)
     /// <summary>After a join of that member, all members.</summary>
     public IReadOnlyList<Consumer> Members { get; init; } = [];
 
+    /// <summary>
+    /// After a restart of that member, its former ID; otherwise null. The assignment stays, so it must not assign.
+    /// </summary>
+    public string? FormerLeader { get; init; }
+
     /// <summary>After a sync, the partitions of the member.</summary>
     public ReadOnlyMemory<byte> Assignment { get; init; }
 }

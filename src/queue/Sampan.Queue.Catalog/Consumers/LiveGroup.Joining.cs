@@ -104,14 +104,13 @@ internal sealed partial class LiveGroup
             return false;
         }
 
-        // A restarted first member gets its former ID as the leader, so that it does not assign.
-        var leader = _members[0].Consumer.Id;
+        var formerLeader = member == _members[0] ? member.Consumer.Id : null;
         (member.Consumer, member.IsOnlyStored) = (consumer, false);
         member.Renew(now);
         if (isRestart)
         {
             Save();
-            _held.Add((Revision, GenerationOf(member, ticket) with { Leader = leader, Members = [] }));
+            _held.Add((Revision, GenerationOf(member, ticket) with { FormerLeader = formerLeader }));
         }
         else
         {

@@ -209,7 +209,7 @@ internal sealed class BatchReader
         if (header.Length < RecordBatch.HeaderBytes || RecordBatch.BaseOffset(header) != place.Offset
             || RecordBatch.SizeBytes(header) is < RecordBatch.HeaderBytes or > RecordBatch.SizeBytesMax
             || RecordBatch.SizeBytes(header) > view.BatchBytes - place.PositionBytes
-            || BinaryPrimitives.ReadInt32BigEndian(header[12..]) != -1 || header[16] != 2)
+            || BinaryPrimitives.ReadInt32BigEndian(header[12..]) != RecordBatch.LeaderEpoch || header[16] != 2)
         {
             throw Damaged(view, $"the batch at byte {place.PositionBytes} has a wrong header");
         }

@@ -52,6 +52,14 @@ internal static class BatchWriter
         return copy;
     }
 
+    /// <summary>Returns a copy of a batch whose header has this highest timestamp.</summary>
+    public static byte[] WithMaxTimestamp(ReadOnlySpan<byte> batch, long timestamp)
+    {
+        var copy = batch.ToArray();
+        Seal(copy, timestamp);
+        return copy;
+    }
+
     private static void Seal(Span<byte> batch, long maxTimestamp)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch[35..], maxTimestamp);

@@ -16,7 +16,7 @@ internal static class ConsumerApis
             new(8, 2, 8, 8, offsets.OffsetCommitAsync),
             new(9, 1, 8, 6, offsets.OffsetFetchAsync),
             new(10, 0, 4, 3, groups.FindCoordinatorAsync),
-            new(11, 0, 7, 6, members.JoinGroupAsync),
+            new(11, 0, 9, 6, members.JoinGroupAsync),
             new(12, 0, 4, 4, members.HeartbeatAsync),
             new(13, 0, 4, 4, members.LeaveGroupAsync),
             new(14, 0, 5, 4, members.SyncGroupAsync),

@@ -14,6 +14,13 @@ internal sealed class MemberHandlers(CoordinatorHost host)
         var answer = await AskAsync(
             call, join.Group, (coordinator, ticket, now) => coordinator.Join(ticket, join, now), cancellation)
             .ConfigureAwait(false);
+        if (call.Version < 9 && answer.FormerLeader is { } former)
+        {
+            // Only a member that does not know that it leads skips the assignment in these versions. Java's client
+            // then ignores new partitions until the next rebalance (KIP-814).
+            answer = answer with { Leader = former, Members = [] };
+        }
+
         var response = call.Response;
         call.WriteThrottleTime(from: 2);
         response.WriteError(answer.Error);
@@ -21,6 +28,11 @@ internal sealed class MemberHandlers(CoordinatorHost host)
         call.WriteString(answer.ProtocolType, from: 7);
         response.WriteString(answer.Protocol ?? (call.Version >= 7 ? null : string.Empty));
         response.WriteString(answer.Leader);
+        if (call.Version >= 9)
+        {
+            response.WriteBool(answer.FormerLeader is not null);
+        }
+
         response.WriteString(answer.MemberId.Length > 0 ? answer.MemberId : join.Consumer.Id);
         response.WriteStructs(answer.Members, member =>
         {
@@ -112,6 +124,9 @@ internal sealed class MemberHandlers(CoordinatorHost host)
         var protocolType = request.ReadString();
         var protocols = request.ReadStructs(
             () => new ConsumerProtocol(request.ReadString(), request.ReadBytes().ToArray()));
+
+        // The reason of the join is only for Kafka's log.
+        _ = call.Version >= 8 ? request.ReadNullableString() : null;
         var consumer = new Consumer(
             id,
             instance,

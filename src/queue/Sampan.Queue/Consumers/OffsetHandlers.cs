@@ -101,13 +101,8 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
     private static CommittedOffset ReadOffset(KafkaCall call)
     {
         var (partition, offset) = (call.Request.ReadInt32(), call.Request.ReadInt64());
-        if (call.Version >= 6)
-        {
-            // The leader epoch, which is -1 for all messages.
-            _ = call.Request.ReadInt32();
-        }
-
-        return new CommittedOffset(partition, offset, call.Request.ReadNullableString() ?? string.Empty);
+        var epoch = call.Version >= 6 ? call.Request.ReadInt32() : -1;
+        return new CommittedOffset(partition, offset, call.Request.ReadNullableString() ?? string.Empty, epoch);
     }
 
     private static ConsumerError ErrorOf(RaftException exception) => exception.Code == RaftErrorCode.TooLarge
@@ -212,7 +207,7 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
                 response.WriteInt64(isVisible ? offset.Offset : -1);
                 if (call.Version >= 5)
                 {
-                    response.WriteInt32(-1);
+                    response.WriteInt32(isVisible ? offset.LeaderEpoch : -1);
                 }
 
                 response.WriteString(isVisible ? offset.Metadata : string.Empty);

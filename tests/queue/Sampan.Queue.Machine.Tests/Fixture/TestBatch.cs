@@ -44,7 +44,7 @@ internal readonly record struct TestBatch(int Count, int ValueBytes = 10, long T
     {
         var batch = Encode();
         BinaryPrimitives.WriteInt64BigEndian(batch, offset);
-        batch.AsSpan(12, 4).Fill(0xFF);
+        batch.AsSpan(12, 4).Clear();
         return batch;
     }
 

@@ -70,6 +70,8 @@ public sealed class KafkaAdminTests : IDisposable
             (Topic("max.compaction.lag.ms", "1"), ErrorCode.InvalidConfig, "not enforce max.compaction.lag.ms"),
             (new() { Name = "a/b", NumPartitions = 1 }, ErrorCode.TopicException, "ASCII letters"),
             (new() { Name = Orders, NumPartitions = 10_001 }, ErrorCode.PolicyViolation, "10000 partitions"),
+            (new() { Name = Orders, NumPartitions = 1, ReplicasAssignments = new() { [0] = [42] } },
+                ErrorCode.InvalidReplicaAssignment, "broker 42, and the brokers are 0"),
         ];
         foreach (var (topic, code, reason) in cases)
         {
@@ -79,6 +81,37 @@ public sealed class KafkaAdminTests : IDisposable
         }
 
         Assert.Empty(admin.GetMetadata(_limit).Topics);
+    }
+
+    [Fact]
+    public async Task Assigned_replicas_append_times_and_leader_epochs_are_accepted()
+    {
+        await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
+        using var admin = Admin(member);
+        await admin.CreateTopicsAsync(
+        [
+            new()
+            {
+                Name = Orders,
+                NumPartitions = 2,
+                ReplicasAssignments = new() { [0] = [0], [1] = [0] },
+                Configs = new() { ["message.timestamp.type"] = "LogAppendTime" },
+            },
+        ]);
+        Assert.Equal(2, admin.GetMetadata(_limit).Topics.Single().Partitions.Count);
+
+        using var producer = QueueMembers.Producer(QueueMembers.AddressOf(member));
+        var sent = await producer.ProduceAsync(Orders, new() { Timestamp = new(1000, TimestampType.CreateTime) });
+        using var consumer = new ConsumerBuilder<Null, string>(
+            new ConsumerConfig { BootstrapServers = QueueMembers.AddressOf(member), GroupId = "g", CheckCrcs = true })
+            .Build();
+        consumer.Assign(sent.TopicPartitionOffset);
+        var read = consumer.Consume(_limit);
+        Assert.Equal((TimestampType.LogAppendTime, 0), (read.Message.Timestamp.Type, read.LeaderEpoch));
+        Assert.InRange(read.Message.Timestamp.UnixTimestampMs, 1001, sent.Timestamp.UnixTimestampMs);
+
+        consumer.Commit(read);
+        Assert.Equal(0, consumer.Committed(_limit).Single().LeaderEpoch);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

@@ -4,6 +4,7 @@ using Sampan.Io;
 using Sampan.Queue.Kafka;
 using Sampan.Queue.Kafka.Connections;
 using Sampan.Queue.Kafka.Requests;
+using Sampan.Queue.Machine.Records;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Queue;
@@ -109,6 +110,47 @@ public sealed class KafkaReportsTests : IAsyncLifetime
         Assert.Equal((true, false), (first.IsCompleted, second.IsCompleted));
         await socket.ProduceAsync(Orders);
         (await second).Lease?.Dispose();
+    }
+
+    // Redpanda 25200
+    [Fact]
+    public async Task A_batch_without_its_highest_timestamp_is_found_by_time()
+    {
+        using var socket = new KafkaSocket(_member);
+        await socket.CreateTopicAsync("t");
+        var batch = BatchWriter.Write([new(0, 1000, null, null, 0, default), new(1, 3000, null, null, 0, default)], 0);
+        await socket.ProduceAsync("t", BatchWriter.WithMaxTimestamp(batch, -1));
+
+        var found = await socket.CallAsync("2 1 i-1 #1 't #1 i0 l2000");
+
+        _ = (found.ReadInt32(), found.ReadString(), found.ReadInt32(), found.ReadInt32());
+        Assert.Equal(((short)0, 3000L, 1L), (found.ReadInt16(), found.ReadInt64(), found.ReadInt64()));
+    }
+
+    // KAFKA-13435
+    [Theory]
+    [InlineData(8, false)]
+    [InlineData(9, true)]
+    public async Task A_restarted_static_member_still_leads_if_it_can_skip_the_assignment(int version, bool leads)
+    {
+        using var socket = new KafkaSocket(_member);
+        await socket.CreateTopicAsync("t");
+        var first = await JoinAsync();
+        await socket.CallAsync($"14 3 'g i1 '{first.Id} 'pod #0");
+
+        var again = await JoinAsync();
+
+        Assert.Equal((leads ? again.Id : first.Id, leads), (again.Leader, again.SkipsAssignment));
+        Assert.False(first.SkipsAssignment);
+
+        async Task<(string Leader, bool SkipsAssignment, string Id)> JoinAsync()
+        {
+            await socket.SendAsync(KafkaFrames.Request($"11 {version} 'g i600000 i0 ' 'pod 'c #1 'range * . null ."));
+            var answer = new KafkaReader((await socket.ReceiveAsync()).AsMemory(9), isFlexible: true);
+            Assert.Equal((0, 1), (answer.ReadInt16(), answer.ReadInt32()));
+            _ = (answer.ReadString(), answer.ReadString());
+            return (answer.ReadString(), version >= 9 && answer.ReadBool(), answer.ReadString());
+        }
     }
 
     [Fact]

@@ -9,18 +9,19 @@ internal static class KafkaRequests
     /// <summary>Creates the handlers.</summary>
     /// <param name="store">The queue of this member.</param>
     /// <param name="responsesBytesMax">The size of the batches in all responses that are not sent yet.</param>
-    /// <param name="report">Gets the reason of a failure for which Kafka's response has no field.</param>
+    /// <param name="report">Gets the reason of a failure that clients do not get, or do not show.</param>
     public static IReadOnlyList<KafkaApi> Create(QueueStore store, long responsesBytesMax, Action<string> report)
     {
-        var (produce, offsets) = (new ProduceRequest(store), new OffsetRequests(store));
+        var (produce, offsets) = (new ProduceRequest(store, report), new OffsetRequests(store));
         var (topics, configs) = (new TopicRequests(store), new ConfigRequests(store));
+        var metadata = new MetadataRequest(store, report);
         return
         [
             // Earlier releases of librdkafka compress nothing unless Produce begins with version 0.
             new(0, 0, 9, 9, produce.AnswerAsync),
             new(1, 4, 12, 12, new FetchRequest(store, new(responsesBytesMax)).AnswerAsync),
             new(2, 1, 7, 6, offsets.ListAsync),
-            new(3, 0, 11, 9, new MetadataRequest(store, report).AnswerAsync),
+            new(3, 0, 11, 9, metadata.AnswerAsync),
             new(19, 0, 7, 5, topics.CreateAsync),
             new(20, 0, 6, 4, topics.DeleteAsync),
             new(21, 0, 2, 2, offsets.DeleteAsync),
@@ -30,6 +31,7 @@ internal static class KafkaRequests
             new(35, 0, 2, 2, offsets.DescribeFoldersAsync),
             new(37, 0, 3, 2, topics.AddPartitionsAsync),
             new(44, 0, 1, 1, configs.ChangeAsync),
+            new(60, 0, 0, 0, metadata.DescribeClusterAsync),
             .. ConsumerApis.Create(store.Consumers),
         ];
     }

@@ -12,8 +12,13 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
     // The client asks again for the others.
     private const int CreatedTopicsMax = 100;
 
+    // The ID of a member before the catalog exists. No member gets it later, because clients keep connections by ID.
+    private const int ProvisionalId = 1_000_000;
+
     // The value of a field with authorized operations that the server does not compute.
     private const int OperationsOmitted = int.MinValue;
+
+    private string ClusterId => store.Options.ClusterId.ToString("x16", CultureInfo.InvariantCulture);
 
     /// <summary>Returns the members, and the leaders of the partitions of some or all topics.</summary>
     public async Task AnswerAsync(KafkaCall call, CancellationToken cancellation)
@@ -50,6 +55,41 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         await store.WaitForLeadersAsync(regions, cancellation).ConfigureAwait(false);
         Write(call, topics, regions.ToDictionary(region => region.Value, store.FindReplicas));
     }
+
+    /// <summary>Answers DescribeCluster, which asks only for the members.</summary>
+    public async Task DescribeClusterAsync(KafkaCall call, CancellationToken cancellation)
+    {
+        _ = call.Request.ReadBool();
+        try
+        {
+            await store.EnsureAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException failure)
+        {
+            report(failure.Message);
+        }
+
+        var (response, connected) = (call.Response, GetMembers().Where(one => store.IsConnected(one.Store)).ToList());
+        response.WriteThrottleTime();
+        response.WriteError(KafkaError.None);
+        response.WriteMessage(null);
+        response.WriteString(ClusterId);
+        response.WriteInt32(ControllerOf(connected));
+        WriteAddresses(response, connected, hasRacks: true);
+        response.WriteInt32(OperationsOmitted);
+    }
+
+    private static void WriteAddresses(KafkaWriter response, List<KafkaMember> members, bool hasRacks) =>
+        response.WriteStructs(members, member =>
+        {
+            response.WriteInt32(member.KafkaId);
+            response.WriteString(member.Host);
+            response.WriteInt32(member.Port);
+            if (hasRacks)
+            {
+                response.WriteString(null);
+            }
+        });
 
     private static void WritePartition(KafkaCall call, int number, RegionLeadership region, Members members)
     {
@@ -170,40 +210,32 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         }
     }
 
+    private IReadOnlyList<KafkaMember> GetMembers() =>
+        // Without a controller, an admin client sends no request, and so never learns why the queue cannot start.
+        store.Catalog.Status is null && store.Options.Address is { } own
+            ? [new KafkaMember(store.StoreId, ProvisionalId, own.Host, own.Port)]
+            : store.Catalog.View.Members;
+
+    // Every member answers the requests that Kafka's controller gets.
+    private int ControllerOf(List<KafkaMember> members) =>
+        members.Find(member => member.Store == store.StoreId)?.KafkaId ?? -1;
+
     private Members WriteMembers(KafkaCall call)
     {
-        var (response, all) = (call.Response, store.Catalog.View.Members);
-        if (store.Catalog.Status is null && store.Options.Address is { } own)
-        {
-            // Without a controller, an admin client sends no request, and so never learns why the queue cannot start.
-            all = [new KafkaMember(store.StoreId, KafkaId: 0, own.Host, own.Port)];
-        }
-
+        var (response, all) = (call.Response, GetMembers());
         var connected = all.Where(member => store.IsConnected(member.Store)).ToList();
-        var members = new Members(IdsOf(all), IdsOf(connected));
-        response.WriteStructs(connected, member =>
-        {
-            response.WriteInt32(member.KafkaId);
-            response.WriteString(member.Host);
-            response.WriteInt32(member.Port);
-            if (call.Version >= 1)
-            {
-                // The rack.
-                response.WriteString(null);
-            }
-        });
+        WriteAddresses(response, connected, hasRacks: call.Version >= 1);
         if (call.Version >= 2)
         {
-            response.WriteString(store.Options.ClusterId.ToString("x16", CultureInfo.InvariantCulture));
+            response.WriteString(ClusterId);
         }
 
         if (call.Version >= 1)
         {
-            // Every member answers the requests that Kafka's controller gets.
-            response.WriteInt32(members.Connected.GetValueOrDefault(store.StoreId, -1));
+            response.WriteInt32(ControllerOf(connected));
         }
 
-        return members;
+        return new Members(IdsOf(all), IdsOf(connected));
 
         static Dictionary<ulong, int> IdsOf(IEnumerable<KafkaMember> some) =>
             some.ToDictionary(member => member.Store, member => member.KafkaId);

@@ -4,11 +4,13 @@ using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Machine.Records;
+using Sampan.Queue.Records;
 
 namespace Sampan.Queue.Kafka.Requests;
 
 /// <summary>Answers Produce and InitProducerId.</summary>
-internal sealed class ProduceRequest(QueueStore store)
+internal sealed class ProduceRequest(QueueStore store, Action<string> report)
 {
     private const string NoTransactions = "Sampan does not support Kafka's transactions";
 
@@ -33,6 +35,15 @@ internal sealed class ProduceRequest(QueueStore store)
                 // The connection's next request waits for Proposed, so a wait here keeps the order.
                 (batch.Error, batch.Message, batch.Bytes) = await DelayAdmission
                     .CheckAsync(store, call.Rights, batch.Bytes, cancellation).ConfigureAwait(false);
+                if (batch is { Error: KafkaError.InvalidRecord, Message: { } reason })
+                {
+                    // librdkafka shows only the error's code.
+                    report(reason);
+                }
+            }
+            else if (batch.Error == KafkaError.None)
+            {
+                SetTimestamp(batch);
             }
         }
 
@@ -135,8 +146,7 @@ internal sealed class ProduceRequest(QueueStore store)
         response.WriteInt64(batch.Offset);
         if (call.Version >= 2)
         {
-            // The messages keep the timestamps of their producer.
-            response.WriteInt64(-1);
+            response.WriteInt64(batch.AppendTime);
         }
 
         if (call.Version >= 5)
@@ -148,6 +158,34 @@ internal sealed class ProduceRequest(QueueStore store)
         {
             response.WriteLength(0);
             response.WriteMessage(batch.Message);
+        }
+    }
+
+    private static long FindMaxTimestamp(ReadOnlyMemory<byte> batch)
+    {
+        try
+        {
+            return BatchReader.Read(batch).Max(message => message.Timestamp);
+        }
+        catch (InvalidDataException)
+        {
+            // The messages cannot be decompressed here, which is no reason to refuse any other batch either.
+            return RecordBatch.BaseTimestamp(batch.Span);
+        }
+    }
+
+    private void SetTimestamp(Batch batch)
+    {
+        var bytes = batch.Bytes.Span;
+        if (batch.Topic?.HasAppendTime == true)
+        {
+            batch.AppendTime = store.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            batch.Bytes = BatchWriter.WithAppendTime(bytes, batch.AppendTime);
+        }
+        else if (RecordBatch.MaxTimestamp(bytes) < RecordBatch.BaseTimestamp(bytes))
+        {
+            // Searches by time rely on this field, which sarama before 1.45.1 leaves to the broker.
+            batch.Bytes = BatchWriter.WithMaxTimestamp(bytes, FindMaxTimestamp(batch.Bytes));
         }
     }
 
@@ -177,6 +215,9 @@ internal sealed class ProduceRequest(QueueStore store)
         public ReadOnlyMemory<byte> Bytes { get; set; } = bytes;
 
         public string? Message { get; set; }
+
+        // -1 if the messages keep the timestamps of their producer.
+        public long AppendTime { get; set; } = -1;
 
         public BatchProblem Check() => RecordBatch.Check(Bytes.Span);
 

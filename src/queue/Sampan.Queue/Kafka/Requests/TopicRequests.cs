@@ -9,9 +9,6 @@ namespace Sampan.Queue.Kafka.Requests;
 /// <summary>Answers CreateTopics, DeleteTopics and CreatePartitions. The server's request timeout applies.</summary>
 internal sealed class TopicRequests(QueueStore store)
 {
-    private static readonly TopicOutcome _assigned = new(
-        KafkaError.InvalidReplicaAssignment, "Sampan places replicas itself, so the request must not assign them");
-
     /// <summary>Returns the ID of a topic in Kafka's protocol; 0 for none.</summary>
     public static UInt128 UuidOf(QueueStore store, Topic? topic) =>
         topic is null ? 0 : new UInt128(store.Options.ClusterId, (ulong)topic.Id);
@@ -28,7 +25,7 @@ internal sealed class TopicRequests(QueueStore store)
         _ => KafkaError.PolicyViolation,
     };
 
-    /// <summary>Creates topics. The number of replicas has no effect: the placement group decides it.</summary>
+    /// <summary>Creates topics. The placement group decides on their replicas, whatever the request says.</summary>
     public async Task CreateAsync(KafkaCall call, CancellationToken cancellation)
     {
         var (request, response) = (call.Request, call.Response);
@@ -36,7 +33,7 @@ internal sealed class TopicRequests(QueueStore store)
             Name: request.ReadString(),
             Partitions: request.ReadInt32(),
             Replicas: request.ReadInt16(),
-            Assigned: request.ReadStructs(() => (request.ReadInt32(), request.ReadValues(request.ReadInt32))).Count,
+            Assigned: request.ReadStructs(() => (request.ReadInt32(), request.ReadValues(request.ReadInt32)).Item2),
             Settings: request.ReadStructs(() => (Name: request.ReadString(), Value: request.ReadNullableString()))));
         var (_, isDryRun) = (request.ReadInt32(), call.Version >= 1 && request.ReadBool());
         if (call.Version >= 2)
@@ -48,9 +45,11 @@ internal sealed class TopicRequests(QueueStore store)
         response.WriteLength(topics.Count);
         foreach (var (name, partitions, replicas, assigned, settings) in topics)
         {
-            var count = partitions == -1 ? Math.Max(1, store.Options.DefaultPartitions) : partitions;
+            var count = partitions != -1 ? partitions
+                : assigned.Count > 0 ? assigned.Count
+                : Math.Max(1, store.Options.DefaultPartitions);
             TopicSetting[] given = [.. settings.Select(one => new TopicSetting(one.Name, one.Value ?? string.Empty))];
-            var outcome = assigned > 0 ? _assigned
+            var outcome = CheckAssigned(assigned) is { } refusal ? refusal
                 : replicas is 0 or < -1 ? new(KafkaError.InvalidReplicationFactor, "a topic has at least one replica")
                 : await changes.MakeAsync(
                     name, () => store.CreateTopicAsync(name, count, given, isDryRun, cancellation), cancellation)
@@ -112,14 +111,14 @@ internal sealed class TopicRequests(QueueStore store)
         var topics = request.ReadStructs(() => (
             request.ReadString(),
             request.ReadInt32(),
-            request.ReadStructs(() => request.ReadValues(request.ReadInt32)).Count));
+            request.ReadStructs(() => request.ReadValues(request.ReadInt32))));
         var (_, isDryRun) = (request.ReadInt32(), request.ReadBool());
         var changes = new TopicChanges(store, call.Rights);
         response.WriteThrottleTime();
         response.WriteLength(topics.Count);
         foreach (var (name, count, assigned) in topics)
         {
-            var outcome = assigned > 0 ? _assigned : await changes.MakeAsync(
+            var outcome = CheckAssigned(assigned) ?? await changes.MakeAsync(
                 name, () => store.AddPartitionsAsync(name, count, isDryRun, cancellation), cancellation)
                 .ConfigureAwait(false);
             response.WriteString(name);
@@ -127,6 +126,17 @@ internal sealed class TopicRequests(QueueStore store)
             response.WriteMessage(outcome.Message);
             response.WriteTags();
         }
+    }
+
+    // Scripts for Kafka assign replicas. That has no effect here, but a broker that does not exist is still a mistake.
+    private TopicOutcome? CheckAssigned(List<List<int>> partitions)
+    {
+        var known = store.Catalog.View.Members.Select(member => member.KafkaId).ToArray();
+        return partitions.SelectMany(replicas => replicas).Except(known).ToArray() is [var unknown, ..]
+            ? new TopicOutcome(
+                KafkaError.InvalidReplicaAssignment,
+                $"a replica is assigned to broker {unknown}, and the brokers are {string.Join(", ", known)}")
+            : null;
     }
 
     private async Task<CatalogView?> TryReadViewAsync(CancellationToken cancellation)
