@@ -18,6 +18,7 @@ public sealed class CompatibilityTests
     [InlineData("data-leases")]
     [InlineData("data-699b7fd")]
     [InlineData("data-regions")]
+    [InlineData("data-queue")]
     public async Task Stored_data_opens_with_all_keys_revisions_and_leases(string folder)
     {
         var (exitCode, output) = await PrivateNetwork.RunAsync("Sampan.Compatibility.Tests", folder);

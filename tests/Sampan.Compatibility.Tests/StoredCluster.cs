@@ -23,6 +23,7 @@ internal static class StoredCluster
     private const int Count = 3;
     private const int ClientPort = 43_100;
     private const int PeerPort = 43_110;
+    private const int KafkaPort = 43_120;
 
     // Each attempt waits in the server for a leader, so this is enough for any machine.
     private const int AttemptsMax = 20;
@@ -49,6 +50,7 @@ internal static class StoredCluster
             await Task.WhenAll(members.Select(ServingAsync));
             var difference = await CompareAsync(source) ?? await StoredRegions.CompareAsync(
                 source, Enumerable.Range(1, Count).Select(number => Url(ClientPort + number)));
+            difference ??= await StoredQueue.CompareAsync(source, KafkaAddressOf(1));
             Console.WriteLine(difference ?? Success);
             return difference is null ? 0 : 1;
         }
@@ -75,7 +77,7 @@ internal static class StoredCluster
                 "--listen-client-urls", Url(ClientPort + number), "--advertise-client-urls", Url(ClientPort + number),
                 "--listen-peer-urls", Url(PeerPort + number), "--initial-advertise-peer-urls", Url(PeerPort + number),
                 "--initial-cluster", string.Join(',', initial), "--initial-cluster-state", "new",
-                "--initial-cluster-token", "fixture",
+                "--initial-cluster-token", "fixture", "--listen-kafka-address", KafkaAddressOf(number),
             ])
         {
             RedirectStandardError = true,
@@ -202,6 +204,8 @@ internal static class StoredCluster
         }));
         return response;
     }
+
+    private static string KafkaAddressOf(int number) => new Uri(Url(KafkaPort + number)).Authority;
 
     private static string Url(int port) => $"http://127.0.0.1:{port.ToString(CultureInfo.InvariantCulture)}";
 }

@@ -24,7 +24,7 @@ internal static class ProjectRules
         "Microsoft.Diagnostics.NETCore.Client", "Microsoft.Diagnostics.Tracing.TraceEvent", "Selenium.WebDriver",
         "Npgsql", "OpenTelemetry.Extensions.Hosting", "Consul", "Microsoft.EntityFrameworkCore.Sqlite",
         "Npgsql.EntityFrameworkCore.PostgreSQL", "Microsoft.AspNetCore.Mvc.Testing", "Aspire.Hosting.Testing",
-        "RabbitMQ.Client",
+        "RabbitMQ.Client", "Streamiz.Kafka.Net",
         "Microsoft.Orleans.Server", "Yarp.ReverseProxy", "Confluent.Kafka", "WolverineFx.Kafka",
     ];
 

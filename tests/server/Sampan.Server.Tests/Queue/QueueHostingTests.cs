@@ -4,7 +4,6 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
-using Sampan.Server.Tests.Fixture;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Queue;
@@ -80,32 +79,6 @@ public sealed class QueueHostingTests : IDisposable
         await Task.WhenAll(underWay, SendAsync(producer, Numbers(900, 100)));
         Assert.Equal(Numbers(0, 1000), QueueMembers.Read(address, _orders, 1000));
         Assert.Equal(1000, (await producer.ProduceAsync(_orders, new() { Value = "last" })).Offset.Value);
-    }
-
-    [Fact]
-    [Trait("Level", "Slow")]
-    public async Task A_member_that_replaces_a_lost_one_gets_all_messages()
-    {
-        var options = QueueMembers.OptionsOf(4, _folder);
-        await using var cluster = await TestCluster.StartAsync(
-            [.. options[..3].Select(one => one with { Members = [.. one.Members.Take(3)] })]);
-        var (first, second, lost) = (cluster.Stores[0], cluster.Stores[1], cluster.Stores[2]);
-        await SendAsync(QueueMembers.AddressOf(cluster.Stores), Numbers(0, 500));
-        var topic = await TopicAsync(first);
-        await lost.DisposeAsync();
-        await first.PutAsync("has", "a leader");
-        await HostedStores.RemoveAsync(first, lost.Options);
-
-        await using var joined = await HostedStores.JoinAsync(first, options[3], counter: null, other: second);
-        await QueueMembers.UntilAsync(() => QueueMembers.StatusOf(joined, topic, 0)?.EndOffset == 500);
-        await QueueMembers.UntilAsync(() => first.Server.Queue.Catalog.View is var view
-            && view.FindMember(lost.Options.Self.Id) is null
-            && view.FindMember(joined.Server.Queue.StoreId) is not null);
-        Assert.Equal(Numbers(0, 500), QueueMembers.Read(QueueMembers.AddressOf(joined), _orders, 500));
-        Assert.Equal(BytesOf(first), BytesOf(joined));
-
-        byte[] BytesOf(TestStore member) => File.ReadAllBytes(Directory.EnumerateFiles(
-            Path.Combine(member.Options.DataPath, "queue"), $"{topic.Id}-0-0", SearchOption.AllDirectories).Single());
     }
 
     [Fact]

@@ -10,7 +10,7 @@ using Wolverine.Kafka;
 using Wolverine.Runtime;
 using Wolverine.Runtime.Handlers;
 
-namespace Sampan.Wolverine.Tests;
+namespace Sampan.KafkaFrameworks.Tests;
 
 /// <summary>Purpose: an application with Wolverine's Kafka transport works without any change.</summary>
 public sealed class WolverineTests

@@ -1,0 +1,75 @@
+using System.IO.Pipelines;
+using Sampan.Model;
+using Sampan.Queue.Kafka;
+using Sampan.Queue.Kafka.Connections;
+using Sampan.TestClusters;
+using Sampan.Testing;
+
+namespace Sampan.Server.Tests.Queue;
+
+/// <summary>Purpose: no request waits forever, neither for its client nor for the other members.</summary>
+public sealed class KafkaTimeLimitTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-waits-").FullName;
+
+    [Theory]
+    [InlineData(new byte[0], 600)]
+    [InlineData(new byte[] { 0, 0, 0x27, 0x10, 0 }, 30)]
+    public async Task A_silent_client_is_disconnected_and_its_memory_returns(byte[] sent, int seconds)
+    {
+        var (time, pipe) = (new ManualTime(), new Pipe());
+        var service = new KafkaService([], time, requestsBytesMax: 10_000);
+        await pipe.Writer.WriteAsync(sent);
+        var served = service.ServeAsync(pipe.Reader.AsStream(), new KafkaFrames.Root(), "host", CancellationToken.None);
+
+        time.Advance(TimeSpan.FromSeconds(seconds - 1));
+        Assert.False(served.IsCompleted);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Null(await served);
+        Assert.True(service.Requests.TakeAsync(10_000, CancellationToken.None).AsTask().IsCompleted);
+    }
+
+    // The other members could have elected a leader, and accepted further messages and offsets.
+    [Fact]
+    public async Task A_leader_that_is_cut_off_answers_with_errors_that_clients_retry()
+    {
+        await using var cluster = await TestCluster.StartAsync(QueueMembers.OptionsOf(3, _folder));
+        using (var producer = QueueMembers.Producer(QueueMembers.AddressOf(cluster.Stores)))
+        {
+            await producer.ProduceAsync("orders", new() { Value = "first" });
+        }
+
+        TestStore? leader = null;
+        await QueueMembers.UntilAsync(() => (leader = cluster.Stores.FirstOrDefault(Leads)) is not null);
+        Assert.NotNull(leader);
+        await leader.Server.Queue.EnsureAsync(CancellationToken.None);
+        await Task.WhenAll(cluster.Stores.Except([leader]).Select(other => other.DisposeAsync().AsTask()));
+
+        var errors = await Task.WhenAll(
+            AskAsync(leader, "1 4 i-1 i0 i0 i999 b0 #1 'orders #1 i0 l5 i999", errorPosition: 28),
+            AskAsync(leader, "2 1 i-1 #1 'orders #1 i0 l-1", errorPosition: 24),
+            AskAsync(leader, "9 2 'packing #1 'orders #1 i0", errorPosition: ^2),
+            AskAsync(leader, "0 3 null h-1 i0 #1 'orders #1 i0 *", errorPosition: 24));
+
+        var (fetch, listOffsets, offsetFetch, produce) = (errors[0], errors[1], errors[2], errors[3]);
+        Assert.Equal(KafkaError.NotLeaderOrFollower, fetch);
+        Assert.Equal(KafkaError.NotLeaderOrFollower, listOffsets);
+        Assert.Equal(KafkaError.RequestTimedOut, offsetFetch);
+        Assert.True(produce is KafkaError.RequestTimedOut or KafkaError.NotLeaderOrFollower, $"{produce}");
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private static bool Leads(TestStore member) => member.Server.Queue.Catalog.View.FindTopic("orders") is { } topic
+        && member.Server.Queue.Leads(new GroupId(topic.Regions[0]));
+
+    private static async Task<KafkaError> AskAsync(TestStore member, string request, Index errorPosition)
+    {
+        using var socket = new KafkaSocket(member);
+        await socket.SendAsync(KafkaFrames.Request(request));
+        var response = await socket.ReceiveAsync();
+        Assert.NotNull(response);
+        return (KafkaError)new KafkaReader(response.AsMemory(errorPosition), isFlexible: false).ReadInt16();
+    }
+}
