@@ -34,6 +34,7 @@ internal sealed class QueueClients : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly ManualResetEventSlim _hasTopic = new();
     private readonly ConcurrentQueue<string> _logs = new();
+    private readonly ConcurrentQueue<string> _newEpochs = new();
     private Task[] _sends = [];
     private volatile bool _isSending;
 
@@ -136,6 +137,9 @@ internal sealed class QueueClients : IAsyncDisposable
         });
         Assert.True(History.HasReadAll(name));
         History.CheckOrder();
+
+        // A new epoch stores a message twice only if a batch is in doubt at that moment, which is much rarer.
+        Assert.True(_newEpochs.IsEmpty, string.Join('\n', _newEpochs));
         await UntilAsync("all groups have read all", () => _groups.All(group => History.HasReadAll($"{group}")));
     }
 
@@ -192,8 +196,10 @@ internal sealed class QueueClients : IAsyncDisposable
 
             // The producer retries batches that a paused member still has in its sockets.
             SocketTimeoutMs = 2000,
+            Debug = "eos",
         }))
-        .SetLogHandler((_, log) => _logs.Enqueue(log.Message))
+        .SetLogHandler((_, log) =>
+            (log.Message.Contains("epoch bump", StringComparison.Ordinal) ? _newEpochs : _logs).Enqueue(log.Message))
         .Build();
 
     private ConsumerBuilder<Null, byte[]> CreateConsumer(ConsumerConfig config)

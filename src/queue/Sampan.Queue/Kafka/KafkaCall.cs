@@ -29,6 +29,9 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
     /// <summary>Where the connection's last fetch of each partition ended.</summary>
     public Dictionary<PartitionId, ReadCursor> Cursors { get; init; } = [];
 
+    /// <summary>The gaps in the sequence numbers of the connection's producer; only for a handler's call.</summary>
+    public SequenceGaps? Gaps { get; init; }
+
     /// <summary>Completed by Produce when it has proposed its batches. The next Produce can then begin.</summary>
     public TaskCompletionSource? Proposed { get; init; }
 

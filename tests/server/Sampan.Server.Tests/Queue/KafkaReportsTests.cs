@@ -72,14 +72,37 @@ public sealed class KafkaReportsTests : IAsyncLifetime
         foreach (var (topic, producer) in new[] { ("other", earlier), (Orders, later) })
         {
             var (error, _) = await socket.ProduceAsync(topic, KafkaFrames.BatchOf(producer, sequence: 1));
-            Assert.Equal(KafkaError.OutOfOrderSequenceNumber, error);
+            Assert.Equal(KafkaError.NotEnoughReplicas, error);
         }
 
         var batch = KafkaFrames.BatchOf(earlier, sequence: 7);
         Assert.Equal((KafkaError.None, 0), await socket.ProduceAsync(Orders, batch));
         Assert.Equal((KafkaError.None, 0), await socket.ProduceAsync(Orders, batch));
         var (afterGap, _) = await socket.ProduceAsync(Orders, KafkaFrames.BatchOf(earlier, sequence: 9));
-        Assert.Equal(KafkaError.OutOfOrderSequenceNumber, afterGap);
+        Assert.Equal(KafkaError.NotEnoughReplicas, afterGap);
+    }
+
+    // After Kafka's error, librdkafka sends all open batches in a new epoch, even one that may be stored already.
+    [Fact]
+    public async Task Only_a_gap_that_persists_gets_Kafkas_error()
+    {
+        using var socket = new KafkaSocket(_member);
+        await socket.CreateTopicAsync(Orders);
+        var producer = await socket.InitProducerAsync();
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            Assert.Equal((KafkaError.None, 0), await SendAsync(0));
+            for (var i = 0; i < SequenceGaps.RetriedMax; i++)
+            {
+                Assert.Equal((KafkaError.NotEnoughReplicas, -1), await SendAsync(2));
+            }
+        }
+
+        Assert.Equal((KafkaError.OutOfOrderSequenceNumber, -1), await SendAsync(2));
+        Assert.Equal((KafkaError.None, 1), await SendAsync(1));
+
+        Task<(KafkaError, long)> SendAsync(int sequence) =>
+            socket.ProduceAsync(Orders, KafkaFrames.BatchOf(producer, sequence));
     }
 
     // A subscription of librdkafka always sends false, whatever allow.auto.create.topics says: librdkafka 3395.

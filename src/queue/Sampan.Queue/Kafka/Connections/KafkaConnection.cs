@@ -53,6 +53,7 @@ internal sealed class KafkaConnection : IDisposable
     private readonly CancellationTokenSource _writeLimit;
     private readonly ByteBudget _waiting = new(WaitingBytesMax);
     private readonly Dictionary<PartitionId, ReadCursor> _cursors = [];
+    private readonly SequenceGaps _gaps = new();
 
     // Has the reason when the server has refused the connection. No request begins after that.
     private readonly TaskCompletionSource<string> _refusal = new();
@@ -152,6 +153,7 @@ internal sealed class KafkaConnection : IDisposable
             ClientId = clientId,
             ClientHost = _host,
             Cursors = _cursors,
+            Gaps = _gaps,
             Proposed = proposed,
         };
         call.Request.SkipTags();

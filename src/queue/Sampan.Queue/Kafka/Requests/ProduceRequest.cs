@@ -142,7 +142,7 @@ internal sealed class ProduceRequest(QueueStore store, Action<string> report)
     private static void Write(KafkaCall call, Batch batch)
     {
         var response = call.Response;
-        response.WriteError(batch.Error);
+        response.WriteError(call.Gaps?.Count(batch.Id, batch.Error) ?? batch.Error);
         response.WriteInt64(batch.Offset);
         if (call.Version >= 2)
         {
