@@ -174,6 +174,19 @@ public sealed class StepTests
         Assert.Equal("TransferLeadership 2", Next(region, Goal.OfLeader(2)));
     }
 
+    [Theory]
+    [InlineData(true, "Wait")]
+    [InlineData(false, "Reached")]
+    public void Members_are_reached_when_they_are_committed(bool isUncommitted, string step)
+    {
+        var region = new PresentRegion
+        {
+            Region = 1, Store = 1, Members = Three, Range = null, Bytes = 0, HasUncommittedMembers = isUncommitted,
+        };
+
+        Assert.StartsWith(step, Next(region, Goal.OfMembers([1, 2, 3], [])), StringComparison.Ordinal);
+    }
+
     private static Configuration Three => Configuration.Of(Members("1 2 3"), []);
 
     private static Member[] Members(string stores) =>

@@ -32,7 +32,9 @@ public static class GoalSteps
     private static RegionStep OfMembers(
         PlacementState state, PresentRegion region, ulong[] voters, ulong[] learners)
     {
-        if (region.Members.IsJoint)
+        // Such members of a queue region are not reported. If the goal ended now, the placement leader would take the
+        // report from the middle of the change for its result, and undo the change.
+        if (region.Members.IsJoint || region.HasUncommittedMembers)
         {
             return Wait("the members are changing");
         }

@@ -31,6 +31,9 @@ public sealed class PresentRegion
     /// <summary>Whether it has an open move.</summary>
     public bool HasOpenMove { get; init; }
 
+    /// <summary>Whether the last change of <see cref="Members"/> is not committed yet.</summary>
+    internal bool HasUncommittedMembers { get; init; }
+
     /// <summary>The name of the region for messages.</summary>
     internal string Name => RegionNumber.NameOf(Region);
 }

@@ -17,7 +17,9 @@ namespace Sampan.Regions.Agents;
 /// The job of each store that reports its regions to the placement group, and does what the goals of those that it
 /// leads need. It compares goals with the present state each time, so it continues what another store began.
 /// </summary>
+#pragma warning disable CA1001 // A semaphore without a wait handle needs no disposal.
 internal sealed class RegionAgent
+#pragma warning restore CA1001
 {
     private static readonly TimeSpan _creationInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(200);
@@ -32,6 +34,9 @@ internal sealed class RegionAgent
     private readonly CommandClient<PlacementState> _placement;
     private readonly GoalSignal _goals;
     private readonly PlacementCopier _copier;
+
+    // Guards a report until it is applied, so that an older report of a region cannot replace a newer one.
+    private readonly SemaphoreSlim _reporting = new(1);
 
     // The work on regions, by number.
     private readonly Dictionary<ulong, Task> _running = [];
@@ -148,10 +153,21 @@ internal sealed class RegionAgent
     private async Task ReportAsync(
         PlacementState state, IReadOnlyCollection<ulong> led, bool isRegular, CancellationToken stopping)
     {
-        if (_reporter.Next(state, led, isRegular) is { } report)
+        await _reporting.WaitAsync(stopping).ConfigureAwait(false);
+        try
         {
-            await _placement.ProposeAsync(report, term: null, stopping).ConfigureAwait(false);
+            if (_reporter.Next(state, [.. led.Where(Leads)], isRegular) is { } report)
+            {
+                await _placement.ProposeAsync(report, term: null, stopping).ConfigureAwait(false);
+            }
         }
+        finally
+        {
+            _reporting.Release();
+        }
+
+        bool Leads(ulong region) =>
+            _host.Groups?.TryGet(RegionNumber.ToGroup(region), out var group) == true && group.Status.IsLeader;
     }
 
     // A new region begins with this store as its only voter, which leads after one sync. Returns whether one is about

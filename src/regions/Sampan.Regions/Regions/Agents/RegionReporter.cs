@@ -77,11 +77,13 @@ internal sealed class RegionReporter
 
         if (RegionNumber.IsQueue(region))
         {
+            var status = found.Status;
             return new PresentRegion
             {
                 Region = region,
                 Store = Store.Value,
-                Members = found.Status.Configuration,
+                Members = status.Configuration,
+                HasUncommittedMembers = !status.IsConfigurationCommitted,
                 Range = null,
                 Bytes = _regions.Queue.SizeOf(group),
             };
