@@ -139,6 +139,19 @@ public sealed class AttachedFilesTests
         Assert.Contains(_away.Remarks, remark => remark.Contains("a is missing", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void A_store_closes_its_snapshot_if_the_disk_fails_while_it_opens_the_attached_files()
+    {
+        Start();
+        _sent.OnCall = _ => throw new IOException("input/output error");
+        _away.Start();
+        Assert.Throws<IOException>(() => _cluster.Run(TimeSpan.FromSeconds(10)));
+
+        Array.ForEach([_cluster[1], _cluster[2], _cluster[3]], host => host.Stop());
+
+        Assert.True(Assert.IsType<MemorySnapshot>(_sent.LastSent).IsDisposed);
+    }
+
     private static SnapshotFrame With(SnapshotFrame frame, int file, long offsetBytes, byte[] bytes) => new()
     {
         Kind = frame.Kind,

@@ -217,6 +217,9 @@ internal sealed class SnapshotSender
 
     private void Offer(OutgoingTransfer transfer)
     {
+        // If the disk fails between the two opens, the store stops and closes the files of running transfers (I-61).
+        transfer.Number = ++_lastNumber;
+        _running.Add(transfer.Number, transfer);
         try
         {
             transfer.Source = _storage.Open(transfer.Host.Group, transfer.Message.Snapshot?.Last ?? default);
@@ -235,9 +238,7 @@ internal sealed class SnapshotSender
             return;
         }
 
-        transfer.Number = ++_lastNumber;
         transfer.Due = _clock.Now.After(_timeLimit);
-        _running.Add(transfer.Number, transfer);
         _frames.Offer(transfer, transfer.Source.Manifest);
     }
 

@@ -24,9 +24,13 @@ internal sealed class MemoryAttachedFiles(IReadOnlyDictionary<string, int> lengt
     /// <summary>Whether a sink is still checking its files.</summary>
     public Func<bool> IsChecking { get; set; } = () => false;
 
+    /// <summary>The snapshot whose files were opened last.</summary>
+    public ISnapshotSource? LastSent { get; private set; }
+
     /// <inheritdoc/>
     public IAttachedSource OpenAttached(GroupId group, ISnapshotSource snapshot)
     {
+        LastSent = snapshot;
         OnCall?.Invoke("open");
         Open++;
         return new Use(this, lengths);

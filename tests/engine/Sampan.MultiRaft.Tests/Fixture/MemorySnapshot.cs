@@ -26,6 +26,9 @@ internal sealed class MemorySnapshot : ISnapshotSource
     /// <inheritdoc/>
     public IReadOnlyList<SnapshotFile> Files { get; }
 
+    /// <summary>Whether its reader has released it.</summary>
+    public bool IsDisposed { get; private set; }
+
     /// <inheritdoc/>
     public int Read(string file, long offsetBytes, Span<byte> into)
     {
@@ -49,8 +52,5 @@ internal sealed class MemorySnapshot : ISnapshotSource
         new(Meta, Files, _contents) { Manifest = Manifest, _fault = fault };
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        // There is nothing to release.
-    }
+    public void Dispose() => IsDisposed = true;
 }
