@@ -66,7 +66,7 @@ public sealed class GrainsTests(SamplePackages packages)
         Assert.NotNull(await Record.ExceptionAsync(() => silo.SendAsync(HttpMethod.Post, "/0/coffee")));
         Assert.Equal("""["tea"]""", await silo.GetAsync("/0"));
 
-        dev.Signal("INT");
+        dev.Signal("TERM");
         Assert.Equal(0, await dev.EndAsync());
     }
 

@@ -16,12 +16,13 @@ internal sealed class InstanceProcess : IDisposable
     private readonly ChildProcess _process;
 
     /// <summary>Starts an instance that connects to all members of a cluster.</summary>
-    public InstanceProcess(IEnumerable<Uri> cluster, string lastGoodFile)
+    public InstanceProcess(IEnumerable<Uri> cluster, string lastGoodFile, TimeSpan sessionTtl)
     {
         _process = new ChildProcess(
             Path.Combine(AppContext.BaseDirectory, "Sampan.ServiceFaults.Tests"),
             string.Join(',', cluster),
-            lastGoodFile);
+            lastGoodFile,
+            $"{sessionTtl}");
         _ = ReadAsync();
     }
 

@@ -13,20 +13,17 @@ namespace Sampan.ServiceFaults.Tests;
 
 /// <summary>
 /// An instance of the service <c>orders</c> that uses all packages for services. It prints what happens to it, and
-/// requests a permit of its quota for each line of input. The arguments are the addresses of the cluster and the file
-/// of its last configuration.
+/// requests a permit of its quota for each line of input. The arguments are the addresses of the cluster, the file
+/// of its last configuration, and the TTL of its session.
 /// </summary>
 internal static class InstanceProgram
 {
-    /// <summary>How long the cluster keeps the keys of a process that does not answer.</summary>
-    private const string SessionTtl = "00:00:05";
-
     public static async Task Main(string[] arguments)
     {
         var builder = WebApplication.CreateSlimBuilder(
         [
             .. arguments[0].Split(',').Select((address, i) => $"--SampanServices:Endpoints:{i}={address}"),
-            $"--SampanServices:SessionTtl={SessionTtl}",
+            $"--SampanServices:SessionTtl={arguments[2]}",
             $"--SampanServices:LastGoodFile={arguments[1]}",
             "--SampanServices:StartTimeout=00:00:02",
             "--Quotas:orders:PerSecond=1000",

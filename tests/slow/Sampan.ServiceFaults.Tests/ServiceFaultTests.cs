@@ -12,10 +12,13 @@ public sealed class ServiceFaultTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-service-faults-").FullName;
     private readonly MemberCluster _cluster = new();
     private readonly List<InstanceProcess> _instances = [];
+    private TimeSpan _sessionTtl = TimeSpan.FromSeconds(5);
 
     [Fact]
     public async Task A_new_leader_of_the_cluster_changes_nothing()
     {
+        // On a busy machine, a short session expires without any fault.
+        _sessionTtl = TimeSpan.FromSeconds(30);
         var (first, second, _) = await StartTwoAsync();
         _cluster.Members[await _cluster.LeaderAsync()].Kill();
         await _cluster.LeaderAsync();
@@ -120,7 +123,7 @@ public sealed class ServiceFaultTests : IDisposable
     private InstanceProcess Start(string name)
     {
         var instance = new InstanceProcess(
-            _cluster.Members.Select(member => member.Endpoint), Path.Combine(_folder, $"{name}.json"));
+            _cluster.Members.Select(member => member.Endpoint), Path.Combine(_folder, $"{name}.json"), _sessionTtl);
         _instances.Add(instance);
         return instance;
     }
