@@ -15,8 +15,8 @@ internal static class QueueCommand
         var only = Figures.Only(["speed", "failover", "large", "rest", "delays", "start"]);
         var warmUp = new Option<int>("--warm-up-mib")
         {
-            Description = "MiB of messages that Sampan gets before it is measured, so that its log is compacted.",
-            DefaultValueFactory = _ => 1024,
+            Description = "MiB of messages that Sampan gets before its rate is measured, so that its log is compacted.",
+            DefaultValueFactory = _ => 1536,
         };
         var large = new Option<int>("--large-mb")
         {

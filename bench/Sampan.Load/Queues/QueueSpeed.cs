@@ -10,7 +10,9 @@ internal sealed class QueueSpeed(RegionRun run, long warmUpBytes)
     private const string Own = "Sampan", Peer = "RabbitMQ";
 
     private static readonly TimeSpan _startLimit = TimeSpan.FromMinutes(5);
-    private static readonly Workload[] _compared = [Workload.Stream, Workload.Waiting, Workload.Paced];
+
+    // Latencies come first. After the stream, they would depend on how many gigabytes each system has just written.
+    private static readonly Workload[] _compared = [Workload.Waiting, Workload.Paced, Workload.Stream];
 
     private readonly List<(string System, Workload Workload, TrafficResult Result)> _results = [];
 
@@ -57,7 +59,7 @@ internal sealed class QueueSpeed(RegionRun run, long warmUpBytes)
                         .ConfigureAwait(false);
                     missingBytes -= warmUp.Messages * Traffic.MessageBytes;
                 }
-                while (missingBytes > 0);
+                while (missingBytes > 0 && workload.IsBatched);
 
                 var result = await traffic.MeasureAsync(topic, run.Duration, run.Cancellation).ConfigureAwait(false);
                 _results.Add((system, workload, result));
