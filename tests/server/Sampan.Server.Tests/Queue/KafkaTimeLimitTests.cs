@@ -43,7 +43,12 @@ public sealed class KafkaTimeLimitTests : IDisposable
         TestStore? leader = null;
         await QueueMembers.UntilAsync(() => (leader = cluster.Stores.FirstOrDefault(Leads)) is not null);
         Assert.NotNull(leader);
-        await leader.Server.Queue.EnsureAsync(CancellationToken.None);
+        using (var socket = new KafkaSocket(leader))
+        {
+            // A member needs a majority for its first request, because it reads the users and the catalog.
+            await socket.CallAsync("3 1 #0");
+        }
+
         await Task.WhenAll(cluster.Stores.Except([leader]).Select(other => other.DisposeAsync().AsTask()));
 
         var errors = await Task.WhenAll(
