@@ -12,7 +12,8 @@ public interface IWorkerRunner
 
     /// <summary>
     /// The same for a worker that may never have work: its thread begins when a running worker first wakes it up.
-    /// Without support for this, it begins with the others.
+    /// Without support for this, it begins with the others. Such workers may also share a thread while their load is
+    /// light, so none may wait for another.
     /// </summary>
     IWorkerHandle AddLate(IWorker worker, string thread) => Add(worker, thread);
 

@@ -6,6 +6,11 @@ namespace Sampan.Io;
 /// Runs the workers of one thread name, in the order in which they were added. Only one thread at a time does this, the
 /// driver. If a round of one worker takes too long, a new driver takes over all other workers, and the old one ends
 /// after this round. This is the only class that creates threads for workers.
+/// <para>
+/// Workers that may never have work share one instance, whatever their thread names are. Each name has its own
+/// driver, but only the first <see cref="ThreadDemand.Threads"/> of them are in use, and run the workers of the other
+/// names too. So a light load needs the wake-ups of one thread, and workers that wait for the disk get more threads.
+/// </para>
 /// <para>Why no wake-up is lost:</para>
 /// <list type="number">
 /// <item>A waking thread first adds its message, then sets the worker's wake-up flag, then unparks the driver.</item>
@@ -15,16 +20,20 @@ namespace Sampan.Io;
 /// an unpark follows. So the park ends immediately (<see cref="ThreadPark"/>), and the next pass finds the flag.</item>
 /// <item>A waking thread that finds the flag already set does not unpark. The thread that set the flag does this or has
 /// done it, and the driver has not cleared the flag since then.</item>
+/// <item>A waking thread may unpark a driver that has just lost the worker. It has set the flag before the change, and
+/// all drivers are unparked after the change.</item>
 /// </list>
 /// <para>Why a worker never runs twice at the same time:</para>
 /// <list type="number">
-/// <item>Under the lock, a driver starts a round only if it is still the driver and the worker is not running.</item>
+/// <item>Under the lock, a driver starts a round only if it is the driver of the worker's home, and the worker is not
+/// running.</item>
 /// <item>The watchdog replaces a driver under the same lock. The old driver can start no further round, and its current
 /// worker stays marked as running.</item>
 /// <item>When this round ends, the old driver marks the worker as idle under the lock, unparks, and ends. So the lock
 /// orders this round before the worker's next one.</item>
 /// <item>A worker that is woken while the old driver runs it keeps its flag. The unpark of step 3 makes the new driver
 /// check it again.</item>
+/// <item>The same holds for a worker that has moved to another home during its round.</item>
 /// </list>
 /// </summary>
 internal sealed class WorkerThread
@@ -34,32 +43,26 @@ internal sealed class WorkerThread
     /// </summary>
     public const int ChecksUntilSlow = 2;
 
-    private readonly string _name;
     private readonly TimeProvider _time;
     private readonly IWorkerAlarm _alarm;
     private readonly WorkerThreadRunner _runner;
     private readonly int _checksUntilStalled;
-    private readonly ThreadPark _park = new();
+    private readonly List<NamedThread> _named = [];
     private readonly List<Slot> _slots = [];
 
-    // Guards the driver's number, the threads, whether to quit, and for each slot whether it runs, when it is due and
-    // what the watchdog saw. While it is held, only the runner's count of threads is called, which has its own
-    // innermost lock.
+    // Guards the drivers, the threads, whether to quit, the demand, and for each slot its home, whether it runs, when
+    // it is due and what the watchdog saw. While it is held, only the runner's count of threads is called, which has
+    // its own innermost lock.
     private readonly Lock _guard = new();
     private readonly List<Thread> _threads = [];
-    private int _driver;
+    private readonly ThreadDemand _demand = new();
+    private int _drivers;
     private bool _hasStarted;
     private bool _isQuitting;
 
     /// <summary>Creates a thread without workers, which is not started yet.</summary>
-    public WorkerThread(
-        string name,
-        TimeProvider time,
-        WorkerThreadOptions options,
-        IWorkerAlarm alarm,
-        WorkerThreadRunner runner)
+    public WorkerThread(TimeProvider time, WorkerThreadOptions options, IWorkerAlarm alarm, WorkerThreadRunner runner)
     {
-        _name = name;
         _time = time;
         _alarm = alarm;
         _runner = runner;
@@ -69,10 +72,18 @@ internal sealed class WorkerThread
     /// <summary>Whether the first driver starts only when a worker was woken.</summary>
     public bool IsLate { get; init; }
 
+    /// <summary>Whether it has a worker with this thread name.</summary>
+    public bool Has(string name) => PlaceOf(name) >= 0;
+
     /// <summary>Adds a worker, before the start.</summary>
-    public IWorkerHandle Add(IWorker worker)
+    public IWorkerHandle Add(IWorker worker, string name)
     {
-        var slot = new Slot(worker, this);
+        if (!Has(name))
+        {
+            _named.Add(new NamedThread(name));
+        }
+
+        var slot = new Slot(worker, this, PlaceOf(name)) { Home = _named[0] };
         _slots.Add(slot);
         return slot;
     }
@@ -85,7 +96,7 @@ internal sealed class WorkerThread
             _hasStarted = true;
             if (!IsLate || _slots.Exists(slot => slot.IsWoken))
             {
-                StartDriver();
+                StartDriver(_named[0]);
             }
         }
     }
@@ -98,7 +109,7 @@ internal sealed class WorkerThread
             _isQuitting = true;
         }
 
-        _park.Unpark();
+        _named.ForEach(static named => named.Park.Unpark());
     }
 
     /// <summary>Waits until no worker runs. Must be called after <see cref="Quit"/> and not by a worker.</summary>
@@ -124,7 +135,7 @@ internal sealed class WorkerThread
     /// </summary>
     public bool Check()
     {
-        var isRunning = false;
+        var (isRunning, isAnySlow) = (false, false);
         foreach (var slot in _slots)
         {
             var isSlow = false;
@@ -138,15 +149,16 @@ internal sealed class WorkerThread
                 {
                     isSlow = slot.Checks == ChecksUntilSlow;
                     isStalled = slot.Checks == _checksUntilStalled;
-                    if (isSlow && slot.Driver == _driver && _slots.Count > 1)
+                    if (isSlow && slot.Driver == slot.Runner?.Driver && _slots.Count > 1)
                     {
-                        StartDriver();
+                        StartDriver(slot.Runner);
                     }
                 }
             }
 
             if (isSlow)
             {
+                isAnySlow = true;
                 _alarm.WorkerSlow(slot.Worker.Name);
             }
 
@@ -156,77 +168,106 @@ internal sealed class WorkerThread
             }
         }
 
+        Spread(isAnySlow);
         return isRunning;
     }
 
+    private int PlaceOf(string name) =>
+        _named.FindIndex(named => string.Equals(named.Name, name, StringComparison.Ordinal));
+
+    private void Spread(bool isAnySlow)
+    {
+        lock (_guard)
+        {
+            if (_isQuitting || !_demand.Check(Now(), isAnySlow, _named.Count))
+            {
+                return;
+            }
+
+            foreach (var slot in _slots)
+            {
+                slot.Home = _named[slot.Place % _demand.Threads];
+                if (slot.Home.Driver == 0)
+                {
+                    StartDriver(slot.Home);
+                }
+            }
+        }
+
+        _named.ForEach(static named => named.Park.Unpark());
+    }
+
     // The caller holds the lock.
-    private void StartDriver()
+    private void StartDriver(NamedThread named)
     {
         _threads.RemoveAll(thread => !thread.IsAlive);
-        var number = ++_driver;
-        var thread = new Thread(() => Run(number)) { IsBackground = true, Name = _name };
+        var number = named.Driver = ++_drivers;
+        var thread = new Thread(() => Run(named, number)) { IsBackground = true, Name = named.Name };
         _threads.Add(thread);
         _runner.ThreadBegins();
         thread.Start();
     }
 
-    private void Run(int number)
+    private void Run(NamedThread named, int number)
     {
-        Drive(number);
+        Drive(named, number);
         _runner.ThreadEnded();
     }
 
-    private void Drive(int number)
+    private void Drive(NamedThread named, int number)
     {
         while (true)
         {
             var now = Now();
-            var next = Instant.Never;
-            var hasCalled = false;
-            foreach (var slot in _slots)
+            var (step, slot, next) = TryBegin(named, number, now);
+            switch (step)
             {
-                switch (TryBegin(slot, number, now))
-                {
-                    case NextStep.Over:
-                        return;
-                    case NextStep.Idle:
-                        next = Instant.Min(next, slot.Due);
-                        break;
-                    case NextStep.Call when Call(slot) is { } due:
-                        hasCalled = true;
-                        End(slot, due);
-                        break;
-                    default:
-                        // The worker threw an exception, which was reported.
-                        return;
-                }
-            }
-
-            if (!hasCalled)
-            {
-                _park.Park(next == Instant.Never ? TimeSpan.MaxValue : next.Since(Now()));
+                case NextStep.Idle:
+                    named.Park.Park(next == Instant.Never ? TimeSpan.MaxValue : next.Since(now));
+                    break;
+                case NextStep.Call when slot is not null && Call(slot) is { } due:
+                    End(slot, due, now);
+                    break;
+                default:
+                    // The driver was replaced, or the worker threw an exception, which was reported.
+                    return;
             }
         }
     }
 
-    private NextStep TryBegin(Slot slot, int number, Instant now)
+    // Finds the next worker that must run, behind the previous one; or the time at which one is due.
+    private (NextStep Step, Slot? Begun, Instant Due) TryBegin(NamedThread named, int number, Instant now)
     {
+        var next = Instant.Never;
         lock (_guard)
         {
-            if (_driver != number || _isQuitting)
+            if (named.Driver != number || _isQuitting)
             {
-                return NextStep.Over;
+                return (NextStep.Over, null, next);
             }
 
-            if (slot.IsRunning || (!slot.TakeWakeUp() && slot.Due > now))
+            for (var left = _slots.Count; left > 0; left--)
             {
-                return NextStep.Idle;
+                var slot = _slots[named.Next];
+                named.Next = named.Next + 1 < _slots.Count ? named.Next + 1 : 0;
+                if (slot.Home != named || slot.IsRunning || (_named[slot.Place].RunsOn ?? named) != named)
+                {
+                    continue;
+                }
+
+                if (slot.TakeWakeUp() || slot.Due <= now)
+                {
+                    (slot.Runner, slot.Driver) = (named, number);
+                    _named[slot.Place].RunsOn = named;
+                    slot.Calls++;
+                    return (NextStep.Call, slot, now);
+                }
+
+                next = Instant.Min(next, slot.Due);
             }
 
-            slot.IsRunning = true;
-            slot.Driver = number;
-            slot.Calls++;
-            return NextStep.Call;
+            named.Next = 0;
+            return (NextStep.Idle, null, next);
         }
     }
 
@@ -244,35 +285,33 @@ internal sealed class WorkerThread
         }
     }
 
-    private void End(Slot slot, Instant due)
+    private void End(Slot slot, Instant due, Instant begun)
     {
-        bool isRescued;
+        var took = _named.Count > 1 ? Now().Since(begun) : TimeSpan.Zero;
+        NamedThread? successor;
         lock (_guard)
         {
-            slot.IsRunning = false;
-            slot.Due = due;
-            isRescued = slot.Driver != _driver;
+            (slot.Runner, slot.Due, _named[slot.Place].RunsOn) = (null, due, null);
+            _demand.Add(took);
+            successor = slot.Driver != slot.Home.Driver ? slot.Home : null;
         }
 
-        if (isRescued)
-        {
-            // The new driver must check this worker again. This driver ends when it tries to start the next round.
-            _park.Unpark();
-        }
+        // Another driver must check this worker again. A replaced one ends when it tries to start the next round.
+        successor?.Park.Unpark();
     }
 
     // A late driver is started once: by this method if the flag was set after the start, otherwise by Start. Only
     // running workers wake others after the start, so the runner still counts a thread.
-    private void WakeUp()
+    private void WakeUp(NamedThread named)
     {
-        _park.Unpark();
+        named.Park.Unpark();
         if (IsLate)
         {
             lock (_guard)
             {
-                if (_hasStarted && _driver == 0 && !_isQuitting)
+                if (_hasStarted && named.Driver == 0 && !_isQuitting)
                 {
-                    StartDriver();
+                    StartDriver(named);
                 }
             }
         }
@@ -287,17 +326,44 @@ internal sealed class WorkerThread
         Over = 2,
     }
 
-    private sealed class Slot(IWorker worker, WorkerThread thread) : IWorkerHandle
+    private sealed class NamedThread(string name)
+    {
+        public string Name => name;
+
+        public ThreadPark Park { get; } = new();
+
+        // The number of its driver; 0 before the first one.
+        public int Driver { get; set; }
+
+        // Where a worker with this thread name runs now. After a move, the others wait for its round.
+        public NamedThread? RunsOn { get; set; }
+
+        // The slot with which the search for work continues.
+        public int Next { get; set; }
+    }
+
+    private sealed class Slot(IWorker worker, WorkerThread thread, int place) : IWorkerHandle
     {
         private int _isWoken;
 
         public IWorker Worker => worker;
 
-        public bool IsRunning { get; set; }
+        // The index of its thread name.
+        public int Place => place;
 
-        // While the old driver runs the worker, this value is from the previous round and must not make the new driver
-        // spin.
-        public Instant Due { get => IsRunning ? Instant.Never : field; set; } = Instant.Zero;
+        // The thread that starts its rounds. Waking threads read it without the lock.
+        public required NamedThread Home
+        {
+            get => Volatile.Read(ref field);
+            set => Interlocked.Exchange(ref field, value);
+        }
+
+        // The thread that has started the current round.
+        public NamedThread? Runner { get; set; }
+
+        public bool IsRunning => Runner is not null;
+
+        public Instant Due { get; set; } = Instant.Zero;
 
         public int Driver { get; set; }
 
@@ -311,7 +377,7 @@ internal sealed class WorkerThread
         {
             if (Interlocked.Exchange(ref _isWoken, 1) == 0)
             {
-                thread.WakeUp();
+                thread.WakeUp(Home);
             }
         }
 

@@ -19,7 +19,7 @@ public sealed class WorkerThreadRunner : IWorkerRunner
     private readonly TimeProvider _time;
     private readonly WorkerThreadOptions _options;
     private readonly IWorkerAlarm _alarm;
-    private readonly List<(string Name, WorkerThread Thread)> _threads = [];
+    private readonly List<WorkerThread> _threads = [];
 
     // Guards the fields below. No other code is called while it is held.
     private readonly Lock _guard = new();
@@ -54,11 +54,10 @@ public sealed class WorkerThreadRunner : IWorkerRunner
             _running = 1;
         }
 
-        var watched = _threads.ToArray();
-        var watch = Create("watchdog");
-        watch.Add(new Watchdog(this, watched.Length));
-        _threads.Add(("watchdog", watch));
-        foreach (var (_, thread) in _threads)
+        var watch = new WorkerThread(_time, _options, _alarm, this);
+        watch.Add(new Watchdog(this, _threads.Count), "watchdog");
+        _threads.Add(watch);
+        foreach (var thread in _threads)
         {
             thread.Start();
         }
@@ -70,7 +69,7 @@ public sealed class WorkerThreadRunner : IWorkerRunner
     public void Stop()
     {
         QuitAll();
-        foreach (var (_, thread) in _threads)
+        foreach (var thread in _threads)
         {
             thread.Join();
         }
@@ -86,7 +85,7 @@ public sealed class WorkerThreadRunner : IWorkerRunner
         var isRunning = false;
         for (var i = 0; i < threads; i++)
         {
-            isRunning |= _threads[i].Thread.Check();
+            isRunning |= _threads[i].Check();
         }
 
         return isRunning ? _options.SlowCallLimit / WorkerThread.ChecksUntilSlow : _options.SlowCallLimit;
@@ -151,21 +150,19 @@ public sealed class WorkerThreadRunner : IWorkerRunner
             Invariant.Holds(_owner is null);
         }
 
-        var index = _threads.FindIndex(known => string.Equals(known.Name, thread, StringComparison.Ordinal));
-        if (index < 0)
+        var found = _threads.Find(known => known.Has(thread)) ?? _threads.Find(known => isLate && known.IsLate);
+        if (found is null)
         {
-            index = _threads.Count;
-            _threads.Add((thread, new WorkerThread(thread, _time, _options, _alarm, this) { IsLate = isLate }));
+            found = new WorkerThread(_time, _options, _alarm, this) { IsLate = isLate };
+            _threads.Add(found);
         }
 
-        return _threads[index].Thread.Add(worker);
+        return found.Add(worker, thread);
     }
-
-    private WorkerThread Create(string name) => new(name, _time, _options, _alarm, this);
 
     private void QuitAll()
     {
-        foreach (var (_, thread) in _threads)
+        foreach (var thread in _threads)
         {
             thread.Quit();
         }

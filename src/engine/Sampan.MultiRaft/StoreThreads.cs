@@ -14,8 +14,8 @@ public sealed record StoreThreads
 
     /// <summary>
     /// Number of further apply workers, for each <see cref="Abstractions.IDurableStateMachine"/>: it can wait for the
-    /// disk, and must not delay the others. Each of them gets a thread of its own with its first group. 0: such groups
-    /// use the <see cref="ApplyWorkers"/>.
+    /// disk, and must not delay the others. They share one thread while it keeps up, and get up to one each when it is
+    /// busy or a call is slow. 0: such groups use the <see cref="ApplyWorkers"/>.
     /// </summary>
     /// <remarks>
     /// Waiting threads need no processor. On 2 processors, with 48 groups in which each tenth command waits 1 ms, 16

@@ -17,7 +17,7 @@ internal sealed class ApplyWorkers
 
     /// <summary>
     /// Adds them to a runner: the first one to <paramref name="firstThread"/> if given, the others to separate threads,
-    /// which begin with the first work if the workers are for the disk.
+    /// which begin only when they are needed if the workers are for the disk.
     /// </summary>
     public void Bind(IWorkerRunner runner, string? firstThread)
     {
