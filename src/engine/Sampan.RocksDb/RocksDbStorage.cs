@@ -187,6 +187,9 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         $"target_file_size_base={options.BufferBytes * 2}",
         // A read sorts the deletions of ranges that are in memory.
         "memtable_max_range_deletions=100",
+        // A filter saves the search in buffers that lack a key.
+        "memtable_whole_key_filtering=true",
+        "memtable_prefix_bloom_size_ratio=0.02",
 
         // Most keys of a batch are next to the previous ones of their region and kind, which are the first 9 bytes.
         // RocksDB remembers these places only if one thread inserts at a time.
@@ -215,7 +218,7 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         "max_log_file_size=1048576",
         "keep_log_file_num=4",
         "block_based_table_factory={"
-        + $"block_cache={options.MemoryBytes / 4};block_size=4096;filter_policy=bloomfilter:10:false;"
+        + $"block_cache={options.BlockCacheBytes};block_size=4096;filter_policy=bloomfilter:10:false;"
         + "index_type=kTwoLevelIndexSearch;partition_filters=true;cache_index_and_filter_blocks=true}");
 
     private static void Add(nint changes, in StorageChange change)

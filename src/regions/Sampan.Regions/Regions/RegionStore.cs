@@ -37,13 +37,16 @@ internal sealed class RegionStore : IDisposable
     {
         options.Validate();
         _options = options;
-        Database = new RegionDatabase(
-            folder => RocksDbStorage.Open(new RocksDbOptions
+        Database = new RegionDatabase(folder =>
+        {
+            var settings = new RocksDbOptions
             {
                 Folder = folder,
                 MemoryBytes = options.MemoryBytes,
                 OpenFilesMax = OpenFilesOf(OpenFiles.GetLimit()),
-            }));
+            };
+            return new CachedStorage(RocksDbStorage.Open(settings), settings.RowCacheBytes);
+        });
         Problem = options.FindProblem();
         Machines = new DurableRegions(Database) { Problem = Problem };
         Ungrouped = new UngroupedWrites(Replicas);

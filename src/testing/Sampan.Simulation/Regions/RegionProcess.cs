@@ -10,6 +10,9 @@ namespace Sampan.Simulation.Regions;
 /// <summary>The regions of a store during one process run.</summary>
 internal sealed class RegionProcess
 {
+    // So small that rows are evicted during a run.
+    private const int RowCacheBytes = 8 << 10;
+
     private readonly RegionChecker _checker;
     private readonly DurableRegions _machines;
     private readonly SortedDictionary<GroupId, SimulatedRegion> _regions = [];
@@ -29,7 +32,7 @@ internal sealed class RegionProcess
         Storage = new RegionDisk(process, found);
         Promised = promised;
         _checker = checker;
-        _machines = new DurableRegions(Storage);
+        _machines = new DurableRegions(new CachedStorage(Storage, RowCacheBytes));
     }
 
     /// <summary>The process.</summary>
