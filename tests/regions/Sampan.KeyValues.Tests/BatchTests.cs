@@ -93,7 +93,8 @@ public sealed class BatchTests
 
         rounds.Begin(requests: 50);
         Assert.Equal(1, After(() => rounds.Add(batch)));
-        Assert.Equal(2, After(() => _time.Advance(TimeSpan.FromMilliseconds(10))));
+        Assert.Equal(1, After(() => _time.Advance(TimeSpan.FromMilliseconds(19))));
+        Assert.Equal(2, After(() => _time.Advance(TimeSpan.FromMilliseconds(1))));
         Assert.Equal(3, After(() => rounds.Add(batch)));
 
         int After(Action step)

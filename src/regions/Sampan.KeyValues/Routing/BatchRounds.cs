@@ -15,7 +15,8 @@ internal sealed class BatchRounds(IRegionDirectory directory, TimeProvider time)
     private const int SentMax = 8;
     private const int WaitingMax = 256;
 
-    private static readonly TimeSpan _waitMax = TimeSpan.FromMilliseconds(10);
+    // Longer than the round trip of writes to many regions, also on a slow machine.
+    private static readonly TimeSpan _waitMax = TimeSpan.FromMilliseconds(20);
 
     // Guards the fields below.
     private readonly Lock _gate = new();
