@@ -60,12 +60,12 @@ internal sealed class GroupRequests(
     /// <summary>Executes all items at once, and sends the answers that are ready together.</summary>
     /// <param name="request">The items.</param>
     /// <param name="refuse">Returns why the caller may not make a request; null if it may.</param>
-    /// <param name="send">Sends some answers.</param>
+    /// <param name="send">Sends some answers. The flag says that they are the last ones.</param>
     /// <param name="cancellation">Ends the call.</param>
     public async Task BatchAsync(
         BatchRequest request,
         Func<BatchItem, string?> refuse,
-        Func<BatchResponse, Task> send,
+        Func<BatchResponse, bool, Task> send,
         CancellationToken cancellation)
     {
         if (request.Items.Count > ItemsMax)
@@ -98,7 +98,7 @@ internal sealed class GroupRequests(
             }
 
             waiting = left;
-            await send(response).ConfigureAwait(false);
+            await send(response, waiting.Count == 0).ConfigureAwait(false);
         }
     }
 

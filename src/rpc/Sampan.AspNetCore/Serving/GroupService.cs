@@ -29,7 +29,8 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
             context,
             async ended =>
             {
-                await _requests.BatchAsync(request, _ => null, responseStream.WriteAsync, ended).ConfigureAwait(false);
+                await _requests.BatchAsync(request, _ => null, (part, _) => responseStream.WriteAsync(part), ended)
+                    .ConfigureAwait(false);
                 return true;
             },
             failure => new FailedCall(failure));

@@ -13,6 +13,8 @@ namespace Sampan.Server.KeyValues;
 /// </summary>
 internal sealed class GroupService(GroupRequests requests, KeyRights rights, UserSessions sessions, ServerParts parts)
 {
+    private const int UnflushedBytesMax = 64 * 1024;
+
     /// <summary>Builds the service.</summary>
     public GrpcServiceDefinition Build() => new GrpcServiceBuilder(GroupsReflection.Descriptor.Services[0])
         .Unary<ProposeRequest, ProposeResponse>("Propose", (request, call) => AnswerAsync(
@@ -107,6 +109,15 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
         return response;
     }
 
+    // The last answers leave in one packet with the end of the call. Large ones wait for the client's window.
+    private static Task SendAsync(GrpcStreamWriter<BatchResponse> responses, BatchResponse response, bool isLast)
+    {
+        responses.Write(response);
+        return isLast && response.Answers.Sum(answer => answer.Result.Length) <= UnflushedBytesMax
+            ? Task.CompletedTask
+            : responses.FlushAsync().AsTask();
+    }
+
     private async Task<ProposeResponse> ProposeAsync(GroupId group, ProposeRequest request, GrpcCall call)
     {
         var user = await rights.CheckAsync(call, group, request.Command.Memory, isCommand: true).ConfigureAwait(false);
@@ -135,7 +146,7 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
             await requests.BatchAsync(
                 request,
                 item => KeyRights.ObjectionTo(user, new GroupId(item.Group), item.Request.Memory, !item.IsQuery),
-                response => responses.WriteAsync(Encrypt(response, request, cipher)).AsTask(),
+                (response, isLast) => SendAsync(responses, Encrypt(response, request, cipher), isLast),
                 call.Cancellation).ConfigureAwait(false);
         }
         catch (RaftException exception)
