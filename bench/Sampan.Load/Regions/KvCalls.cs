@@ -41,6 +41,18 @@ internal sealed class KvCalls(KeySet keys, int valueBytes) : IDisposable
         }
     }
 
+    /// <summary>Reads every key through every member, which fills the caches of the members.</summary>
+    public Task ReadAllAsync(int callers) => Task.WhenAll(Enumerable.Range(0, callers).Select(async caller =>
+    {
+        for (var number = caller; number < keys.Count; number += callers)
+        {
+            for (var member = 0; member < RegionCluster.Members; member++)
+            {
+                await CallAsync(member, _get, MessageOf(keys.KeyOf(number))).ConfigureAwait(false);
+            }
+        }
+    }));
+
     /// <inheritdoc/>
     public void Dispose() => Array.ForEach(_channels, channel => channel.Dispose());
 

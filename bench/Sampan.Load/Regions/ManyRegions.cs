@@ -6,7 +6,8 @@ namespace Sampan.Load.Regions;
 
 /// <summary>
 /// Compares 24 regions with another one of the same cluster, alternately. The workload is RheaKV's: keys and values of
-/// 16 bytes, and nine puts for each get.
+/// 16 bytes, and nine puts for each get. Three of the regions, one for each member, show what it costs that all members
+/// lead.
 /// </summary>
 internal static class ManyRegions
 {
@@ -20,6 +21,7 @@ internal static class ManyRegions
         using var cluster = await RegionCluster.StartAsync(run, isPaused: true).ConfigureAwait(false);
         var one = new KeySet(cluster.Store, 'a', Regions * RegionKeys, ValueBytes);
         var many = new KeySet(cluster.Store, 'b', Regions * RegionKeys, ValueBytes);
+        var three = new KeySet(cluster.Store, 'b', RegionCluster.Members * RegionKeys, ValueBytes);
         await SplitAsync(first: 0, end: Regions).ConfigureAwait(false);
         var stores = await cluster.ReadStoresAsync().ConfigureAwait(false);
         await Task.WhenAll(Enumerable.Range(0, Regions).Select(region => cluster.ChangeAsync(
@@ -37,6 +39,7 @@ internal static class ManyRegions
             for (var i = 0; i < run.Runs; i++)
             {
                 run.Add(other, await OfAsync(one, callers).ConfigureAwait(false));
+                run.Add($"3 regions, {callers} callers", await OfAsync(three, callers).ConfigureAwait(false));
                 run.Add(own, await OfAsync(many, callers).ConfigureAwait(false));
             }
 

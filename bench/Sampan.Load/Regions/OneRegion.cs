@@ -22,6 +22,7 @@ internal static class OneRegion
         }
 
         using var calls = new KvCalls(keys, ValueBytes);
+        await calls.ReadAllAsync(WarmingCallers).ConfigureAwait(false);
         var figures = new List<Figure>();
         foreach (var (kind, name) in ((LoadKind, string)[])[(LoadKind.Put, "put"), (LoadKind.Get, "get")])
         {
@@ -30,17 +31,20 @@ internal static class OneRegion
             foreach (var callers in (int[])[64, 1024])
             {
                 var (own, other) = ($"one region: {name}, {callers} callers", $"etcd's API: {name}, {callers} callers");
+                var called = $"one region by Kv: {name}, {callers} callers";
                 for (var i = 0; i < run.Runs; i++)
                 {
                     run.Add(other, await OfEtcdAsync(kind, callers).ConfigureAwait(false));
                     run.Add(own, await OfRegionAsync(kind, callers).ConfigureAwait(false));
-                    run.Add($"one region by Kv: {name}, {callers} callers", await cluster.MeasureAsync(
+                    run.Add(called, await cluster.MeasureAsync(
                         callers, kind == LoadKind.Put ? calls.PutAsync : calls.GetAsync, run.WaitAsync(run.Duration))
                         .ConfigureAwait(false));
                 }
 
                 var ratio = run.Ratio(own, other, sample => sample.Rate);
                 figures.Add(new Figure($"{own}, compared with etcd's API", ratio, 0.9, "x") { IsMinimum = true });
+                ratio = run.Ratio(called, other, sample => sample.Rate);
+                figures.Add(new Figure($"{called}, compared with etcd's API", ratio, 0.8, "x") { IsMinimum = true });
             }
         }
 
