@@ -38,6 +38,9 @@ public sealed class SagaFaultTests(ITestOutputHelper output)
 
         output.WriteLine($"{MemberCluster.Time.GetUtcNow():T} all sagas have ended");
         await AssertBooksAsync(system);
+
+        // Each round lets a message fail. The leader ends the receiver's alarm only after a retry has succeeded.
+        await system.UntilAsync($"{SagaSystem.AlarmKeys}alarms.operators/", keys => keys.All.Count == 0);
         Assert.Empty(await system.Alarms.ReadAsync());
         await system.WaitAsync(stop => system.Messages.UntilAsync("sagas.transfer.withdraw.undo is over", stop));
         foreach (var messages in system.Messages.Accepted.GroupBy(message => message.Split(' ')[0]))
