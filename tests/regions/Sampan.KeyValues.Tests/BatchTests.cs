@@ -69,17 +69,50 @@ public sealed class BatchTests
         Assert.Equal(4 + 2, _regions.Requests);
     }
 
+    [Theory]
+    [InlineData("a", "-bc")]
+    [InlineData("b", "a-c")]
+    [InlineData("ac", "-b-")]
+    [InlineData("abc", "---")]
+    public async Task Requests_that_are_canceled_before_their_batch_leaves_are_not_sent(string ended, string expected)
+    {
+        string[] keys = ["a", "b", "c"];
+        using var canceled = new CancellationTokenSource();
+        var puts = Array.ConvertAll(keys, key => _store.PutAsync(key, key, TokenOf(key)).AsTask());
+        var gets = Array.ConvertAll(keys, key => _store.GetAsync(key, cancellation: TokenOf(key)).AsTask());
+        await canceled.CancelAsync();
+
+        _regions.RunPosted();
+        Task all = Task.WhenAll([.. puts, .. gets]);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => all);
+
+        Assert.Equal(ended.Length == keys.Length ? 0 : 3, _regions.Requests);
+        Assert.Equal(expected, string.Concat((await ReadAsync(keys)).Select(value => value.PadRight(1, '-'))));
+        var revision = 0UL;
+        foreach (var (key, put, get) in keys.Zip(puts, gets).Where(one => !TokenOf(one.First).CanBeCanceled))
+        {
+            Assert.Equal((++revision, key), (await put, $"{(await get)?.Value}"));
+        }
+
+        CancellationToken TokenOf(string key) =>
+            ended.Contains(key, StringComparison.Ordinal) ? canceled.Token : CancellationToken.None;
+    }
+
     [Fact]
-    public async Task A_canceled_caller_may_reuse_its_bytes_and_harms_no_other()
+    public async Task A_caller_that_is_canceled_after_its_batch_has_left_may_reuse_its_bytes_and_harms_no_other()
     {
         using var canceled = new CancellationTokenSource();
         var value = "1"u8.ToArray();
         var first = _store.PutAsync("a", value, canceled.Token).AsTask();
-        await canceled.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
-        value[0] = (byte)'9';
+        _regions.Refuse = _ =>
+        {
+            canceled.Cancel();
+            value[0] = (byte)'9';
+            return null;
+        };
 
         await Send(Put("b", "2"))[0];
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
         Assert.Equal("1 2", string.Join(' ', await ReadAsync("a", "b")));
     }
 

@@ -24,15 +24,17 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
 
     /// <summary>
     /// Sends an operation, or reads its key. Returns null if the request had no effect and must be sent alone, because
-    /// the batch was too large or was refused, perhaps for the request of another caller.
+    /// the batch was too large or was refused, perhaps for the request of another caller. A request that is canceled
+    /// before its batch leaves is not sent.
     /// </summary>
-    public Task<RegionResult?> SendAsync(in WriteOperation item)
+    public Task<RegionResult?> SendAsync(in WriteOperation item, CancellationToken cancellation)
     {
-        var caller = new Caller(item.Key);
+        var caller = new Caller(item.Key, cancellation);
         Batch? begun = null;
         lock (_gate)
         {
             var batch = _open ??= begun = new Batch(BatchFormat.Begin(isWrite, _lastBytes));
+            var start = batch.Request.Written.Length;
             batch.Callers.Add(caller);
             if (isWrite)
             {
@@ -44,6 +46,7 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
             }
 
             _lastBytes = batch.Request.Written.Length;
+            caller.Item = start.._lastBytes;
             _open = batch.Callers.Count < ItemsMax && _lastBytes < BytesMax ? batch : null;
         }
 
@@ -53,7 +56,7 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         }
 
         rounds.Add(begun);
-        return caller.Task;
+        return caller.Task.WaitAsync(cancellation);
     }
 
     private async Task RunAsync(Batch batch)
@@ -62,6 +65,12 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         lock (_gate)
         {
             _open = _open == batch ? null : _open;
+        }
+
+        batch = batch.Callers.Exists(static caller => caller.IsCanceled) ? WithoutCanceled(batch) : batch;
+        if (batch.Callers.Count == 0)
+        {
+            return;
         }
 
         var period = rounds.Begin(batch.Callers.Count);
@@ -78,6 +87,25 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         }
 
         rounds.End(period, batch.Callers.Count);
+    }
+
+    // The next write of such a caller may have been sent alone in the meantime. The canceled one would overwrite it.
+    private Batch WithoutCanceled(Batch batch)
+    {
+        var rest = new Batch(BatchFormat.Begin(isWrite, batch.Request.Written.Length));
+        foreach (var caller in batch.Callers)
+        {
+            if (caller.IsCanceled)
+            {
+                directory.Post(caller);
+                continue;
+            }
+
+            rest.Request.Raw(batch.Request.Written[caller.Item]);
+            rest.Callers.Add(caller);
+        }
+
+        return rest;
     }
 
     private async Task SendAsync(Batch batch)
@@ -112,14 +140,22 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         public void Complete() => SetResult();
     }
 
-    private sealed class Caller(ReadOnlyMemory<byte> key) : TaskCompletionSource<RegionResult?>, ICompletion
+    private sealed class Caller(ReadOnlyMemory<byte> key, CancellationToken cancellation)
+        : TaskCompletionSource<RegionResult?>, ICompletion
     {
         public ReadOnlyMemory<byte> Key => key;
+
+        public bool IsCanceled => cancellation.IsCancellationRequested;
+
+        // Where its bytes are in the batch that it has joined.
+        public Range Item { get; set; }
 
         public RegionResult? Answer { get; set; }
 
         public Exception? Failure { get; set; }
 
-        public void Complete() => _ = Failure is null ? TrySetResult(Answer) : TrySetException(Failure);
+        public void Complete() => _ = IsCanceled ? TrySetCanceled(cancellation)
+            : Failure is null ? TrySetResult(Answer)
+            : TrySetException(Failure);
     }
 }

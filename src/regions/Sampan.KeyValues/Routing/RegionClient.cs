@@ -38,7 +38,7 @@ internal sealed class RegionClient
         var joined = writes.Length == 1
             && writes[0].Operand.Length + writes[0].Value.Length <= RegionBatches.ItemBytesMax
             && _batches is var (shared, batches, _) && shared.IsAccepted()
-                ? await batches.SendAsync(writes[0]).WaitAsync(cancellation).ConfigureAwait(false)
+                ? await batches.SendAsync(writes[0], cancellation).ConfigureAwait(false)
                 : null;
         return joined ?? await WriteAsync(RegionFormat.Write(writes), cancellation).ConfigureAwait(false);
     }
@@ -50,8 +50,7 @@ internal sealed class RegionClient
         cancellation.ThrowIfCancellationRequested();
         var joined = consistency == ReadConsistency.Linearizable
             && _batches is var (shared, _, batches) && shared.IsAccepted()
-                ? await batches.SendAsync(WriteOperation.Put(key, default)).WaitAsync(cancellation)
-                    .ConfigureAwait(false)
+                ? await batches.SendAsync(WriteOperation.Put(key, default), cancellation).ConfigureAwait(false)
                 : null;
         return joined ?? await ReadAsync(RegionFormat.Get(key.Span), consistency, cancellation).ConfigureAwait(false);
     }
