@@ -139,8 +139,9 @@ internal sealed class GroupRestoreCommand
 
         using var backup = new BackupArchive(files, keys);
         var problem = backup.Find(RecordKind.Etcd) is not null ? "`sampan server`. Use `sampan backup restore`"
-            : restore.Options.Founders.Count == 0 || restore.Only != default
-                ? "a key-value store. Omit GROUP, and name the stores of the new cluster, such as --founders 1,2,3"
+            : restore.Only != default ? "a key-value store. Omit GROUP"
+            : restore.Options.Founders.Count == 0
+                ? "a key-value store. Name the stores of the new cluster, such as --founders 1,2,3"
             : null;
         var groups = problem is null
             ? new RestoredGroups(backup, restore.Options.Founders, restore.RaisedBy)

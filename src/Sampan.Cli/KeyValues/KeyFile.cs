@@ -26,6 +26,7 @@ internal sealed class KeyFile : IDisposable
     public const string ExpiryStart = "# expires ";
 
     private const string FormatStart = "# sampan kv export, format ";
+    private const string BackupStart = "sampan backup, format ";
     private const int KeyBytesMax = 4096;
     private const int ValueBytesMax = 1 << 20;
 
@@ -143,6 +144,10 @@ internal sealed class KeyFile : IDisposable
             _hasFirstLine = line is FirstLine or ExpiryFormatLine
                 ? true
                 : throw Refuse("names a format that this version of Sampan cannot read: update it");
+        }
+        else if (line.StartsWith(BackupStart, StringComparison.Ordinal))
+        {
+            throw new IOException($"{_path} is a backup, not an export. Use `sampan backup restore`.");
         }
         else if (line.StartsWith(ExpiryStart, StringComparison.Ordinal))
         {

@@ -66,6 +66,17 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task An_import_of_a_backup_names_the_right_command()
+    {
+        await using var store = await RunningStore.StartAsync(DataPath);
+
+        var run = await CommandRun.OfAsync(["kv", "import", _stored, "--endpoints", store.Endpoint]);
+
+        Assert.Equal(1, run.Code);
+        Assert.Contains("`sampan backup restore`", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_failed_backup_raises_an_alarm_until_the_next_one_succeeds()
     {
         await using var member = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -120,6 +131,8 @@ public sealed class BackupCommandTests : IDisposable
         }
 
         Directory.Delete(DataPath, recursive: true);
+        var refused = await CommandRun.OfAsync(["group", "restore", FilePath, "--data-path", DataPath]);
+        Assert.Contains("store. Name the stores of the new cluster", refused.Error, StringComparison.Ordinal);
         var said = await RunAsync("group", "restore", FilePath, "--founders", "1", "--data-path", DataPath);
         options.Cluster = said.Split("Cluster = ")[1].Trim();
 
