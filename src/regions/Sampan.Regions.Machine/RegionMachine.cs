@@ -118,43 +118,42 @@ internal sealed class RegionMachine : IStateMachine
 
     private byte[] Apply(in Command command, bool isResultWanted)
     {
+        var bytes = command.Payload;
+        var (kind, body) = RegionFormat.SplitCommand(bytes);
+        if (NeedsWriteFirst(kind))
+        {
+            // This batch has the index of the previous command, so it must not have the time of this one (I-16).
+            Write();
+        }
+
         _state.TimeTicks = command.TimeTicks;
         if (_state.IsRestored)
         {
             RestoredRegion.Continue(_state);
         }
 
-        var bytes = command.Payload;
         if (RequestFormat.IsOpen(bytes.Span))
         {
             _sessions.Open(_state, command.Position.Index, command.TimeTicks);
             return RequestFormat.EncodeOpened(command.Position.Index);
         }
 
-        if (!RequestFormat.TryReadCommand(bytes.Span, out var position))
+        if (kind == default || !RequestFormat.TryReadCommand(bytes.Span, out var position))
         {
             return new RegionResult { Status = RegionStatus.Invalid }.Encode();
         }
 
-        var part = bytes[^RequestFormat.NamedPartOf(bytes.Span).Length..];
-        var kind = RegionFormat.KindOf(part.Span);
-        if (kind == 0)
-        {
-            return new RegionResult { Status = RegionStatus.Invalid }.Encode();
-        }
-
-        var body = RegionFormat.BodyOf(part);
-        return (RegionCommandKind)kind switch
+        return kind switch
         {
             RegionCommandKind.Write or RegionCommandKind.WriteEach or RegionCommandKind.WriteExpiring =>
-                ApplyWrite(position, (RegionCommandKind)kind, body, isResultWanted),
+                ApplyWrite(position, kind, body, isResultWanted),
             RegionCommandKind.Expire => _expiry.Apply(_state, body).Encode(),
-            RegionCommandKind.Backup => AfterWrite(_backups).Apply(_state, body).Encode(),
+            RegionCommandKind.Backup => _backups.Apply(_state, body).Encode(),
             RegionCommandKind.PrepareMove => _moves.Prepare(_state, body).Encode(),
-            RegionCommandKind.Ingest => AfterWrite(_moves).Ingest(_state, body).Encode(),
+            RegionCommandKind.Ingest => _moves.Ingest(_state, body).Encode(),
             RegionCommandKind.AbortMove => _moves.Abort(body).Encode(),
-            RegionCommandKind.FinishMove => AfterWrite(_moves).Finish(_state, body).Encode(),
-            RegionCommandKind.Repair => AfterWrite(_moves).Repair(_state, body).Encode(),
+            RegionCommandKind.FinishMove => _moves.Finish(_state, body).Encode(),
+            RegionCommandKind.Repair => _moves.Repair(_state, body).Encode(),
             RegionCommandKind.RaiseRevision => RevisionRaise.Apply(_state, body).Encode(),
             _ => throw new InvalidDataException(
                 $"the entry at {command.Position} needs a later version of Sampan: update this store"),
@@ -184,11 +183,9 @@ internal sealed class RegionMachine : IStateMachine
     };
 
     // Nothing may be pending before a view is frozen, or a whole chunk is added or deleted.
-    private TPart AfterWrite<TPart>(TPart part)
-    {
-        Write();
-        return part;
-    }
+    private static bool NeedsWriteFirst(RegionCommandKind kind) => kind
+        is RegionCommandKind.Backup or RegionCommandKind.Ingest or RegionCommandKind.FinishMove
+        or RegionCommandKind.Repair;
 
     private void Write()
     {

@@ -107,6 +107,30 @@ public sealed class SnapshotTests
         }
     }
 
+    /// <summary>Some commands write what is pending first. That batch must not have their time (I-16).</summary>
+    [Fact]
+    public void Crash_within_a_command_of_any_kind_leaves_the_state_before_or_after_it()
+    {
+        foreach (var kind in Enum.GetValues<RegionCommandKind>())
+        {
+            for (var seed = 1UL; seed <= 60; seed++)
+            {
+                // A region stores its time if it has a key that expires.
+                var region = new TestRegion(1, hasAllKeys: true);
+                region.Write(WriteOperation.Put(Bytes("a"), Bytes("1")) with { LifeMilliseconds = 1 });
+                region.Storage.Flush();
+                var (index, before) = (region.Machine.AppliedIndex, MemorySnapshot.Of(region.Machine).Bytes);
+                region.TimeTicks += TimeSpan.TicksPerSecond;
+                region.Apply(RegionFormat.Command(kind, new ByteWriter()));
+                var after = MemorySnapshot.Of(region.Machine).Bytes;
+
+                var found = new RegionMachine(region.Id, region.Storage.Crash(new Prng(seed)), hasAllKeys: true);
+
+                Assert.Equal(found.AppliedIndex == index ? before : after, MemorySnapshot.Of(found).Bytes);
+            }
+        }
+    }
+
     /// <summary>Large commands are written in several batches, each with the index of its last command.</summary>
     [Fact]
     public void Crash_between_two_batches_of_a_call_keeps_whole_commands()
