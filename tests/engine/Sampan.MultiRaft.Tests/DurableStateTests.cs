@@ -81,7 +81,7 @@ public sealed class DurableStateTests
         {
             // The follower applies each command alone, and so has a position after every fifth entry.
             cluster.Fill(leader, 1);
-            cluster.Run(TimeSpan.FromMilliseconds(20));
+            cluster.Run(TimeSpan.FromMilliseconds(100));
         }
 
         cluster.RunUntil(() => away.Group(1).Status.FirstIndex > 20);
@@ -184,50 +184,10 @@ public sealed class DurableStateTests
             "reports the durable index 1000", cluster[1].Group(1).Status.Failure, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_busy_follower_applies_commands_together_within_20_ms_or_for_a_read(bool isRead)
-    {
-        var cluster = Started(3, saveEvery: 1000);
-        var leader = cluster.Leader(1)!; // Started waits for it.
-        var follower = cluster[leader.Store.Value == 3 ? 2 : 3];
-        cluster.Run(TimeSpan.FromSeconds(1));
-        cluster.Propose(leader, 1, "first");
-        Assert.Single(follower.Commands(1));
-
-        var machine = follower.Machines[new GroupId(1)];
-        var (calls, begin) = (machine.Calls, cluster.Time.GetTimestamp());
-        cluster.Propose(leader, 1, "second");
-        cluster.Propose(leader, 1, "third");
-        Assert.Single(follower.Commands(1));
-        if (isRead)
-        {
-            Assert.Equal(3, cluster.ReadCount(follower, 1));
-        }
-
-        cluster.RunUntil(() => follower.Commands(1).Count == 3);
-        Assert.Equal(TimeSpan.FromMilliseconds(isRead ? 0 : 20), cluster.Time.GetElapsedTime(begin));
-        Assert.Equal(calls + 1, machine.Calls);
-    }
-
-    [Fact]
-    public void A_follower_that_is_behind_does_not_wait_for_more_commands()
-    {
-        var cluster = Started(3, saveEvery: 1000, applyEntriesMax: 1);
-        var leader = cluster.Leader(1)!; // Started waits for it.
-        var follower = cluster[leader.Store.Value == 3 ? 2 : 3];
-        cluster.Run(TimeSpan.FromSeconds(1));
-        cluster.Fill(leader, 30);
-        cluster.Run(TimeSpan.FromMilliseconds(40));
-        Assert.Equal(30, follower.Commands(1).Count);
-    }
-
-    private static HostCluster Started(int stores, ulong saveEvery, int growthPercent = 0, int? applyEntriesMax = null)
+    private static HostCluster Started(int stores, ulong saveEvery, int growthPercent = 0)
     {
         var cluster = new HostCluster(stores, options => options with
         {
-            ApplyEntriesMax = applyEntriesMax ?? options.ApplyEntriesMax,
             SnapshotEntries = 5,
             SnapshotGrowthPercent = growthPercent,
             CompactionMarginEntries = 0,

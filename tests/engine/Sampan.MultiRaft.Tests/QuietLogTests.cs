@@ -84,7 +84,7 @@ public sealed class QuietLogTests
         for (var i = 0; i < commands; i++)
         {
             _cluster.Fill(_leader, 1);
-            _cluster.Run(TimeSpan.FromMilliseconds(50));
+            _cluster.Run(TimeSpan.FromMilliseconds(100));
         }
     }
 }

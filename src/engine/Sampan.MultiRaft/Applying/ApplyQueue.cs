@@ -95,7 +95,7 @@ internal sealed class ApplyQueue
     /// <summary>Its work, in order. The first item may be partly done.</summary>
     public Queue<ApplyWork> Works { get; } = new();
 
-    /// <summary>While the worker takes its mail: the last item, if later entries can be added to it.</summary>
+    /// <summary>The last item, if it has not begun and later entries can be added to it.</summary>
     public ApplyWork? Joinable { get; set; }
 
     /// <summary>Number of applied entries of the first item.</summary>
@@ -106,4 +106,7 @@ internal sealed class ApplyQueue
 
     /// <summary>Whether it is in the list of queues with work.</summary>
     public bool IsScheduled { get; set; }
+
+    /// <summary>Whether it is in the list of queues whose work waits for more.</summary>
+    public bool IsDelayed { get; set; }
 }

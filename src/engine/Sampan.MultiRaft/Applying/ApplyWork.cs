@@ -10,8 +10,15 @@ namespace Sampan.MultiRaft.Applying;
 /// </summary>
 internal sealed class ApplyWork
 {
-    /// <summary>Creates work for the state machine of a replica.</summary>
-    public ApplyWork(ApplyQueue queue) => Queue = queue;
+    /// <summary>Creates work without entries for the state machine of a replica.</summary>
+    public ApplyWork(ApplyQueue queue)
+        : this(queue, entries: [], waiters: [])
+    {
+    }
+
+    /// <summary>Creates work with entries. It owns both lists from now on.</summary>
+    public ApplyWork(ApplyQueue queue, List<Entry> entries, List<PendingRequest?> waiters) =>
+        (Queue, Entries, Waiters) = (queue, entries, waiters);
 
     /// <summary>The state machine.</summary>
     public ApplyQueue Queue { get; }
@@ -20,12 +27,12 @@ internal sealed class ApplyWork
     public SnapshotMeta? Snapshot { get; init; }
 
     /// <summary>Committed entries, ascending.</summary>
-    public IReadOnlyList<Entry> Entries { get; set; } = [];
+    public List<Entry> Entries { get; }
 
     /// <summary>The requests that wait for the results of these entries; null for entries without one.</summary>
-    public IReadOnlyList<PendingRequest?> Waiters { get; set; } = [];
+    public List<PendingRequest?> Waiters { get; }
 
-    /// <summary>Whether it consists of a few commands for which no request waits, as on a follower.</summary>
+    /// <summary>Whether it consists of a few commands of a follower for which no request waits.</summary>
     public bool MayWait { get; init; }
 
     /// <summary>Reads with their read indexes.</summary>

@@ -42,10 +42,14 @@ internal sealed class ApplyWorker : IWorker
 
     // The queues with work, each once.
     private readonly Queue<ApplyQueue> _scheduled = new();
+
+    // The queues whose work may wait until the end of the current delay, each once.
+    private readonly List<ApplyQueue> _delayed = [];
     private readonly ApplyContext _context = new();
     private readonly ReadContext _readContext = new();
     private readonly List<Command> _commands = [];
     private readonly List<PendingRequest?> _waiters = [];
+    private Instant _delayEnd = Instant.Zero;
     private Instant _readsEnd;
 
     // The number of applied commands that the state machine returned from the current call.
@@ -76,8 +80,8 @@ internal sealed class ApplyWorker : IWorker
     public string Name { get; }
 
     /// <summary>
-    /// How long work that <see cref="ApplyWork.MayWait"/> may wait for more, if the worker was busy just before. This
-    /// saves wake-ups of its thread and calls of state machines.
+    /// How long work that <see cref="ApplyWork.MayWait"/> may wait for more, if there was such work just before.
+    /// This saves wake-ups of its thread and calls of state machines.
     /// </summary>
     public TimeSpan Delay { get; init; }
 
@@ -94,7 +98,7 @@ internal sealed class ApplyWorker : IWorker
         var end = now.After(_slice);
         _readsEnd = now.After(_shortStep);
         TakeMail();
-        var isBusy = _scheduled.Count > 0;
+        EndDelay(now);
         while (_scheduled.TryDequeue(out var queue))
         {
             RunStep(queue);
@@ -115,8 +119,9 @@ internal sealed class ApplyWorker : IWorker
             return _scheduled.Count > 0 ? Instant.Zero : Instant.Never;
         }
 
-        _mailbox.SetPolled(isBusy);
-        return isBusy ? now.After(Delay) : _mailbox.IsEmpty ? Instant.Never : Instant.Zero;
+        var isDelaying = now < _delayEnd;
+        _mailbox.SetPolled(isDelaying);
+        return isDelaying ? _delayEnd : _mailbox.IsEmpty ? Instant.Never : Instant.Zero;
     }
 
     private void TakeMail()
@@ -127,22 +132,49 @@ internal sealed class ApplyWorker : IWorker
             var queue = work.Queue;
             if (work.MayWait && queue.Joinable is { Entries.Count: < StepEntriesMax } last)
             {
-                last.Entries = (Entry[])[.. last.Entries, .. work.Entries];
-                last.Waiters = (PendingRequest?[])[.. last.Waiters, .. work.Waiters];
+                last.Entries.AddRange(work.Entries);
+                last.Waiters.AddRange(work.Waiters);
                 continue;
             }
 
             queue.Joinable = work.MayWait ? work : null;
             queue.Works.Enqueue(work);
-            if (!queue.IsScheduled)
+            if (!work.MayWait || queue.Works.Count > 1)
             {
-                queue.IsScheduled = true;
-                _scheduled.Enqueue(queue);
+                Schedule(queue);
+            }
+            else if (!queue.IsDelayed)
+            {
+                queue.IsDelayed = true;
+                _delayed.Add(queue);
             }
         }
 
-        _mail.ForEach(static work => work.Queue.Joinable = null);
         _mail.Clear();
+    }
+
+    private void EndDelay(Instant now)
+    {
+        if (_delayEnd <= now && _delayed.Count > 0)
+        {
+            _delayEnd = now.After(Delay);
+            foreach (var queue in _delayed)
+            {
+                queue.IsDelayed = false;
+                Schedule(queue);
+            }
+
+            _delayed.Clear();
+        }
+    }
+
+    private void Schedule(ApplyQueue queue)
+    {
+        if (!queue.IsScheduled && queue.Works.Count > 0)
+        {
+            queue.IsScheduled = true;
+            _scheduled.Enqueue(queue);
+        }
     }
 
     private void RunStep(ApplyQueue queue)
@@ -164,6 +196,7 @@ internal sealed class ApplyWorker : IWorker
         var queue = work.Queue;
         if (queue.Done == 0)
         {
+            queue.Joinable = queue.Joinable == work ? null : queue.Joinable;
             Begin(work);
         }
 

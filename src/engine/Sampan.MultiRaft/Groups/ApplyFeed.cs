@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -18,6 +19,9 @@ internal sealed class ApplyFeed
     private const int FewEntries = 16;
     private const long FewBytes = 64 * 1024;
 
+    // Of a long range, the cache may have only a few entries.
+    private const ulong ReservedEntriesMax = 1024;
+
     private readonly StoreWorkers _store;
     private readonly ReplicaHost _host;
     private readonly RaftReplica _core;
@@ -25,13 +29,15 @@ internal sealed class ApplyFeed
     private readonly ApplyBudget _budget;
     private readonly Queue<ApplyTask> _backlog = new();
     private readonly Dictionary<ReadTicket, List<PendingRequest>> _reads = [];
-    private readonly List<Entry> _scratch = [];
 
     // Whether the next snapshot in the backlog covers the ranges before it, which are no longer in the log.
     private bool _isCovered;
 
     // Bytes requested from the log reader for the state machine; 0 if none.
     private long _readingBytes;
+
+    // The highest index that a read waits for. It can be above the entries that were handed over.
+    private ulong _awaitedIndex;
     private long _queued;
     private long _queuedBytes;
     private bool _hasStopped;
@@ -78,6 +84,19 @@ internal sealed class ApplyFeed
 
     /// <summary>Adds newly committed entries and confirmed reads.</summary>
     public void Add(ApplyTask task) => _backlog.Enqueue(task);
+
+    /// <summary>Passes reads to the state machine, which answers them when it has applied an index.</summary>
+    public void HandReads(List<PendingRequest> reads, ulong index)
+    {
+        foreach (var read in reads)
+        {
+            read.ReadIndex = index;
+        }
+
+        _awaitedIndex = Math.Max(_awaitedIndex, index);
+        Invariant.Holds(_host.Queue is not null);
+        _store.ApplyWorkers.Enqueue(new ApplyWork(_host.Queue) { Reads = reads });
+    }
 
     /// <summary>Subtracts what the state machine has applied.</summary>
     public void Applied(long entries, long bytes)
@@ -142,7 +161,7 @@ internal sealed class ApplyFeed
         _readingBytes = 0;
         if (read.Entries.Length > 0)
         {
-            HandOver(read.Entries);
+            HandOver([.. read.Entries]);
         }
         else
         {
@@ -167,9 +186,9 @@ internal sealed class ApplyFeed
                 return false;
             }
 
-            _scratch.Clear();
             var range = new IndexRange(Next, committed.EndIndex);
-            if (_host.Cache.Read(range, capacity, _scratch) == 0)
+            var entries = new List<Entry>((int)Math.Min(range.Count, ReservedEntriesMax));
+            if (_host.Cache.Read(range, capacity, entries) == 0)
             {
                 _readingBytes = Math.Min(capacity, _store.Options.ReadBytesMax);
                 Count(_readingBytes);
@@ -177,7 +196,7 @@ internal sealed class ApplyFeed
                 return false;
             }
 
-            HandOver([.. _scratch]);
+            HandOver(entries);
         }
 
         return true;
@@ -201,42 +220,41 @@ internal sealed class ApplyFeed
         return false;
     }
 
-    private void HandOver(Entry[] entries)
+    private void HandOver(List<Entry> entries)
     {
-        Invariant.Holds(_host.Queue is not null && entries.Length > 0);
-        var waiters = new PendingRequest?[entries.Length];
-        var bytes = 0L;
-        for (var i = 0; i < entries.Length; i++)
+        Invariant.Holds(_host.Queue is not null && entries.Count > 0);
+        var waiters = new List<PendingRequest?>(entries.Count);
+        var (bytes, isAwaited) = (0L, entries[0].Index <= _awaitedIndex);
+        foreach (ref readonly var entry in CollectionsMarshal.AsSpan(entries))
         {
-            var entry = entries[i];
             bytes += entry.SizeBytes;
-            if (entry.Kind == EntryKind.Command)
-            {
-                var origin = CommandEnvelope.OriginOf(entry.Payload.Span);
-                if (origin.Store == _store.Options.Store && origin.Boot == _store.Options.Boot)
-                {
-                    waiters[i] = _proposals.TakeApplied(origin.Sequence, entry.Id);
-                    if (waiters[i] is { } proposal)
-                    {
-                        _store.ProposalStages.Committed(proposal);
-                    }
-                }
-            }
-
+            waiters.Add(entry.Kind == EntryKind.Command ? TakeWaiter(entry) : null);
+            isAwaited |= entry.Kind != EntryKind.Command || waiters[^1] is not null;
             _proposals.Committed(entry.Id);
         }
 
         Next = entries[^1].Index + 1;
-        _queued += entries.Length;
+        _queued += entries.Count;
         Count(bytes);
 
-        // While more entries are committed, a wait would slow the replica down, because they wait for the budget.
-        var mayWait = _host.Queue.Machine is IDurableStateMachine && Next > _core.CommitIndex
-            && entries.Length <= FewEntries && bytes <= FewBytes
-            && Array.TrueForAll(entries, static entry => entry.Kind == EntryKind.Command)
-            && Array.TrueForAll(waiters, static waiter => waiter is null);
-        _store.ApplyWorkers.Enqueue(
-            new ApplyWork(_host.Queue) { Entries = entries, Waiters = waiters, MayWait = mayWait });
+        // A leader's clients can wait for the commands of other stores, as consumers of messages do. While more entries
+        // are committed, a wait would slow the replica down, because they wait for the budget.
+        var mayWait = !isAwaited && _core.Role != Role.Leader && Next > _core.CommitIndex
+            && entries.Count <= FewEntries && bytes <= FewBytes && _host.Queue.Machine is IDurableStateMachine;
+        _store.ApplyWorkers.Enqueue(new ApplyWork(_host.Queue, entries, waiters) { MayWait = mayWait });
+    }
+
+    private PendingRequest? TakeWaiter(in Entry command)
+    {
+        var origin = CommandEnvelope.OriginOf(command.Payload.Span);
+        if (origin.Store != _store.Options.Store || origin.Boot != _store.Options.Boot
+            || _proposals.TakeApplied(origin.Sequence, command.Id) is not { } proposal)
+        {
+            return null;
+        }
+
+        _store.ProposalStages.Committed(proposal);
+        return proposal;
     }
 
     private void HandReads(ApplyTask task)
@@ -255,13 +273,7 @@ internal sealed class ApplyFeed
                 continue;
             }
 
-            foreach (var request in requests)
-            {
-                request.ReadIndex = state.Index;
-            }
-
-            Invariant.Holds(_host.Queue is not null);
-            _store.ApplyWorkers.Enqueue(new ApplyWork(_host.Queue) { Reads = requests });
+            HandReads(requests, state.Index);
         }
     }
 

@@ -336,7 +336,7 @@ internal sealed class GroupWorker : IWorker
                 host.Step(input.From.Store, message.Raft, view.IsWaiting(host.Group), now);
                 break;
             case var _ when message.Forward is not null:
-                host.TakeForward(input.From.Store, message.Forward);
+                host.TakeForward(input.From.Store, message.Forward, now);
                 break;
             case StoreMessageKind.Snapshot when message.Snapshot is not null && host.HasFailed:
                 _store.SnapshotWorker.Refuse(input.From, message.Snapshot, "the group has stopped on this store");

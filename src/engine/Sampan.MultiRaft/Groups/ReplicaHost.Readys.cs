@@ -28,7 +28,9 @@ internal sealed partial class ReplicaHost
 
         _snapshots.TakeWanted();
         var budget = new ReadyBudget(
-            Math.Max(capacity, 0), (int)Math.Clamp(_applies.Budget, 0, int.MaxValue), endOfRound)
+            Math.Max(capacity, 0),
+            (int)Math.Clamp(_applies.Budget, 0, int.MaxValue),
+            EndOfRound: _notices.TryRelease(now) && endOfRound)
         {
             IsWithoutEntries = _store.LogWriter.MustSaveSpace,
         };
@@ -70,6 +72,40 @@ internal sealed partial class ReplicaHost
 
         // Objects that are freed while they are new cost the garbage collector little.
         _cache.Evict(long.MaxValue, Math.Min(_core.ReplicatedIndex, _applies.Next - 1));
+    }
+
+    /// <summary>Publishes the status for clients, if it changed.</summary>
+    public void PublishStatus()
+    {
+        if (_statusDirty || Handle.Status.IsOutOfSpace != _store.IsOutOfSpace)
+        {
+            _statusDirty = false;
+            Handle.Publish(DescribeStatus());
+            _watchers.Published(Handle.Status);
+        }
+    }
+
+    private GroupStatus DescribeStatus()
+    {
+        var status = _core.Status;
+        return new GroupStatus
+        {
+            Group = Group,
+            Replica = _replica,
+            // A stopped replica has no leader and does not lead, regardless of the core's last state.
+            Leader = _failure is null ? status.Leader : ReplicaId.None,
+            IsLeader = _failure is null && status.Role == Role.Leader,
+            Term = status.HardState.Term,
+            CommitIndex = status.HardState.Commit,
+            AppliedIndex = status.AppliedIndex,
+            FirstIndex = status.FirstIndex,
+            LastIndex = status.LastIndex,
+            Configuration = status.Configuration.Configuration,
+            IsConfigurationCommitted = status.Configuration.Index <= status.HardState.Commit,
+            IsOutOfSpace = _store.IsOutOfSpace,
+            IsRemoved = IsRemoved,
+            Failure = _failure,
+        };
     }
 
     /// <summary>A failed replica only asks whether it was removed, and sends nothing else.</summary>

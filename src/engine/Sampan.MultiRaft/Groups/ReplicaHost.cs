@@ -19,7 +19,7 @@ namespace Sampan.MultiRaft.Groups;
 /// <remarks>
 /// The inputs of a round are collected first and reach the core in a fixed order: messages, completions, time,
 /// proposals, requests for the leader, reads. Then one <see cref="Ready"/> is taken and distributed. This file contains
-/// the inputs; the part Readys contains the output.
+/// the inputs; the part Readys contains the output and the status.
 /// </remarks>
 internal sealed partial class ReplicaHost
 {
@@ -33,6 +33,7 @@ internal sealed partial class ReplicaHost
     private readonly RoundProposals _roundProposals;
     private readonly ReplicaReads _reads;
     private readonly LeaderRequests _leaderRequests;
+    private readonly CommitNotices _notices = new();
     private readonly Ready _ready = new();
     private readonly ApplyFeed _applies;
     private readonly ReplicaSnapshots _snapshots;
@@ -151,7 +152,8 @@ internal sealed partial class ReplicaHost
     /// <summary>When its next timer is due.</summary>
     public Instant NextDeadline =>
         _failure is null
-            ? Instant.Min(_core.NextDeadline, Instant.Min(_leaderRequests.Due, _proposals.Due))
+            ? Instant.Min(
+                Instant.Min(_core.NextDeadline, _notices.Due), Instant.Min(_leaderRequests.Due, _proposals.Due))
             : Instant.Never;
 
     /// <summary>Entries up to here can be read from the log and may be removed from the cache.</summary>
@@ -278,6 +280,11 @@ internal sealed partial class ReplicaHost
             _newestConfiguration = message.Kind == MessageKind.Member && isNewer
                 ? message.Configuration
                 : _newestConfiguration;
+        }
+
+        if (message.Kind == MessageKind.ReadIndex)
+        {
+            _notices.Needed(now);
         }
 
         if (message.Entries.Count == 0 || !_share.IsLogBehind)
@@ -446,9 +453,9 @@ internal sealed partial class ReplicaHost
     }
 
     /// <summary>Processes a request that another store forwarded, or the leader's answer to a local one.</summary>
-    public void TakeForward(StoreId from, ForwardedProposal forward)
+    public void TakeForward(StoreId from, ForwardedProposal forward, Instant now)
     {
-        Hibernation.Use(_store.Clock.Now);
+        Hibernation.Use(now);
         if (forward.IsAnswer)
         {
             _roundProposals.TakeAnswer(from, forward);
@@ -460,6 +467,7 @@ internal sealed partial class ReplicaHost
             return;
         }
 
+        _notices.Needed(now);
         if (_failure is not null || _core.Role != Role.Leader)
         {
             _store.Transport.Enqueue(from, StoreMessage.Of(forward.Refuse(RaftErrorCode.LeaderChanged)));
@@ -482,7 +490,12 @@ internal sealed partial class ReplicaHost
     {
         var view = _store.Membership.View;
         _leaderRequests.Continue(view, now);
-        _roundProposals.Flush(view);
+        if (_roundProposals.MaybeAppend(view) && Queue?.Machine is IDurableStateMachine)
+        {
+            // The followers of other state machines apply at once, for their watchers and local reads.
+            _notices.Appended(now);
+        }
+
         _leaderRequests.Flush(view, now);
         _reads.Flush(now);
     }
@@ -493,17 +506,6 @@ internal sealed partial class ReplicaHost
         var bytes = _failure is null ? _core.UndurableBytes : 0;
         _share.GrowUndurable(bytes - _undurableBytes);
         _undurableBytes = bytes;
-    }
-
-    /// <summary>Publishes the status for clients, if it changed.</summary>
-    public void PublishStatus()
-    {
-        if (_statusDirty || Handle.Status.IsOutOfSpace != _store.IsOutOfSpace)
-        {
-            _statusDirty = false;
-            Handle.Publish(DescribeStatus());
-            _watchers.Published(Handle.Status);
-        }
     }
 
     /// <summary>The replica is deleted, and nothing follows.</summary>
@@ -563,27 +565,4 @@ internal sealed partial class ReplicaHost
 
     private bool BindsThis(Configuration configuration) => configuration.TryGetMember(_replica, out var member)
         && member.Store == _store.Options.Store && member.Incarnation == _store.Options.Incarnation;
-
-    private GroupStatus DescribeStatus()
-    {
-        var status = _core.Status;
-        return new GroupStatus
-        {
-            Group = Group,
-            Replica = _replica,
-            // A stopped replica has no leader and does not lead, regardless of the core's last state.
-            Leader = _failure is null ? status.Leader : ReplicaId.None,
-            IsLeader = _failure is null && status.Role == Role.Leader,
-            Term = status.HardState.Term,
-            CommitIndex = status.HardState.Commit,
-            AppliedIndex = status.AppliedIndex,
-            FirstIndex = status.FirstIndex,
-            LastIndex = status.LastIndex,
-            Configuration = status.Configuration.Configuration,
-            IsConfigurationCommitted = status.Configuration.Index <= status.HardState.Commit,
-            IsOutOfSpace = _store.IsOutOfSpace,
-            IsRemoved = IsRemoved,
-            Failure = _failure,
-        };
-    }
 }

@@ -1,6 +1,5 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.MultiRaft.Applying;
 using Sampan.MultiRaft.Peers;
 using Sampan.MultiRaft.Requests;
 using Sampan.Raft;
@@ -36,15 +35,13 @@ internal sealed class ReplicaReads
     /// <summary>Passes a serializable read to the state machine, or refuses it.</summary>
     public void ReadLocal(PendingRequest request, PeerView view)
     {
-        Invariant.Holds(_host.Queue is not null);
         if (_local.ObjectionTo(view) is { } objection)
         {
             request.Fail(RaftErrorCode.Unavailable, RequestOutcome.NotApplied, objection, _store.Completions);
             return;
         }
 
-        request.ReadIndex = _local.LeastIndex;
-        _store.ApplyWorkers.Enqueue(new ApplyWork(_host.Queue) { Reads = [request] });
+        _applies.HandReads([request], _local.LeastIndex);
     }
 
     /// <summary>Requests the read index for the linearizable reads of the round.</summary>

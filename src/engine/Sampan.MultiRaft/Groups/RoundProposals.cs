@@ -160,18 +160,18 @@ internal sealed class RoundProposals
         _proposals.Placed(answer.Origin.Sequence, answer.Accepted);
     }
 
-    /// <summary>Passes the proposals to the core or to the leader.</summary>
-    public void Flush(PeerView view)
+    /// <summary>Passes the proposals to the core or to the leader. Returns whether the core has appended any.</summary>
+    public bool MaybeAppend(PeerView view)
     {
         if (_round.Count == 0)
         {
-            return;
+            return false;
         }
 
         FillBatch(view);
         if (_round.Count == 0)
         {
-            return;
+            return false;
         }
 
         var status = _core.Propose(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_batch), out var last);
@@ -189,6 +189,7 @@ internal sealed class RoundProposals
         }
 
         _round.Clear();
+        return status == ProposeStatus.Accepted;
     }
 
     /// <summary>

@@ -14,7 +14,7 @@ namespace Sampan.MultiRaft.Groups;
 /// </summary>
 internal sealed class StoreWorkers
 {
-    private static readonly TimeSpan _diskApplyDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan _diskApplyDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly StoreDependencies _dependencies;
 
