@@ -7,7 +7,7 @@ namespace Sampan.Load.Regions;
 /// <summary>
 /// Compares 24 regions with another one of the same cluster, alternately. The workload is RheaKV's: keys and values of
 /// 16 bytes, and nine puts for each get. Three of the regions, one for each member, show what it costs that all members
-/// lead.
+/// lead. The 24 regions with one leader show what it costs that there are many groups.
 /// </summary>
 internal static class ManyRegions
 {
@@ -23,9 +23,7 @@ internal static class ManyRegions
         var many = new KeySet(cluster.Store, 'b', Regions * RegionKeys, ValueBytes);
         var three = new KeySet(cluster.Store, 'b', RegionCluster.Members * RegionKeys, ValueBytes);
         await SplitAsync(first: 0, end: Regions).ConfigureAwait(false);
-        var stores = await cluster.ReadStoresAsync().ConfigureAwait(false);
-        await Task.WhenAll(Enumerable.Range(0, Regions).Select(region => cluster.ChangeAsync(
-            many.KeyOf(region * RegionKeys), Goal.OfLeader(stores[region % stores.Count])))).ConfigureAwait(false);
+        await LeadAsync(RegionCluster.Members).ConfigureAwait(false);
         foreach (var keys in (KeySet[])[one, many])
         {
             await keys.FillAsync(run.Cancellation).ConfigureAwait(false);
@@ -47,11 +45,26 @@ internal static class ManyRegions
             figures.Add(new Figure($"{own}, compared with one", ratio, limit, "x") { IsMinimum = true });
         }
 
+        await LeadAsync(members: 1).ConfigureAwait(false);
+        var (together, alone) = ("24 regions with one leader, 64 callers", "1 region beside them, 64 callers");
+        for (var i = 0; i < run.Runs; i++)
+        {
+            run.Add(alone, await OfAsync(one, callers: 64).ConfigureAwait(false));
+            run.Add(together, await OfAsync(many, callers: 64).ConfigureAwait(false));
+        }
+
         var latency = run.Median("24 regions, 1024 callers", sample => sample.P999);
         return [.. figures, new("24 regions, 1024 callers: p99.9", latency, 100, "ms"), run.Failures("24 regions")];
 
         Task<Sample> OfAsync(KeySet keys, int callers) => cluster.MeasureAsync(
             callers, (caller, random) => OperateAsync(keys, caller, random), run.WaitAsync(run.Duration));
+
+        async Task LeadAsync(int members)
+        {
+            var stores = await cluster.ReadStoresAsync().ConfigureAwait(false);
+            await Task.WhenAll(Enumerable.Range(0, Regions).Select(region => cluster.ChangeAsync(
+                many.KeyOf(region * RegionKeys), Goal.OfLeader(stores[region % members])))).ConfigureAwait(false);
+        }
 
         // Both parts of a region can be split at the same time.
         async Task SplitAsync(int first, int end)
