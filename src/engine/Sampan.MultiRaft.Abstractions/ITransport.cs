@@ -49,8 +49,8 @@ public interface ITransport
     void Expel(StoreConnection from, string reason);
 
     /// <summary>
-    /// Closes the stream of a process run of a store, if there is one, because the store is no longer accepted as this
-    /// incarnation. The store may connect again. Can be called from any thread.
+    /// Closes the stream of a process run of a store, if there is one, because the store is silent or no longer
+    /// accepted as this incarnation. The store may connect again. Can be called from any thread.
     /// </summary>
     void Disconnect(StoreId store, BootId boot, string reason);
 

@@ -139,6 +139,7 @@ internal sealed class GroupWorker : IWorker
     {
         if (_roundAt.After(_store.Options.HeartbeatInterval) < now)
         {
+            Share.Contacts.Paused(now.Since(_roundAt), now);
             foreach (var host in _hosts)
             {
                 host.Paused(now.Since(_roundAt), now);
@@ -459,6 +460,7 @@ internal sealed class GroupWorker : IWorker
         _scanAt = now.After(_scanInterval);
         var view = _identity.Membership.View;
         Share.Contacts.Send(view, _store.Transport, now);
+        Share.Contacts.DisconnectSilent(_store.Transport, now);
         foreach (var lost in Share.Contacts.TakeLost(now))
         {
             _hosts.ForEach(host => host.Hibernation.StoreLost(lost, now));

@@ -185,6 +185,13 @@ internal sealed class LeaderRequests
 
     private void Transfer(ControlCall call, Instant now)
     {
+        if (_peers.TryGetStore(call.Request.Target, out var store) && _share.Contacts.IsSilent(store, now))
+        {
+            // The group would refuse proposals until the attempt ends.
+            call.Fail(RaftErrorCode.Unavailable, RequestOutcome.NotApplied, "the target's store does not answer");
+            return;
+        }
+
         var status = _transfer is null ? _core.Transfer(call.Request.Target, now) : TransferStatus.Transferring;
         switch (status)
         {

@@ -11,12 +11,17 @@ namespace Sampan.MultiRaft.Groups;
 /// </summary>
 internal sealed class StoreContacts
 {
+    // A new connection costs a handshake and the requests in progress, so a short pause must not end the old one.
+    private const int SilentTimeouts = 5;
+    private static readonly TimeSpan _silenceMin = TimeSpan.FromSeconds(5);
+
     private readonly StoreOptions _options;
     private readonly int _worker;
     private readonly int _workers;
     private readonly SortedDictionary<StoreId, Contact> _contacts = [];
     private readonly List<StoreId> _changed = [];
     private Instant _sendAt = Instant.Zero;
+    private Instant _resumedAt = Instant.Zero;
     private ulong _stoppedLeaders;
 
     /// <summary>The contacts of one of <paramref name="workers"/> group workers.</summary>
@@ -75,7 +80,7 @@ internal sealed class StoreContacts
             Math.Max(known.StoppedLeaders, heartbeat.StoppedLeaders),
             IsOpen: false);
         var isOpen = LastOf(contact).After(_options.ElectionTimeout) > now;
-        _contacts[from.Store] = contact with { IsOpen = isOpen };
+        _contacts[from.Store] = contact with { IsOpen = isOpen, IsConnected = true };
         return isOpen && !known.IsOpen ? ContactChange.Returned
             : heartbeat.StoppedLeaders > known.StoppedLeaders ? ContactChange.LeaderStopped
             : ContactChange.None;
@@ -100,12 +105,45 @@ internal sealed class StoreContacts
         return _changed;
     }
 
+    /// <summary>
+    /// Closes the connections on which heartbeats have stopped. TCP keeps a connection to a process that hangs open for
+    /// ever, and one to a host without power for a quarter of an hour. So long, that store would count as running.
+    /// </summary>
+    public void DisconnectSilent(ITransport transport, Instant now)
+    {
+        var limit = _options.ElectionTimeout * SilentTimeouts;
+        limit = limit > _silenceMin ? limit : _silenceMin;
+        _changed.Clear();
+        foreach (var (store, contact) in _contacts)
+        {
+            if (IsSilent(contact, limit, now))
+            {
+                _changed.Add(store);
+            }
+        }
+
+        foreach (var store in _changed)
+        {
+            _contacts[store] = _contacts[store] with { IsConnected = false };
+            transport.Disconnect(
+                store, _contacts[store].Boot, $"it has sent no heartbeat for {(long)limit.TotalSeconds} s");
+        }
+    }
+
+    /// <summary>Whether a store is still connected, but has sent no heartbeat for an election timeout.</summary>
+    public bool IsSilent(StoreId store, Instant now) =>
+        IsSilent(_contacts.GetValueOrDefault(store), _options.ElectionTimeout, now);
+
+    /// <summary>The worker did not run for this long, until now. The heartbeats of that time may follow.</summary>
+    public void Paused(TimeSpan length, Instant now) =>
+        _resumedAt = length >= _options.ElectionTimeout ? now : _resumedAt;
+
     /// <summary>A connection was lost.</summary>
     public void Lost(StoreConnection connection)
     {
         if (_contacts.TryGetValue(connection.Store, out var contact) && contact.Boot == connection.Boot)
         {
-            Close(connection.Store);
+            _contacts[connection.Store] = contact with { IsOpen = false, IsConnected = false };
         }
     }
 
@@ -127,8 +165,15 @@ internal sealed class StoreContacts
 
     private static Instant LastOf(in Contact contact) => Instant.Min(contact.ReceivedAt, contact.Echo);
 
+    private bool IsSilent(in Contact contact, TimeSpan limit, Instant now) =>
+        contact.IsConnected && Instant.Max(contact.ReceivedAt, _resumedAt).After(limit) <= now;
+
     private void Close(StoreId store) => _contacts[store] = _contacts[store] with { IsOpen = false };
 
     private readonly record struct Contact(
-        BootId Boot, Instant Stamp, Instant ReceivedAt, Instant Echo, ulong StoppedLeaders, bool IsOpen);
+        BootId Boot, Instant Stamp, Instant ReceivedAt, Instant Echo, ulong StoppedLeaders, bool IsOpen)
+    {
+        // Whether the connection of the last heartbeat is still open, so that further ones are expected.
+        public bool IsConnected { get; init; }
+    }
 }
