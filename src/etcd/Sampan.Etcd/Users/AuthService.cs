@@ -87,7 +87,7 @@ internal sealed class AuthService
             throw EtcdErrors.AuthFailed;
         }
 
-        if (_users.NeedsTokenKey)
+        if (_users.LacksTokenKey(state))
         {
             // The first key wins, if several clients log in at the same time.
             await _requests.ProposeAsync(EtcdCommandKind.TokenKey, UserDirectory.NewTokenKey(), call)

@@ -19,10 +19,13 @@ public sealed class UserDirectory : IAuthObserver
     /// <summary>
     /// Whether no key signs tokens yet, although requests need a user: the cluster was restored from a snapshot file.
     /// </summary>
-    public bool NeedsTokenKey => _current.TokenKey.Equals(_unknownKey);
+    public bool NeedsTokenKey => LacksTokenKey(_current);
 
     /// <summary>Returns a new key that signs tokens.</summary>
     public static byte[] NewTokenKey() => RandomNumberGenerator.GetBytes(TokenKeyBytes);
+
+    /// <summary>Whether a state, which may no longer be the current one, has no key that members share.</summary>
+    internal bool LacksTokenKey(AuthState state) => state.TokenKey.Equals(_unknownKey);
 
     /// <summary>
     /// Takes the state after a change. Everyone could sign tokens with an empty key, so a random one replaces it here,
