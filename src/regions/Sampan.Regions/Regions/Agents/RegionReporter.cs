@@ -59,7 +59,7 @@ internal sealed class RegionReporter
             if (_regions.Machines.Find(group.Id) is { } machine)
             {
                 var load = machine.TakeLoad();
-                measured[RegionNumber.Of(group.Id)] = (load, (long)(load.Requests / seconds));
+                measured[RegionNumber.Of(group.Id)] = (load, load.PerSecond(seconds));
             }
         }
 

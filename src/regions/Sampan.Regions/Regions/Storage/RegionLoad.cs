@@ -15,6 +15,10 @@ internal sealed class RegionLoad
     private long _requests;
     private int _next;
 
+    // The times of the first and the last counted command; 0 if there is none.
+    private long _firstTicks;
+    private long _lastTicks;
+
     // How many sampled writes in a row had a higher key than the one before, and the key of the last.
     private int _ascending;
     private byte[] _written = [];
@@ -30,6 +34,7 @@ internal sealed class RegionLoad
     {
         foreach (var command in commands)
         {
+            (_firstTicks, _lastTicks) = (_firstTicks == 0 ? command.TimeTicks : _firstTicks, command.TimeTicks);
             if (Count(command.Payload, isWrite: true)
                 && RegionFormat.FirstKeyOf(command.Payload) is { Length: > 0 } key)
             {
@@ -58,8 +63,11 @@ internal sealed class RegionLoad
         var measured = new Measured(
             _requests,
             median,
-            median is not null && sorted.Count(key => key.AsSpan().SequenceEqual(median)) * 2 >= sorted.Length);
-        _requests = 0;
+            median is not null && sorted.Count(key => key.AsSpan().SequenceEqual(median)) * 2 >= sorted.Length)
+        {
+            LogTime = TimeSpan.FromTicks(_lastTicks - _firstTicks),
+        };
+        (_requests, _firstTicks, _lastTicks) = (0, 0, 0);
         return measured;
     }
 
@@ -87,5 +95,15 @@ internal sealed class RegionLoad
     /// <param name="Requests">The number of requests.</param>
     /// <param name="MedianKey">The median of the latest sampled keys; null if there are few.</param>
     /// <param name="IsMedianKeyHot">Whether at least half of the samples have this key.</param>
-    public readonly record struct Measured(long Requests, byte[]? MedianKey, bool IsMedianKeyHot);
+    public readonly record struct Measured(long Requests, byte[]? MedianKey, bool IsMedianKeyHot)
+    {
+        /// <summary>The time from the first command to the last one, by their time stamps.</summary>
+        public TimeSpan LogTime { get; init; }
+
+        /// <summary>
+        /// Returns the rate in an interval of this length. A replica that catches up applies the commands of a longer
+        /// time, which are not its present load.
+        /// </summary>
+        public long PerSecond(double seconds) => (long)(Requests / Math.Max(seconds, LogTime.TotalSeconds));
+    }
 }
