@@ -48,6 +48,9 @@ public static class SampanClientServiceExtensions
                 .AddGrpcClient<Groups.GroupsClient>(NameOf(address), client => client.Address = new Uri(address))
                 .ConfigurePrimaryHttpMessageHandler(ChannelDefaults.CreateHandler)
                 .ConfigureChannel(ChannelDefaults.Apply);
+
+            // The factory would log four lines for each call, at the level Information.
+            builder.RemoveAllLoggers();
             if (options.Channel is { } channel)
             {
                 builder.ConfigureChannel(channel);

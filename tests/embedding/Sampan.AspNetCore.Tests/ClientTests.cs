@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.TestSupport;
 
 namespace Sampan.AspNetCore.Tests;
 
@@ -42,6 +44,18 @@ public sealed class ClientTests : IDisposable
         var counter = provider.GetRequiredService<SampanClient>().Group(2, Counter.NewCommands());
         Assert.Equal(5, await counter.ProposeAsync(new Counter.Add(5)));
         Assert.True(handler.Lost > 0);
+    }
+
+    [Fact]
+    public async Task A_client_from_dependency_injection_does_not_log_its_calls()
+    {
+        await using var host = await StoreHost.StartAsync(_folder);
+        using var lines = new LogLines();
+        var services = new ServiceCollection().AddLogging(logging => logging.AddProvider(lines));
+        await using var provider = services.AddSampanClient(host.Address).BuildServiceProvider();
+        var counter = provider.GetRequiredService<SampanClient>().Group(2, Counter.NewCommands());
+        Assert.Equal(5, await counter.ProposeAsync(new Counter.Add(5)));
+        Assert.DoesNotContain(lines.All, line => line.Contains("HTTP request", StringComparison.Ordinal));
     }
 
     [Fact]
