@@ -196,7 +196,7 @@ public sealed class HelpTests
         "sampan: --initial-cluster is 'b=http://1.1.1.1:1'; it must be a list that contains this member, 'a', once.",
         "snapshot", "restore", "x", "--name", "a", "--initial-cluster", "b=http://1.1.1.1:1")]
     [InlineData(
-        "sampan: --bump-revision is '-1'; it must be a number from 0 to 2147483647.",
+        "sampan: --bump-revision is '-1'; it must be a number from 0 to 1000000000000000.",
         "snapshot", "restore", "x", "--bump-revision", "-1")]
     [InlineData("sampan: --user must be a name, a colon and a password.", "snapshot", "save", "x", "--user", "root")]
     [InlineData("sampan: No endpoint answers. 127.0.0.1:1: ", "snapshot", "save", "x", "--endpoints", "127.0.0.1:1")]

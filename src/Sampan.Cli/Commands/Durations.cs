@@ -39,7 +39,7 @@ internal static class Durations
                 : default(TimeSpan?);
             if (time is null)
             {
-                parsed.AddError($"{name} is '{text}'; it must be a time such as 90s, 30m, 26h or 7d.");
+                parsed.AddError($"{name} is '{text}'; it must be a time such as 90s, 30m or 26h, from 1s to 36500d.");
             }
 
             return time;

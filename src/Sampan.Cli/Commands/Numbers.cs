@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using System.Numerics;
 
 namespace Sampan.Cli.Commands;
 
@@ -8,8 +9,8 @@ namespace Sampan.Cli.Commands;
 internal static class Numbers
 {
     /// <summary>Creates an option. Without a range, the code that uses the number must check it.</summary>
-    public static Option<int> Option(
-        string name, string description, int value, (int First, int Last)? bounds = null) => new(name)
+    public static Option<T> Option<T>(string name, string description, T value, (T First, T Last)? bounds = null)
+        where T : struct, IBinaryInteger<T> => new(name)
         {
             Description = description,
             HelpName = "number",
@@ -33,11 +34,12 @@ internal static class Numbers
     ];
 
     /// <summary>Parses a number. The error names the option and the allowed range.</summary>
-    public static int Parse(ArgumentResult parsed, string name, (int First, int Last)? bounds)
+    public static T Parse<T>(ArgumentResult parsed, string name, (T First, T Last)? bounds)
+        where T : struct, IBinaryInteger<T>
     {
         var text = parsed.Tokens[^1].Value;
-        var isNumber = int.TryParse(text, CultureInfo.InvariantCulture, out var number);
-        if (!isNumber || number < bounds?.First || number > bounds?.Last)
+        var isNumber = T.TryParse(text, CultureInfo.InvariantCulture, out var number);
+        if (!isNumber || (bounds is { } range && (number < range.First || number > range.Last)))
         {
             parsed.AddError($"{name} is '{text}'; it must be a number"
                 + (bounds is var (first, last) ? $" from {first} to {last}." : "."));

@@ -96,7 +96,7 @@ internal static class ConfigCommand
         {
             Description = "Shows this release instead of the main release.",
             HelpName = "number",
-            CustomParser = parsed => Numbers.Parse(parsed, "--release", (1, int.MaxValue)),
+            CustomParser = parsed => Numbers.Parse<int>(parsed, "--release", (1, int.MaxValue)),
         };
         var format = new Option<string>("--write-out", "-w")
         {
@@ -216,6 +216,6 @@ internal static class ConfigCommand
     private static Argument<int> Release(string name) => new(name)
     {
         Description = "The number of a release.",
-        CustomParser = parsed => Numbers.Parse(parsed, name, (1, int.MaxValue)),
+        CustomParser = parsed => Numbers.Parse<int>(parsed, name, (1, int.MaxValue)),
     };
 }

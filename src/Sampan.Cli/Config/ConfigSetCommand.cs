@@ -19,7 +19,7 @@ internal sealed class ConfigSetCommand
     {
         Description = "Rolls the release out to this percentage of the instances, from 1 to 100.",
         HelpName = "number",
-        CustomParser = parsed => Numbers.Parse(parsed, "--percent", (1, PercentMax)),
+        CustomParser = parsed => Numbers.Parse<int>(parsed, "--percent", (1, PercentMax)),
     };
 
     private readonly Option<string[]> _labels = new("--label")

@@ -132,9 +132,15 @@ internal sealed class GroupRestoreCommand
     private static RestoredStore Restore(StoreRestore restore)
     {
         var files = new OsFileSystem();
-        if (restore.Paths.FirstOrDefault(path => BackupArchive.IsOne(files, path)) is not { } keys)
+        string[] archives = [.. restore.Paths.Where(path => BackupArchive.IsOne(files, path))];
+        if (archives is not [var keys, .. var further])
         {
             return restore.Run(files);
+        }
+
+        if (further.Length > 0)
+        {
+            throw new SampanException($"{keys} and {further[0]} both have a key-value store. Name only one of them");
         }
 
         using var backup = new BackupArchive(files, keys);

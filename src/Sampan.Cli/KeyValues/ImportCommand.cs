@@ -56,7 +56,8 @@ internal static class ImportCommand
             else
             {
                 await console.Error.WriteLineAsync(
-                    $"{parsed.GetValue(path)} has no last line with the number of keys, so it may be incomplete.")
+                    $"{parsed.GetValue(path)} has no last line with the number of keys, so it may be incomplete."
+                    + " The output of `kv scan` also lacks expiry times.")
                     .ConfigureAwait(false);
             }
 

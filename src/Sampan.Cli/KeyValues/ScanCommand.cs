@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -23,7 +22,7 @@ internal static class ScanCommand
             "Lists keys and values in key order.",
             """
             Each line has a key, a tab and a value. If --limit cuts the list short, the
-            command prints how to continue.
+            command prints how to continue. With PREFIX, --from and --to narrow the range.
 
             Examples:
               sampan kv scan user/
@@ -32,19 +31,9 @@ internal static class ScanCommand
         {
             prefix, from, to, limit, isKeysOnly,
         };
-        command.Validators.Add(parsed =>
-        {
-            if (parsed.GetResult(prefix) is { Tokens.Count: > 0 }
-                && (parsed.GetResult(from) is not null || parsed.GetResult(to) is not null))
-            {
-                parsed.AddError("PREFIX cannot be used together with --from or --to.");
-            }
-        });
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
-            var (start, end) = parsed.GetValue(prefix) is { IsEmpty: false } given
-                ? (given, KeyEnds.Of(given))
-                : (parsed.GetValue(from), parsed.GetValue(to));
+            var (start, end) = Narrow(parsed.GetValue(prefix), parsed.GetValue(from), parsed.GetValue(to));
             var keys = parsed.GetValue(isKeysOnly)
                 ? store.ScanKeysAsync(start, end, cancellation: cancellation).Select(key => new KeyValue(key, "", 0))
                 : store.ScanAsync(start, end, cancellation: cancellation);
@@ -54,6 +43,15 @@ internal static class ScanCommand
             return 0;
         }));
         return command;
+    }
+
+    // An empty end stands for all keys that follow.
+    private static (Bytes Start, Bytes End) Narrow(Bytes prefix, Bytes from, Bytes to)
+    {
+        var end = KeyEnds.Of(prefix);
+        return (
+            from.Span.SequenceCompareTo(prefix.Span) > 0 ? from : prefix,
+            end.IsEmpty || (!to.IsEmpty && to.Span.SequenceCompareTo(end.Span) < 0) ? to : end);
     }
 
     private static async Task WriteAsync(

@@ -137,7 +137,7 @@ internal static class ConsumersCommand
         {
             Description = "The partition to reset. [default: all]",
             HelpName = "number",
-            CustomParser = parsed => Numbers.Parse(parsed, "--partition", (0, CatalogState.PartitionsMax - 1)),
+            CustomParser = parsed => Numbers.Parse<int>(parsed, "--partition", (0, CatalogState.PartitionsMax - 1)),
         };
         var command = new Command("reset", "Sets the offsets of a consumer group in a topic.")
         {

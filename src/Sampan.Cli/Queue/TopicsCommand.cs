@@ -108,7 +108,7 @@ internal static class TopicsCommand
         {
             Description = "The new number of partitions. It can only rise, and most keys then get another partition.",
             HelpName = "number",
-            CustomParser = parsed => Numbers.Parse(parsed, "--partitions", _partitionBounds),
+            CustomParser = parsed => Numbers.Parse<int>(parsed, "--partitions", _partitionBounds),
         };
         var command = new Command("set", "Changes settings of a topic, or adds partitions.")
         {
@@ -161,7 +161,7 @@ internal static class TopicsCommand
         {
             Description = "The partition to read. [default: all]",
             HelpName = "number",
-            CustomParser = parsed => Numbers.Parse(parsed, "--partition", (0, CatalogState.PartitionsMax - 1)),
+            CustomParser = parsed => Numbers.Parse<int>(parsed, "--partition", (0, CatalogState.PartitionsMax - 1)),
         };
         var offset = new Option<long>("--offset")
         {

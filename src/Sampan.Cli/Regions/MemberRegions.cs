@@ -3,6 +3,7 @@ using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
+using Sampan.Placement.State;
 using Sampan.Protocol.Etcd;
 
 namespace Sampan.Cli.Regions;
@@ -112,15 +113,22 @@ internal static class MemberRegions
         }
     }
 
+    /// <summary>
+    /// Returns how many copies a region keeps; 0 if this member has none. While a copy moves, there is one more.
+    /// </summary>
+    public static int CountCopies(KnownRegion region, ulong member) =>
+        region.Report is not { } report || !report.Voters.Concat(report.Learners).Contains(member) ? 0
+        : region.Goal is { Voters: { } voters } goal ? voters.Length + (goal.Learners?.Length ?? 0)
+        : report.Voters.Length + report.Learners.Length;
+
     // Otherwise the command would wait until another member is added.
     private static string? FindObstacle(PlacementAccess placement, ulong member)
     {
         var others = placement.Members.Count(other => other.IsAvailable && other.Report.Store != member);
-        return placement.FindRegionsOn(member).FirstOrDefault(
-            region => region.Voters.Length + region.Learners.Length > others) is { } region
-            ? $"{placement.NameOf(member)} must keep its regions: region {RegionNumber.NameOf(region.Region)} has "
-                + $"{region.Voters.Length + region.Learners.Length} copies, and only {others} other members can have "
-                + "them. Add a member first."
+        return placement.Regions.FirstOrDefault(region => CountCopies(region, member) > others) is { } found
+            ? $"{placement.NameOf(member)} must keep its regions: region {RegionNumber.NameOf(found.Region)} has "
+                + $"{CountCopies(found, member)} copies, and only {others} other members can have them. Add a member "
+                + "first."
             : null;
     }
 }

@@ -102,7 +102,7 @@ internal sealed class ShardsCommand
         {
             Description = $"The number of shards, 1 to {ShardMapReader.CountMax}. It cannot be changed later.",
             HelpName = "number",
-            CustomParser = parsed => Numbers.Parse(parsed, "--count", (1, ShardMapReader.CountMax)),
+            CustomParser = parsed => Numbers.Parse<int>(parsed, "--count", (1, ShardMapReader.CountMax)),
         };
         var command = new ExplainedCommand(
             "create",

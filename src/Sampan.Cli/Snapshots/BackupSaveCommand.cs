@@ -53,10 +53,16 @@ internal static class BackupSaveCommand
 
             var code = await connection.RunClientAsync(parsed, client => SaveAsync(client, path, console, cancellation))
                 .ConfigureAwait(false);
-            return parsed.GetValue(alarm) is not { } limit ? code : Math.Max(
-                code,
-                await connection.RunAsync(parsed, cluster => ReportAsync(cluster.Connection, code == 0, limit))
-                    .ConfigureAwait(false));
+            if (parsed.GetValue(alarm) is not { } limit)
+            {
+                return code;
+            }
+
+            var reported = await connection
+                .RunAsync(parsed, cluster => ReportAsync(cluster.Connection, code == 0, limit)).ConfigureAwait(false);
+            return reported == 0 || code != 0 ? code : await Running.FailAsync(
+                console, "The backup is saved, but --alarm-after had no effect. It needs members of `sampan server`.")
+                .ConfigureAwait(false);
         });
         return command;
     }

@@ -14,7 +14,8 @@ namespace Sampan.Cli.Snapshots;
 internal static class SnapshotRestoreCommand
 {
     // That of etcd's documentation: more than a cluster writes between a backup and its loss.
-    private const int DefaultBump = 1_000_000_000;
+    private const long DefaultBump = 1_000_000_000;
+    private const long BumpMax = 1_000_000 * DefaultBump;
 
     private static readonly string[] _names =
         ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls", "initial-cluster-token"];
@@ -28,7 +29,7 @@ internal static class SnapshotRestoreCommand
             "--bump-revision",
             "Raises the revision by this number. With 0, the revision is unchanged.",
             DefaultBump,
-            (0, int.MaxValue));
+            (0, BumpMax));
         var config = new Option<string?>("--config-file")
         {
             Description = "The settings file of the member. It supplies the options below.",
@@ -87,7 +88,7 @@ internal static class SnapshotRestoreCommand
             --initial-cluster a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380
         """);
 
-    private static string RestoreBackup(MemberRestore restore, string path, int bump)
+    private static string RestoreBackup(MemberRestore restore, string path, long bump)
     {
         var (identity, time) = restore.Run(path, bump);
         return string.Create(
@@ -109,7 +110,7 @@ internal static class SnapshotRestoreCommand
     private static async Task<int> RunAsync(
         (string Path, string[] Groups, bool IsBackup) from,
         Func<InitialMember> read,
-        int bump,
+        long bump,
         bool isTrusted,
         InvocationConfiguration console)
     {

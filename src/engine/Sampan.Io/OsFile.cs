@@ -95,6 +95,10 @@ internal sealed class OsFile : IFile
         {
             throw SystemErrors.Wrapped(thrown, "write", _path);
         }
+        catch (ArgumentOutOfRangeException) when (offsetBytes >= 0)
+        {
+            throw SystemErrors.TooLarge("write", _path);
+        }
     }
 
     /// <inheritdoc/>
@@ -116,6 +120,10 @@ internal sealed class OsFile : IFile
         catch (NotSupportedException thrown)
         {
             throw SystemErrors.Wrapped(thrown, "ftruncate", _path);
+        }
+        catch (ArgumentOutOfRangeException) when (lengthBytes >= 0)
+        {
+            throw SystemErrors.TooLarge("ftruncate", _path);
         }
     }
 

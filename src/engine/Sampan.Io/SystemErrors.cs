@@ -21,4 +21,8 @@ internal static class SystemErrors
     /// </summary>
     public static FileSystemException Wrapped(NotSupportedException thrown, string operation, string path) =>
         new(FileFailure.Device, operation, path, thrown.Message);
+
+    /// <summary>Creates the exception for EFBIG, which the runtime reports as a wrong argument.</summary>
+    public static FileSystemException TooLarge(string operation, string path) => new(
+        FileFailure.Device, operation, path, "the file would exceed the size limit of the file system or the process");
 }

@@ -100,7 +100,7 @@ public sealed class MemberRestore
             state.RaiseRevision(raisedBy);
         }
 
-        var raise = (uint)Math.Max(raisedBy, StoreRestore.DefaultRaise);
+        var raise = (ulong)Math.Max(raisedBy, StoreRestore.DefaultRaise);
         var (restored, queue) = backup is null ? ([], []) : Plan(backup, members, raise);
         var path = PathOf(Member);
         DataParents.Create(_files, path);
@@ -135,7 +135,7 @@ public sealed class MemberRestore
     }
 
     private static (FirstGroup[] Groups, KeyValuePair<GroupId, Configuration>[] Queue) Plan(
-        BackupArchive backup, InitialMember members, uint raise)
+        BackupArchive backup, InitialMember members, ulong raise)
     {
         var groups = new RestoredGroups(backup, members.Members.Select(member => member.Id), raise);
         if (SavedTopics.Decode(backup.Read(RecordKind.Topics)) is not { Length: > 0 } topics)

@@ -1,5 +1,7 @@
+using System.Net.Sockets;
 using Sampan.Io;
 using Sampan.Placement;
+using Sampan.Protocol.Etcd;
 using Sampan.Server;
 using Sampan.Server.Options;
 using Sampan.TestClusters;
@@ -25,18 +27,9 @@ public sealed class BackupCommandTests : IDisposable
     public async Task A_stored_backup_of_three_members_is_restored_on_one()
     {
         Assert.Matches(@"(?s)key-value keys\W+4.*topics\W+1.*not in a", await RunAsync("backup", "status", _stored));
-        var urls = Array.ConvertAll([.. Ports.Take(3)], MemberProcess.Url);
-        (string Name, string Value)[] flags = [("data-dir", DataPath), ("initial-advertise-peer-urls", urls[0])];
-        var said = await RunAsync(["backup", "restore", _stored, .. flags.Select(one => $"--{one.Name}={one.Value}")]);
-        Assert.Contains("no messages", said, StringComparison.Ordinal);
-        var all = flags.ToDictionary(StringComparer.Ordinal);
-        (all["listen-peer-urls"], all["listen-client-urls"]) = (urls[0], urls[1]);
-        all["listen-kafka-address"] = new Uri(urls[2]).Authority;
-        var settings = Settings.Gather(all, new Dictionary<string, string>(StringComparer.Ordinal), filePath: null);
-        var options = StoredStore.Fit(ServerOptions.From(settings), settings, new OsFileSystem());
-
-        await using var member = await new TestStore(options).StartAsync();
-        using var client = Connect(urls[1]);
+        await using var member = await RestoreAsync(_stored);
+        var url = member.Options.ClientUrls[0];
+        using var client = Connect(url);
         var found = await client.KeyValues().ScanAsync(string.Empty).ToArrayAsync();
 
         // The fourth key has expired since the backup.
@@ -44,8 +37,71 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Equal((1UL, 2126), (found[0].Revision, found[1].ExpiresAt?.Year));
         Assert.True(await client.KeyValues().PutAsync("z", "1") > 1_000_000_000_000_000);
         Assert.Equal("blue", await member.GetAsync("color"));
-        Assert.Matches("first 2 parts", await RunAsync("rule", "list", "--endpoints", urls[1]));
-        Assert.Matches("orders.*retention.ms=5000", await RunAsync("topics", "--endpoints", urls[1]));
+        Assert.Matches("first 2 parts", await RunAsync("rule", "list", "--endpoints", url));
+        Assert.Matches("orders.*retention.ms=5000", await RunAsync("topics", "--endpoints", url));
+    }
+
+    [Fact]
+    public async Task The_revision_can_be_raised_for_many_restores()
+    {
+        await using var member = await RestoreAsync(_stored, "--bump-revision", "5000000000");
+        Assert.InRange(await member.PutAsync("color", "red"), 5_000_000_000, 5_000_001_000);
+    }
+
+    [Fact]
+    public async Task The_first_logins_after_a_restore_all_get_valid_tokens()
+    {
+        await using (var old = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync())
+        {
+            await old.CallAsync<AuthUserAddRequest, AuthUserAddResponse>(new() { Name = "root", Password = "pw" });
+            await old.CallAsync<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
+                new() { User = "root", Role = "root" });
+            await old.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
+            await RunAsync("backup", "save", FilePath, "--user", "root:pw", "--endpoints", old.Options.ClientUrls[0]);
+        }
+
+        await using var member = await RestoreAsync(FilePath);
+        var logins = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ =>
+            member.CallAsync<AuthenticateRequest, AuthenticateResponse>(new() { Name = "root", Password = "pw" })));
+        foreach (var login in logins)
+        {
+            var users = await member.CallAsync<AuthUserListRequest, AuthUserListResponse>(
+                new(), new() { { "token", login.Token } });
+            Assert.Equal(["root"], users.Users);
+        }
+    }
+
+    [Theory]
+    [InlineData("backup", "save")]
+    [InlineData("snapshot", "save")]
+    [InlineData("kv", "export")]
+    public async Task A_save_replaces_the_target_of_a_link_and_never_a_special_file(string command, string verb)
+    {
+        await using var store = await RunningStore.StartAsync(DataPath);
+        var (link, special) = (Path.Combine(_folder, "latest"), Path.Combine(_folder, "socket"));
+        await File.WriteAllTextAsync(FilePath, "old");
+        File.CreateSymbolicLink(link, Path.GetFileName(FilePath));
+
+        await RunAsync(command, verb, link, "--endpoints", store.Endpoint);
+
+        Assert.NotNull(new FileInfo(link).LinkTarget);
+        Assert.NotEqual("old", await File.ReadAllTextAsync(FilePath));
+        if (OperatingSystem.IsLinux())
+        {
+            using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            socket.Bind(new UnixDomainSocketEndPoint(special));
+            var run = await CommandRun.OfAsync([command, verb, special, "--endpoints", store.Endpoint]);
+            Assert.Contains("name a regular file", run.Error, StringComparison.Ordinal);
+            Assert.Equal((1, true), (run.Code, SocketFiles.IsSocket(special)));
+        }
+    }
+
+    [Fact]
+    public async Task Two_backups_of_a_key_value_store_are_not_restored_together()
+    {
+        File.Copy(_stored, FilePath);
+        var run = await CommandRun.OfAsync(["group", "restore", _stored, FilePath, "--data-path", DataPath]);
+        Assert.Contains("both have a key-value store", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,6 +199,21 @@ public sealed class BackupCommandTests : IDisposable
 
         static ValueTask<int> CountRulesAsync(SampanStore store) =>
             store.Group<PlacementState>().ReadAsync(state => state.Rules.Count);
+    }
+
+    private async Task<TestStore> RestoreAsync(string file, params string[] more)
+    {
+        var urls = Array.ConvertAll([.. Ports.Take(3)], MemberProcess.Url);
+        (string Name, string Value)[] flags = [("data-dir", DataPath), ("initial-advertise-peer-urls", urls[0])];
+        var said = await RunAsync(
+            ["backup", "restore", file, .. flags.Select(one => $"--{one.Name}={one.Value}"), .. more]);
+        Assert.Contains("no messages", said, StringComparison.Ordinal);
+        var all = flags.ToDictionary(StringComparer.Ordinal);
+        (all["listen-peer-urls"], all["listen-client-urls"]) = (urls[0], urls[1]);
+        all["listen-kafka-address"] = new Uri(urls[2]).Authority;
+        var settings = Settings.Gather(all, new Dictionary<string, string>(StringComparer.Ordinal), filePath: null);
+        var options = StoredStore.Fit(ServerOptions.From(settings), settings, new OsFileSystem());
+        return await new TestStore(options).StartAsync();
     }
 
     private static SampanClient Connect(string address) =>

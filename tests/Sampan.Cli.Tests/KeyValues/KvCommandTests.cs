@@ -27,6 +27,9 @@ public sealed class KvCommandTests : IDisposable
         Assert.Equal("-5", await RunAsync("add", "stock/7", "-5"));
         Assert.Equal("user/1\tada\nuser/2\t\\x00\\x01\\xff", await RunAsync("scan", "user/"));
         Assert.Equal("stock/7\nuser/1", await RunAsync("scan", "--to", "user/2", "--keys-only"));
+        Assert.Equal("user/2", await RunAsync("scan", "user/", "--from", "user/2", "--keys-only"));
+        Assert.Equal("stock/7", await RunAsync("scan", "stock/", "--from", "a", "--to", "z", "--keys-only"));
+        Assert.Equal(string.Empty, await RunAsync("scan", "stock/", "--from", "user/1"));
 
         var part = await CommandRun.OfAsync("kv", "scan", "--limit", "1", "--endpoints", store.Endpoint);
         Assert.Equal(
@@ -141,7 +144,6 @@ public sealed class KvCommandTests : IDisposable
     [InlineData("VALUE and --file cannot be used together", "put", "a", "x", "--file", "y")]
     [InlineData("N is 'x'; it must be a number", "add", "a", "x")]
     [InlineData("--limit is '-1'; it must be a number from 0", "scan", "--limit", "-1")]
-    [InlineData("PREFIX cannot be used together with --from", "scan", "a", "--from", "b")]
     public async Task Wrong_argument_is_named(string expected, params string[] command)
     {
         var run = await CommandRun.OfAsync(["kv", .. command]);

@@ -1,3 +1,6 @@
+using Sampan.Cli.Regions;
+using Sampan.Placement.State;
+
 namespace Sampan.Cli.Tests.KeyValues;
 
 /// <summary>Purpose: administrators see and change regions, rules and draining members.</summary>
@@ -82,6 +85,24 @@ public sealed class RegionCommandTests : IDisposable
         _endpoint = store.Endpoint;
         await RunAsync("kv", "put", "a", "b");
         Assert.Contains("Done after", await RunAsync("region", "split", "1", "--at", "m"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_copy_that_is_moving_does_not_count_twice_for_a_drain()
+    {
+        var report = new ReportedRegion
+        {
+            Region = 1,
+            Term = 1,
+            Version = 1,
+            Leader = 1,
+            Voters = [1, 2, 3],
+            Learners = [4],
+        };
+        var region = new KnownRegion { Region = 1, Report = report };
+        Assert.Equal((4, 0), (MemberRegions.CountCopies(region, 1), MemberRegions.CountCopies(region, 5)));
+        region.Goal = Goal.OfMembers([1, 2, 4], []);
+        Assert.Equal(3, MemberRegions.CountCopies(region, 1));
     }
 
     [Theory]

@@ -28,6 +28,15 @@ public sealed class OsFileSystemTests : IDisposable
         Assert.Equal("rw-------", ModeOf($"{_folder.Path}/d/LOCK"));
     }
 
+    /// <summary>The limit of ext4 is 16 TiB. Some other file systems allow this size.</summary>
+    [Fact]
+    public void A_file_above_the_size_limit_is_a_failure_of_the_file_system()
+    {
+        using var file = _files.Open($"{_folder.Path}/f", FileOpenMode.CreateNew);
+        Assert.True(Record.Exception(() => file.Write(1L << 60, [1])) is null or FileSystemException);
+        Assert.True(Record.Exception(() => file.SetLength(1L << 60)) is null or FileSystemException);
+    }
+
     [Fact]
     public void A_link_is_deleted_and_not_followed()
     {

@@ -20,9 +20,13 @@ public sealed class NewBackup : IDisposable
     private readonly IFile _part;
     private long _writtenBytes;
 
-    /// <summary>Creates an empty file beside this path. Throws <see cref="FileSystemException"/> on failure.</summary>
+    /// <summary>
+    /// Creates an empty file beside this path, or beside the target of this link. Throws
+    /// <see cref="FileSystemException"/> on failure.
+    /// </summary>
     public NewBackup(IFileSystem files, string path)
     {
+        path = files is OsFileSystem ? RegularFiles.Resolve(path) : path;
         if (files.DirectoryExists(path))
         {
             throw new FileSystemException(FileFailure.Exists, "open", path, "it is a directory; name a file");

@@ -14,7 +14,11 @@ public sealed class FirstGroup
     /// former cluster can have reached after the backup. So neither tokens of leaders nor the positions by which
     /// clients are recognized are used twice.
     /// </summary>
-    public static FirstGroup From(BackupFile backup, Configuration members, uint raisedBy) => new()
+    public static FirstGroup From(BackupFile backup, Configuration members, uint raisedBy) =>
+        From(backup, members, (ulong)raisedBy);
+
+    /// <summary>The same with a larger number.</summary>
+    public static FirstGroup From(BackupFile backup, Configuration members, ulong raisedBy) => new()
     {
         Group = backup.Group,
         Members = members,

@@ -15,7 +15,7 @@ namespace Sampan.Regions.Backups;
 /// Distributes the regions of a backup over the stores of a new cluster. All stores compute the same groups. Zones are
 /// not known yet, so the placement group moves replicas after the start.
 /// </summary>
-internal sealed class RestoredGroups(BackupArchive backup, IEnumerable<ulong> stores, uint raisedBy)
+internal sealed class RestoredGroups(BackupArchive backup, IEnumerable<ulong> stores, ulong raisedBy)
 {
     private readonly ulong[] _stores = [.. stores.Order()];
     private readonly PlacementRule[]? _rules = backup.ReadRules();
