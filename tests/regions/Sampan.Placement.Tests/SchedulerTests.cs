@@ -420,6 +420,18 @@ public sealed class SchedulerTests
             StringComparison.Ordinal);
     }
 
+    /// <summary>A move copies keys before it deletes them, and would use the space that deletions need.</summary>
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(200, true)]
+    public void Keys_move_only_if_5_percent_of_each_disk_stay_free(long spareMebibytes, bool isExpected)
+    {
+        var free = (TestPlacement.Store(2).TotalBytes / 100 * 5) + (spareMebibytes << 20);
+        var report = new Report { Store = TestPlacement.Store(2, freeBytes: free), Regions = [] };
+        Assert.Equal(isExpected, Three(mebibytes: 129).Apply(report).Next(SplitScheduler.FindNext) is not null);
+        Assert.Equal(isExpected, Neighbors(15, 15).Apply(report).Next(MergeScheduler.FindNext) is not null);
+    }
+
     private static SchedulerCase Of(int stores) =>
         new SchedulerCase().Stores([.. Enumerable.Repeat(string.Empty, stores)]);
 

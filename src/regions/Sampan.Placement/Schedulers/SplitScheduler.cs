@@ -11,6 +11,9 @@ namespace Sampan.Placement.Schedulers;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class SplitScheduler
 {
+    // Below this, a store refuses writes, and keeps the rest of its disk for deletions.
+    private const int ReservedPercent = 5;
+
     /// <summary>
     /// Finds a split whose new region is not created, because its store is silent. No other store may create it, so the
     /// next decision takes another number.
@@ -42,8 +45,8 @@ public static class SplitScheduler
         (ReportedRegion Region, Goal Goal, string Reason, double Excess)? largest = null;
         foreach (var (_, region) in overview.FreeRegions)
         {
-            if (region.Keys is { } keys && MayMove(overview, region)
-                && FindSplit(overview, region, keys) is { } split && !(split.Excess <= largest?.Excess))
+            if (region.Keys is { } keys && FindSplit(overview, region, keys) is { } split
+                && !(split.Excess <= largest?.Excess) && MayMove(overview, region))
             {
                 largest = (region, split.Goal, split.Reason, split.Excess);
             }
@@ -60,9 +63,14 @@ public static class SplitScheduler
             : Decide.For(found.Region, found.Goal.AsDecision(0, target), found.Reason, FindSilent(overview));
     }
 
-    /// <summary>Whether the store that leads a region can move more keys now.</summary>
+    /// <summary>
+    /// Whether the store that leads a region can move more keys now. Each running store with a replica needs space for
+    /// them, because a move writes the keys again, and their old space returns later.
+    /// </summary>
     internal static bool MayMove(ClusterOverview overview, ReportedRegion region) =>
-        overview.Find(region.Leader)?.Moves < overview.Options.ChangesPerStoreMax;
+        overview.Find(region.Leader)?.Moves < overview.Options.ChangesPerStoreMax
+        && region.Voters.Concat(region.Learners).Select(overview.Find).All(store =>
+            store is null || overview.IsSilent(store) || store.HasSpaceFor(region.Bytes, ReservedPercent));
 
     /// <summary>Returns the key that divides the load of a region; null if it cannot be divided.</summary>
     internal static byte[]? FindMedian(ClusterOverview overview, ReportedRegion region, KeyBounds keys) =>
