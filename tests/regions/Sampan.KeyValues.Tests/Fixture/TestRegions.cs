@@ -49,6 +49,9 @@ internal sealed class TestRegions : IRegionDirectory
     /// <summary>Returns why a command is refused; null if it is applied.</summary>
     public Func<ReadOnlyMemory<byte>, RaftException?> Refuse { get; set; } = _ => null;
 
+    /// <summary>Answers to commands wait for this task.</summary>
+    public Task AnswerDelay { get; set; } = Task.CompletedTask;
+
     public static GroupId Id(int region) => RegionNumber.ToGroup(RegionNumber.First + (ulong)region);
 
     public IGroupChannel Open(GroupId region)
@@ -151,7 +154,7 @@ internal sealed class TestRegions : IRegionDirectory
 
         public RegionReport Report => ((RegionMachine)Machine).Report;
 
-        public ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
+        public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
             ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -163,7 +166,8 @@ internal sealed class TestRegions : IRegionDirectory
                 throw new RaftException(RaftErrorCode.ConnectionLost, RequestOutcome.Unknown, "the answer was lost");
             }
 
-            return new ValueTask<ReadOnlyMemory<byte>>(result);
+            await all.AnswerDelay;
+            return result;
         }
 
         public ValueTask<ReadResult> ReadAsync(

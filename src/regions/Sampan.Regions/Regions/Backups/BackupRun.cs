@@ -30,10 +30,15 @@ internal sealed class BackupRun(
     public async Task RunAsync()
     {
         var directory = new RegionDirectory(group => new RegionChannel(group, host), _timeout, host.Time);
+        var busy = new HashSet<GroupId>();
         for (var attempt = 1; attempt <= AttemptsMax; attempt++)
         {
             var id = RandomBits.Next();
-            var regions = new FrozenRegions(directory, id, _timeout, host.Time) { AskOthersAsync = AskOthersAsync };
+            var regions = new FrozenRegions(directory, id, _timeout, host.Time)
+            {
+                AskOthersAsync = AskOthersAsync,
+                Busy = busy,
+            };
             try
             {
                 if (await TryFreezeAsync(regions).ConfigureAwait(false))
@@ -58,7 +63,7 @@ internal sealed class BackupRun(
             RaftErrorCode.Busy,
             RequestOutcome.NotApplied,
             $"the regions could not be frozen together within a second, in {AttemptsMax} attempts: look for warnings "
-            + "in `sampan region list`, or retry with less load");
+            + "in `sampan region list`, or retry while clients write to fewer regions");
     }
 
     private Task<bool> HasAsync(GroupId group) =>

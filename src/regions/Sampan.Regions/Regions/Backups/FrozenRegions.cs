@@ -21,6 +21,9 @@ namespace Sampan.Regions.Backups;
 /// </remarks>
 internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSpan requestTimeout, TimeProvider time)
 {
+    /// <summary>How many regions are asked at a time. Thousands of requests would delay clients by seconds.</summary>
+    public const int RequestsMax = 256;
+
     private static readonly TimeSpan _moveDelay = TimeSpan.FromMilliseconds(5);
 
     private static readonly Comparer<KeyRange?> _byStart = Comparer<KeyRange?>.Create(
@@ -31,6 +34,12 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
 
     /// <summary>Reads the other replicas of a region, if the usual one lacks the view; null if none has it.</summary>
     public Func<GroupId, byte[], CancellationToken, Task<RegionResult?>>? AskOthersAsync { get; init; }
+
+    /// <summary>
+    /// The regions in which a write or a move has ended a hold; the attempts of a backup share this set. They are held
+    /// last and resume first, so the number of idle regions does not extend their hold.
+    /// </summary>
+    public HashSet<GroupId> Busy { get; init; } = [];
 
     /// <summary>Lists the regions with keys, in the order of their keys.</summary>
     public KeyValuePair<GroupId, RegionReport>[] List() =>
@@ -45,31 +54,30 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
         var routes = await directory.ReadRoutesAsync(wantsAll: true, ReadConsistency.Linearizable, cancellation)
             .ConfigureAwait(false);
         GroupId[] empty = [.. routes.Where(route => route.Range is null).Select(route => route.Region)];
-        var next = routes.Select(route => route.Region).Except(empty)
+        var all = routes.Select(route => route.Region).Except(empty)
             .DefaultIfEmpty(RegionNumber.ToGroup(RegionNumber.First)).ToArray();
 
         // No write waits for a region that hibernates or has no leader.
-        await Task.WhenAll(next.Select(region => ReadAsync(region, RegionFormat.Describe(), cancellation)))
+        await AskAllAsync(all, region => ReadAsync(region, RegionFormat.Describe(), cancellation))
             .ConfigureAwait(false);
-        for (var begun = time.GetTimestamp(); ; await Task.Delay(_moveDelay, time, cancellation).ConfigureAwait(false))
+        if (!await TryHoldAsync([.. all.OrderBy(Busy.Contains)], cancellation).ConfigureAwait(false))
         {
+            return false;
+        }
+
+        for (var begun = time.GetTimestamp(); FindUnsettled(empty) is { } unsettled;)
+        {
+            await Task.Delay(_moveDelay, time, cancellation).ConfigureAwait(false);
             if (time.GetElapsedTime(begun).Ticks > RegionBackups.HoldTicks
-                || !await TryHoldAsync(next, cancellation).ConfigureAwait(false))
+                || !await TryHoldAsync(unsettled, cancellation).ConfigureAwait(false))
             {
                 return false;
             }
-
-            if (FindUnsettled(empty) is not { } unsettled)
-            {
-                break;
-            }
-
-            next = unsettled;
         }
 
         await meanwhile().ConfigureAwait(false);
-        var resumed = await SendAsync([.. _held.Keys], BackupStep.Resume, cancellation).ConfigureAwait(false);
-        return Array.TrueForAll(resumed, result => result.Status == RegionStatus.Done);
+        GroupId[] held = [.. _held.Keys.OrderByDescending(Busy.Contains)];
+        return AreIntact(held, await SendAsync(held, BackupStep.Resume, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Passes the pages of a region's view to a receiver.</summary>
@@ -98,6 +106,22 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
         await ((Task)SendAsync([.. _held.Keys], step, CancellationToken.None))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
+    // A loop ends with its first failure, so thousands of unavailable regions cost the time of one.
+    private static async Task<RegionResult[]> AskAllAsync(GroupId[] regions, Func<GroupId, Task<RegionResult>> ask)
+    {
+        var (results, last) = (new RegionResult[regions.Length], -1);
+        await Task.WhenAll(regions.Take(RequestsMax).Select(_ => AskNextAsync())).ConfigureAwait(false);
+        return results;
+
+        async Task AskNextAsync()
+        {
+            while (Interlocked.Increment(ref last) is var position && position < regions.Length)
+            {
+                results[position] = await ask(regions[position]).ConfigureAwait(false);
+            }
+        }
+    }
+
     private static async Task<RegionResult> ExplainAsync(GroupId region, ValueTask<RegionResult> request)
     {
         try
@@ -123,7 +147,14 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
             _held[region] = result.Region ?? default;
         }
 
-        return Array.TrueForAll(results, result => result.Status == RegionStatus.Done);
+        return AreIntact(regions, results);
+    }
+
+    private bool AreIntact(GroupId[] regions, RegionResult[] results)
+    {
+        GroupId[] interrupted = [.. regions.Where((_, position) => results[position].Status != RegionStatus.Done)];
+        Busy.UnionWith(interrupted);
+        return interrupted.Length == 0;
     }
 
     // Returns the regions that must be asked again; null if the views cover all keys. Keys without a view have moved
@@ -156,8 +187,9 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
     }
 
     private Task<RegionResult[]> SendAsync(GroupId[] regions, BackupStep step, CancellationToken cancellation) =>
-        Task.WhenAll(regions.Select(
-            region => ExplainAsync(region, Open(region).MoveAsync(RegionBackups.Encode(step, id), cancellation))));
+        AskAllAsync(
+            regions,
+            region => ExplainAsync(region, Open(region).MoveAsync(RegionBackups.Encode(step, id), cancellation)));
 
     private Task<RegionResult> ReadAsync(GroupId region, byte[] query, CancellationToken cancellation) =>
         ExplainAsync(region, Open(region).ReadAsync(query, ReadConsistency.Linearizable, cancellation));
