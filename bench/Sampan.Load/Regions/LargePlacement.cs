@@ -1,11 +1,13 @@
+using Sampan.Base;
 using Sampan.Load.Kit;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.State;
 
 namespace Sampan.Load.Regions;
 
-/// <summary>Compares the cost of a change of the placement with 500 and with 5,000 regions.</summary>
+/// <summary>Measures a change of the placement, and a backup while clients write, with up to 5,000 regions.</summary>
 internal static class LargePlacement
 {
     private const int Changes = 50;
@@ -16,7 +18,7 @@ internal static class LargePlacement
     {
         using var cluster = await RegionCluster.StartAsync(run, isPaused: true).ConfigureAwait(false);
         var costs = new List<double>();
-        foreach (var count in (int[])[500, 5_000])
+        foreach (var count in (int[])[500, 1_000, 2_000, 5_000])
         {
             await cluster.WaitAsync(() => SplitAsync(cluster, count, run.Cancellation)).ConfigureAwait(false);
             var regions = await ListAsync(cluster, run.Cancellation).ConfigureAwait(false);
@@ -26,11 +28,11 @@ internal static class LargePlacement
             costs.Add(1000 * (busy.Cpu - (idle.Cpu / idle.Seconds * busy.Seconds)) / Changes);
             run.Note($"{count} regions: {costs[^1]:F1} ms of CPU time for a change of a leader");
             run.Note($"{count} idle regions: {idle.Cpu / idle.Seconds:P0} of a core");
+            await BackUpAsync(run, cluster, count, busyPercent: 2).ConfigureAwait(false);
+            await BackUpAsync(run, cluster, count, busyPercent: 100).ConfigureAwait(false);
         }
 
-        var backup = await TimeAsync(() => cluster.BackUpAsync().AsTask()).ConfigureAwait(false);
-        run.Note($"5000 idle regions: a backup takes {backup.Seconds:F1} s");
-        return [new Figure("a change with 5,000 regions, compared with 500", costs[1] / costs[0], 2, "x")];
+        return [new Figure("a change with 5,000 regions, compared with 500", costs[^1] / costs[0], 2, "x")];
 
         async Task<(double Seconds, double Cpu)> TimeAsync(Func<Task> work)
         {
@@ -39,6 +41,35 @@ internal static class LargePlacement
             return (run.Time.GetElapsedTime(begin).TotalSeconds, cluster.ReadCpuSeconds() - cpu);
         }
     }
+
+    // A backup succeeds only if it can ask all busy regions in the time that their writes may wait.
+    private static async Task BackUpAsync(RegionRun run, RegionCluster cluster, int count, int busyPercent)
+    {
+        var workload = $"{count} regions, puts in {busyPercent}% of them";
+        var end = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var writes = cluster.MeasureAsync(callers: 64, PutAsync, end.Task);
+        await run.WaitAsync(run.Duration).ConfigureAwait(false);
+        var begin = run.Time.GetTimestamp();
+        try
+        {
+            await cluster.BackUpAsync().ConfigureAwait(false);
+            run.Note($"{workload}: a backup takes {run.Time.GetElapsedTime(begin).TotalSeconds:F1} s");
+        }
+        catch (RaftException failure)
+        {
+            run.Note($"{workload}: a backup fails: {failure.Message}");
+        }
+        finally
+        {
+            end.SetResult();
+            run.Add(workload, await writes.ConfigureAwait(false));
+        }
+
+        async ValueTask PutAsync(int caller, Prng random) => await cluster.Store
+            .PutAsync(KeyOf(random.NextBelow((1 << 16) * busyPercent / 100)), new byte[16]).ConfigureAwait(false);
+    }
+
+    private static byte[] KeyOf(int number) => [(byte)(number / 256), (byte)(number % 256)];
 
     private static async Task<List<KnownRegion>> ListAsync(RegionCluster cluster, CancellationToken cancellation)
     {
@@ -62,9 +93,8 @@ internal static class LargePlacement
             where region.Keys is not null
             let start = NumberOf(region.Keys?.Start) ?? 0
             let end = NumberOf(region.Keys?.End) ?? 1 << 16
-            let middle = (start + end) / 2
             orderby start - end
-            select Decide.For(region, Goal.OfSplit(0, [(byte)(middle / 256), (byte)(middle % 256)]), "a benchmark");
+            select Decide.For(region, Goal.OfSplit(0, KeyOf((start + end) / 2)), "a benchmark");
         await Task.WhenAll(splits.Take(Math.Min(SplitsMax - open, count - all.Count))
             .Select(split => cluster.Placement.ProposeAsync(split, cancellation).AsTask())).ConfigureAwait(false);
         return all.Count >= count && open == 0;
