@@ -150,6 +150,7 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
         return AreIntact(regions, results);
     }
 
+    // Also remembers the interrupted regions for the next attempt.
     private bool AreIntact(GroupId[] regions, RegionResult[] results)
     {
         GroupId[] interrupted = [.. regions.Where((_, position) => results[position].Status != RegionStatus.Done)];
