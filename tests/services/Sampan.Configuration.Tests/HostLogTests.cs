@@ -63,7 +63,7 @@ public sealed class HostLogTests(SharedClusters clusters) : IDisposable, IClassF
         using var factory = own.Factory();
         using var host = Build(builder => builder.Configuration.AddSampanConfiguration(
             address, ["log-own"], options => (options.LoggerFactory, options.LastGoodFile) = (factory, string.Empty)));
-        await own.WhenAsync("release 1 of log-own is in use");
+        Assert.Contains("release 1 of log-own is in use", own.All);
         Assert.Empty(_lines.All);
     }
 

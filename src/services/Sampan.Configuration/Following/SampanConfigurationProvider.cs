@@ -45,7 +45,10 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
         ? $"The newest configuration may not be in use. {failure}"
         : _follower.FileFailure;
 
-    /// <summary>Waits for the first values. Later calls return at once, because all changes are followed.</summary>
+    /// <summary>
+    /// Waits until the first values are in use, logged and saved. Later calls return at once, because all changes are
+    /// followed.
+    /// </summary>
     public override void Load()
     {
         if (_starting is not null)
@@ -83,8 +86,11 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
             // The caller of Load gets it.
             _failure = ExceptionDispatchInfo.Capture(exception);
             await _follower.DisposeAsync().ConfigureAwait(false);
-            _isLoaded.Set();
             throw;
+        }
+        finally
+        {
+            _isLoaded.Set();
         }
     }
 
@@ -98,12 +104,6 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
     private void Apply(MergedValues merged)
     {
         (_secrets, Data) = (merged.Decrypted, merged.Values);
-        if (!_isLoaded.IsSet)
-        {
-            _isLoaded.Set();
-            return;
-        }
-
         try
         {
             OnReload();
