@@ -19,6 +19,7 @@ public sealed class LargeBackupTests
 
     private readonly TestRegions _regions = new();
     private readonly ManualTime _time = new();
+    private readonly Dictionary<GroupId, int> _failures = [];
 
     public LargeBackupTests()
     {
@@ -34,29 +35,44 @@ public sealed class LargeBackupTests
     [InlineData(Count - 1)]
     public async Task The_second_attempt_holds_a_busy_region_only_briefly(int busy)
     {
-        Bytes key = KeyOf(busy);
-        var client = new RegionClient(_regions.Open(TestRegions.Id(busy)), _timeout, _time);
-        var (writes, known) = (new List<Task<RegionResult>>(), new HashSet<GroupId>());
-        _regions.Refuse = command =>
+        var writes = WriteDuringBackups(busy);
+        Assert.Null(await TryFreezeAsync(id: 1));
+
+        writes.Clear();
+        Assert.Equal(Count, await TryFreezeAsync(id: 2));
+        Assert.Single(await Task.WhenAll(writes), result => result.Status == RegionStatus.NotHere);
+    }
+
+    [Fact]
+    public async Task A_busy_region_is_found_after_another_backup_has_held_all_regions()
+    {
+        var other = new FrozenRegions(_regions, id: 9, _timeout, _time);
+        Assert.True(await other.TryFreezeAsync(async () => Assert.Null(await TryFreezeAsync(id: 1)), default));
+        await other.NotifyAsync(BackupStep.Release);
+
+        WriteDuringBackups(Count / 2);
+        Assert.Null(await TryFreezeAsync(id: 2));
+        Assert.Equal(Count, await TryFreezeAsync(id: 3));
+    }
+
+    [Fact]
+    public async Task An_attempt_fails_if_keys_leave_a_region_whose_hold_has_expired()
+    {
+        // The backup does not hold the new region, so clients could change these keys after their view was frozen.
+        var commands = 0;
+        _regions.Refuse = _ =>
         {
-            if (RegionFormat.SplitCommand(command).Kind == RegionCommandKind.Backup)
+            _regions.TimeTicks += RegionBackups.HoldTicks / 100;
+            if (++commands == Count / 2)
             {
-                _regions.TimeTicks += RegionBackups.HoldTicks / 100;
-                writes.Add(client.WriteAsync([WriteOperation.Put(key.Memory, default)], default).AsTask());
+                _regions.Move(1, Count, $"{KeyOf(1)}5", KeyOf(2));
             }
 
             return null;
         };
 
-        var first = new FrozenRegions(_regions, id: 1, _timeout, _time) { Busy = known };
-        Assert.False(await first.TryFreezeAsync(() => Task.CompletedTask, default));
-        await first.NotifyAsync(BackupStep.Release);
-
-        writes.Clear();
-        var second = new FrozenRegions(_regions, id: 2, _timeout, _time) { Busy = known };
-        Assert.True(await second.TryFreezeAsync(() => Task.CompletedTask, default));
-        Assert.Equal(Count, second.List().Length);
-        Assert.Single(await Task.WhenAll(writes), result => result.Status == RegionStatus.NotHere);
+        Assert.Null(await TryFreezeAsync(id: 1));
+        Assert.Equal(Count + 1, await TryFreezeAsync(id: 2));
     }
 
     [Fact]
@@ -97,4 +113,36 @@ public sealed class LargeBackupTests
     }
 
     private static string KeyOf(int region) => $"{region:D3}";
+
+    // One attempt of the backup. Returns the number of frozen regions; null if it has failed.
+    private async Task<int?> TryFreezeAsync(ulong id)
+    {
+        var regions = new FrozenRegions(_regions, id, _timeout, _time) { Failures = _failures };
+        if (await regions.TryFreezeAsync(() => Task.CompletedTask, default))
+        {
+            return regions.List().Length;
+        }
+
+        await regions.NotifyAsync(BackupStep.Release);
+        return null;
+    }
+
+    // Each command of a backup takes a hundredth of a hold, and a client writes before it.
+    private List<Task<RegionResult>> WriteDuringBackups(int region)
+    {
+        Bytes key = KeyOf(region);
+        var client = new RegionClient(_regions.Open(TestRegions.Id(region)), _timeout, _time);
+        var writes = new List<Task<RegionResult>>();
+        _regions.Refuse = command =>
+        {
+            if (RegionFormat.SplitCommand(command).Kind == RegionCommandKind.Backup)
+            {
+                _regions.TimeTicks += RegionBackups.HoldTicks / 100;
+                writes.Add(client.WriteAsync([WriteOperation.Put(key.Memory, default)], default).AsTask());
+            }
+
+            return null;
+        };
+        return writes;
+    }
 }

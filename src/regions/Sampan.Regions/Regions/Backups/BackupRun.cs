@@ -30,14 +30,14 @@ internal sealed class BackupRun(
     public async Task RunAsync()
     {
         var directory = new RegionDirectory(group => new RegionChannel(group, host), _timeout, host.Time);
-        var busy = new HashSet<GroupId>();
+        var failures = new Dictionary<GroupId, int>();
         for (var attempt = 1; attempt <= AttemptsMax; attempt++)
         {
             var id = RandomBits.Next();
             var regions = new FrozenRegions(directory, id, _timeout, host.Time)
             {
                 AskOthersAsync = AskOthersAsync,
-                Busy = busy,
+                Failures = failures,
             };
             try
             {

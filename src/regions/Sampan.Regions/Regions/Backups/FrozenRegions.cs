@@ -36,10 +36,11 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
     public Func<GroupId, byte[], CancellationToken, Task<RegionResult?>>? AskOthersAsync { get; init; }
 
     /// <summary>
-    /// The regions in which a write or a move has ended a hold; the attempts of a backup share this set. They are held
-    /// last and resume first, so the number of idle regions does not extend their hold.
+    /// How often each region has failed to keep a hold; the attempts of a backup share these counts. The regions with
+    /// the most failures are held last and resume first, so the number of idle regions does not extend their hold.
     /// </summary>
-    public HashSet<GroupId> Busy { get; init; } = [];
+    /// <remarks>A set would not do, because another backup can make all regions fail once.</remarks>
+    public Dictionary<GroupId, int> Failures { get; init; } = [];
 
     /// <summary>Lists the regions with keys, in the order of their keys.</summary>
     public KeyValuePair<GroupId, RegionReport>[] List() =>
@@ -60,7 +61,7 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
         // No write waits for a region that hibernates or has no leader.
         await AskAllAsync(all, region => ReadAsync(region, RegionFormat.Describe(), cancellation))
             .ConfigureAwait(false);
-        if (!await TryHoldAsync([.. all.OrderBy(Busy.Contains)], cancellation).ConfigureAwait(false))
+        if (!await TryHoldAsync([.. all.OrderBy(Failures.GetValueOrDefault)], cancellation).ConfigureAwait(false))
         {
             return false;
         }
@@ -76,7 +77,7 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
         }
 
         await meanwhile().ConfigureAwait(false);
-        GroupId[] held = [.. _held.Keys.OrderByDescending(Busy.Contains)];
+        GroupId[] held = [.. _held.Keys.OrderByDescending(Failures.GetValueOrDefault)];
         return AreIntact(held, await SendAsync(held, BackupStep.Resume, cancellation).ConfigureAwait(false));
     }
 
@@ -154,7 +155,7 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
     private bool AreIntact(GroupId[] regions, RegionResult[] results)
     {
         GroupId[] interrupted = [.. regions.Where((_, position) => results[position].Status != RegionStatus.Done)];
-        Busy.UnionWith(interrupted);
+        Array.ForEach(interrupted, region => Failures[region] = Failures.GetValueOrDefault(region) + 1);
         return interrupted.Length == 0;
     }
 
