@@ -141,6 +141,9 @@ internal sealed class QueueClients : IAsyncDisposable
         // A new epoch stores a message twice only if a batch is in doubt at that moment, which is much rarer.
         Assert.True(_newEpochs.IsEmpty, string.Join('\n', _newEpochs));
         await UntilAsync("all groups have read all", () => _groups.All(group => History.HasReadAll($"{group}")));
+
+        // With this answer, a member would make a consumer repeat messages.
+        Assert.DoesNotContain(_logs, line => line.Contains("Offset out of range", StringComparison.Ordinal));
     }
 
     /// <inheritdoc/>
@@ -255,7 +258,8 @@ internal sealed class QueueClients : IAsyncDisposable
                 continue;
             }
 
-            Assert.Equal(next.GetValueOrDefault(read.Partition, read.Offset), read.Offset.Value);
+            // In a rebalance, librdkafka can return to the offset at which it began, also without a revocation.
+            Assert.InRange(read.Offset.Value, 0, next.GetValueOrDefault(read.Partition, read.Offset));
             History.Read(group, read.Partition, read.Offset, Parse(read.Message.Value));
             next[read.Partition] = read.Offset + 1;
             if (++reads % ReadsPerCommit == 0)
