@@ -90,6 +90,8 @@ public sealed class ServiceFaultTests : IDisposable
             await member.RestoreAsync(backup);
         }
 
+        // The backup has the lease of the leader service, which would continue after a shorter outage.
+        await first.UntilAsync("stops", token);
         _cluster.Members.ForEach(member => member.Start());
         await Task.WhenAll(first.UntilAsync("greeting", "before"), second.UntilAsync("greeting", "before"));
         var next = await Task.WhenAny(first.NextNumberAsync("leads"), second.NextNumberAsync("leads"));
