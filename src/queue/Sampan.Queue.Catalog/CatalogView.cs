@@ -5,6 +5,7 @@ internal sealed class CatalogView
 {
     private readonly Dictionary<string, Topic> _byName;
     private readonly Dictionary<long, Topic> _byId;
+    private readonly HashSet<string> _deleted;
 
     private CatalogView(CatalogState state)
     {
@@ -14,6 +15,7 @@ internal sealed class CatalogView
         Topics = [.. state.Topics.Values];
         _byName = Topics.ToDictionary(topic => topic.Name, StringComparer.Ordinal);
         _byId = Topics.ToDictionary(topic => topic.Id);
+        _deleted = new HashSet<string>(state.DeletedTopics, StringComparer.Ordinal);
     }
 
     /// <summary>The view of a catalog without members and topics.</summary>
@@ -43,6 +45,9 @@ internal sealed class CatalogView
 
     /// <summary>Returns the topic with this ID, or null.</summary>
     public Topic? FindTopic(long id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>Whether one of the topics that were deleted last had this name.</summary>
+    public bool WasDeleted(string name) => _deleted.Contains(name);
 
     /// <summary>Returns the member with this store ID, or null if it has no address for Kafka's clients.</summary>
     public KafkaMember? FindMember(ulong store)

@@ -290,6 +290,25 @@ internal sealed partial class Log : IStoreLog
         8063, LogLevel.Warning, "Kafka clients got no metadata {Count} times since the last report: {Reason}")]
     public static partial void KafkaRequestsFailed(ILogger logger, long count, string reason);
 
+    [LoggerMessage(8064, LogLevel.Information, "consumer group {Group} rebalances, because {Consumer} {Reason}")]
+    public static partial void RebalanceBegan(ILogger logger, string group, string consumer, string reason);
+
+    [LoggerMessage(8065, LogLevel.Information, "consumer group {Group} has rebalanced: {Result}")]
+    public static partial void RebalanceEnded(ILogger logger, string group, string result);
+
+    [LoggerMessage(8066, LogLevel.Warning, "consumer group {Group} expelled {Consumer}, which {Reason}")]
+    public static partial void ConsumerExpelled(ILogger logger, string group, string consumer, string reason);
+
+    [LoggerMessage(8067, LogLevel.Warning, "consumer group {Group} refused {Consumer}: {Error}")]
+    public static partial void ConsumerRefused(ILogger logger, string group, string consumer, string error);
+
+    [LoggerMessage(EventId = 8068, Message = "partition {Topic}/{Partition} refused a batch of {Client}: {Reason}")]
+    public static partial void BatchRefused(
+        ILogger logger, LogLevel level, string topic, int partition, string client, string reason);
+
+    [LoggerMessage(8069, LogLevel.Information, "events of the queue that were too frequent to log: {Count}")]
+    public static partial void QueueEventsOmitted(ILogger logger, long count);
+
     [LoggerMessage(
         8080,
         LogLevel.Information,

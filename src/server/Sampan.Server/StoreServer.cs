@@ -98,8 +98,10 @@ public sealed class StoreServer : IAsyncDisposable
             IsConnected = member => _host?.Transport?.IsConnected(new StoreId(member)) == true,
         };
         var regions = KeyValueGroups.CreateStore(_memory, options.Name, options.Zone);
-        _queue = new QueueStore(
-            QueueGroups.OptionsOf(options, services), regions, files, options.DataPath, () => Host, time);
+        _logs = new GuardedLogs(logs);
+        _logger = _logs.CreateLogger("sampan");
+        var queue = QueueGroups.OptionsOf(options, services, new QueueLog(_logger, time));
+        _queue = new QueueStore(queue, regions, files, options.DataPath, () => Host, time);
         IReadOnlyList<HostedGroup> hosted =
         [
             .. moreGroups ?? [], .. KeyValueGroups.Create(regions), .. QueueGroups.Create(_queue),
@@ -110,14 +112,12 @@ public sealed class StoreServer : IAsyncDisposable
             MoreGroups = [.. hosted.Select(group => group.Id)],
             GroupsWithAllMembers = [.. hosted.Where(group => group.CopiesMembers).Select(group => group.Id)],
         };
-        _logs = new GuardedLogs(logs);
         var registry = new StoreRegistry(() => _host?.Groups, time);
         _alarms = new AlarmHosting(options, () => _host?.Groups, _etcdOptions.RequestTimeout, _logs, time);
         _etcd = new EtcdHosting(
             _etcdOptions, options.HashInterval, new RevisionObservers(registry, _alarms.Changes), _logs, time);
         _groups = [_etcd.Group, .. hosted];
         _time = time;
-        _logger = _logs.CreateLogger("sampan");
         _users = new GrpcUsers(_etcdOptions, _etcd.Observers.Users, _etcd.Audit, time);
         var readers = new HttpReaders(
             _etcdOptions, _etcd.Observers.Users, _etcd.Audit, options.AreCertificatesUsers, time);

@@ -67,6 +67,36 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    public void Each_rebalance_and_each_expulsion_has_an_event_with_its_reason()
+    {
+        var (first, second) = _catalog.StartTwo();
+        var events = _catalog.Coordinator.Output.Events;
+        events.Clear();
+
+        var join = _catalog.Join(NewConsumer(first.MemberId, topic: "returns"));
+        while (_catalog.IsWaiting(join))
+        {
+            _catalog.Heartbeat(second);
+            _catalog.Advance(1000);
+        }
+
+        _catalog.Sync(_catalog.AnswerTo(join));
+        _catalog.Save();
+        _catalog.Join(NewConsumer(first.MemberId, topic: "returns"));
+        _catalog.Leave(ClaimOf(first));
+
+        Assert.Equal(
+            [
+                "RebalanceBegan app-0-1: changed its subscription",
+                "Expelled app-0-2: delayed a rebalance for 60000 ms (max.poll.interval.ms)",
+                "RebalanceEnded : generation 3, members: 1",
+                "RebalanceBegan app-0-1: asked for a new assignment",
+                "RebalanceBegan app-0-1: left",
+            ],
+            events.Select(one => $"{one.Kind} {one.Consumer?.Id}: {one.Detail}"));
+    }
+
+    [Fact]
     public void A_silent_member_is_removed_after_its_session_timeout()
     {
         var (first, second) = _catalog.StartTwo();

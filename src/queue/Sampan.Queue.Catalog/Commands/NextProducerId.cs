@@ -23,6 +23,9 @@ internal sealed record NextProducerId(int Owner = 0) : ICommand<CatalogState, lo
     /// <summary>Returns the lowest ID that a producer can get at this time.</summary>
     public static long LowestAt(DateTimeOffset time) => time.ToUnixTimeMilliseconds() << OwnerBits;
 
+    /// <summary>Returns the time in an ID, in Unix milliseconds.</summary>
+    public static long TimeMsOf(long id) => id >> OwnerBits;
+
     /// <inheritdoc/>
     public long Apply(CatalogState state, CommandContext context) => state.LastProducerId =
         Math.Max((state.LastProducerId | OwnerMask) + 1, LowestAt(context.Time)) + (Owner & OwnerMask);

@@ -47,7 +47,7 @@ internal sealed class ConsumerCoordinator
     {
         if (CheckJoin(request) is var error and not ConsumerError.None)
         {
-            Output.Answers.Add(new ConsumerAnswer(ticket, error) { MemberId = request.Consumer.Id });
+            Output.RefuseJoin(ticket, request, error);
             return;
         }
 

@@ -12,4 +12,7 @@ internal sealed record JoinRequest(string Group, string ProtocolType, Consumer C
 {
     /// <summary>How long the first rebalance of an empty group waits for another consumer after this one.</summary>
     public TimeSpan InitialDelay { get; init; }
+
+    /// <summary>Why the consumer joins, in its own words. Only some clients send it.</summary>
+    public string? Reason { get; init; }
 }

@@ -17,7 +17,7 @@ internal sealed partial class LiveGroup
         var known = consumer.Id.Length == 0 ? FindInstance(consumer.InstanceId) : FindMember(consumer.Id);
         if (CheckJoin(request, known, freeBytes) is var error and not ConsumerError.None)
         {
-            _output.Answers.Add(new ConsumerAnswer(ticket, error) { MemberId = consumer.Id });
+            _output.RefuseJoin(ticket, request, error);
             return;
         }
 
@@ -41,6 +41,7 @@ internal sealed partial class LiveGroup
             return;
         }
 
+        var reason = ReasonOfJoin(known?.Consumer, consumer);
         var member = known ?? new LiveMember(consumer);
         var isReplaced = !Equal(member.Consumer.Id, consumer.Id);
         Refuse(member, isReplaced ? ConsumerError.FencedInstanceId : ConsumerError.RebalanceInProgress);
@@ -55,10 +56,18 @@ internal sealed partial class LiveGroup
             _gathersUntil = now.After(request.InitialDelay);
         }
 
-        BeginRebalance(now);
+        BeginRebalance(consumer, string.IsNullOrEmpty(request.Reason) ? reason : $"{reason} ({request.Reason})", now);
         member.Ticket = ticket;
         MaybeBeginGeneration(now);
     }
+
+    private string ReasonOfJoin(Consumer? before, Consumer after) => before switch
+    {
+        null => "joined",
+        _ when !Equal(before.Id, after.Id) => "restarted",
+        _ when !ReadSameTopics(before, after) => "changed its subscription",
+        _ => "asked for a new assignment",
+    };
 
     private static bool HaveSameMetadata(Consumer left, Consumer right) =>
         left.Protocols.Length == right.Protocols.Length && left.Protocols.Zip(right.Protocols).All(pair =>
@@ -132,13 +141,14 @@ internal sealed partial class LiveGroup
             && after.FindProtocol(_protocol)?.FindTopics() is { } later
             && earlier.SetEquals(later));
 
-    private void BeginRebalance(Instant now)
+    private void BeginRebalance(Consumer cause, string reason, Instant now)
     {
         if (Phase == GroupPhase.PreparingRebalance)
         {
             return;
         }
 
+        _output.Events.Add(new(ConsumerGroupEventKind.RebalanceBegan, _name, cause, reason));
         AnswerWaiting((_, ticket) => new ConsumerAnswer(ticket, ConsumerError.RebalanceInProgress), now);
         Enter(GroupPhase.PreparingRebalance, now);
     }

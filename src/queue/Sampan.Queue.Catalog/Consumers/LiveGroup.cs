@@ -115,7 +115,7 @@ internal sealed partial class LiveGroup
         var answer = new ConsumerAnswer(ticket, error);
         if (error == ConsumerError.None && FindMember(id) is { } member)
         {
-            Remove([member], now);
+            Remove([member], "left", now);
             if (_members.Count == 0)
             {
                 _held.Add((Revision, answer));
@@ -134,7 +134,7 @@ internal sealed partial class LiveGroup
         if (_members.FindAll(member => member.Ticket is null && (isOverdue || member.ExpiresAt <= now))
             is { Count: > 0 } late)
         {
-            Remove(late, now);
+            Expel(late, member => ReasonOfTimeout(member, now), now);
         }
 
         if (_gathersUntil is not null)
@@ -155,6 +155,8 @@ internal sealed partial class LiveGroup
 
         _isAssigned = false;
         Phase = _members.Count == 0 ? GroupPhase.Empty : GroupPhase.Stable;
+        var result = $"generation {_generation}, members: {_members.Count}";
+        _output.Events.Add(new(ConsumerGroupEventKind.RebalanceEnded, _name, Consumer: null, result));
         AnswerWaiting(AssignmentOf, now);
     }
 
@@ -202,7 +204,7 @@ internal sealed partial class LiveGroup
         if (!Fits(assigned.Sum(consumer => consumer.CountBytes()) - _members.Sum(member => member.Bytes), freeBytes))
         {
             Refuse(_members[0], ConsumerError.GroupMaxSizeReached);
-            Remove([_members[0]], now);
+            Expel([_members[0]], _ => "sent assignments that are too large", now);
             return;
         }
 
@@ -224,7 +226,18 @@ internal sealed partial class LiveGroup
         _output.Saves.Add(new SaveMembership(_name, ToMembership()));
     }
 
-    private void Remove(List<LiveMember> members, Instant now)
+    private static string ReasonOfTimeout(LiveMember member, Instant now) => member.ExpiresAt <= now
+        ? $"sent no heartbeat for {member.Consumer.SessionTimeoutMs} ms (session.timeout.ms)"
+        : $"delayed a rebalance for {member.Consumer.RebalanceTimeoutMs} ms (max.poll.interval.ms)";
+
+    private void Expel(List<LiveMember> members, Func<LiveMember, string> reason, Instant now)
+    {
+        members.ForEach(
+            member => _output.Events.Add(new(ConsumerGroupEventKind.Expelled, _name, member.Consumer, reason(member))));
+        Remove(members, "was expelled", now);
+    }
+
+    private void Remove(List<LiveMember> members, string reason, Instant now)
     {
         foreach (var member in members)
         {
@@ -232,7 +245,7 @@ internal sealed partial class LiveGroup
             _members.Remove(member);
         }
 
-        BeginRebalance(now);
+        BeginRebalance(members[0].Consumer, reason, now);
         MaybeBeginGeneration(now);
     }
 

@@ -17,6 +17,7 @@ internal sealed class CoordinatorTerm
 
     private readonly CatalogAccess _catalog;
     private readonly LeaderTerm _term;
+    private readonly IQueueEvents _events;
     private readonly TimeProvider _time;
     private readonly long _startTimestamp;
 
@@ -29,10 +30,15 @@ internal sealed class CoordinatorTerm
 
     /// <summary>Continues with the stored memberships.</summary>
     public CoordinatorTerm(
-        CatalogAccess catalog, LeaderTerm term, KeyValuePair<string, Membership>[] stored, TimeProvider time)
+        CatalogAccess catalog,
+        LeaderTerm term,
+        KeyValuePair<string, Membership>[] stored,
+        IQueueEvents events,
+        TimeProvider time)
     {
         _catalog = catalog;
         _term = term;
+        _events = events;
         _time = time;
         _startTimestamp = time.GetTimestamp();
 
@@ -61,6 +67,8 @@ internal sealed class CoordinatorTerm
             }
 
             _saving.AddRange(output.Saves.Select(SaveAsync));
+            output.Events.ForEach(_events.OnGroupEvent);
+            output.Events.Clear();
             output.Answers.Clear();
             output.Saves.Clear();
             return result;

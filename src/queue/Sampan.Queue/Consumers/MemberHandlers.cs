@@ -124,9 +124,7 @@ internal sealed class MemberHandlers(CoordinatorHost host, TimeSpan initialDelay
         var protocolType = request.ReadString();
         var protocols = request.ReadStructs(
             () => new ConsumerProtocol(request.ReadString(), request.ReadBytes().ToArray()));
-
-        // The reason of the join is only for Kafka's log.
-        _ = call.Version >= 8 ? request.ReadNullableString() : null;
+        var reason = call.Version >= 8 ? request.ReadNullableString() : null;
         var consumer = new Consumer(
             id,
             instance,
@@ -139,6 +137,7 @@ internal sealed class MemberHandlers(CoordinatorHost host, TimeSpan initialDelay
         return new JoinRequest(group, protocolType, consumer, GetsIdFirst: call.Version >= 4)
         {
             InitialDelay = initialDelay,
+            Reason = reason,
         };
     }
 

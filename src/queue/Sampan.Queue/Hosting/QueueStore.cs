@@ -45,7 +45,7 @@ internal sealed class QueueStore
         _host = host;
         _retries = new RequestRetries(options.RequestTimeout, time);
         Catalog = new CatalogAccess(options, host, time);
-        Consumers = new CoordinatorHost(Catalog, time);
+        Consumers = new CoordinatorHost(Catalog, options.Events, time);
         Disk = new DiskWait(time, warning => host().Events.OnRemark(warning));
         Machines = new QueueMachineFactory(
             files,
@@ -147,10 +147,12 @@ internal sealed class QueueStore
     {
         var report = Regions.Replicas.State.Regions.GetValueOrDefault(RegionNumber.Of(region))?.Report;
         var (leader, voters) = (report?.Leader ?? 0, report?.Voters ?? []);
+        var (term, generation) = (report?.Term ?? 0, report?.Version ?? 0);
         if (FindStatus(region) is { Failure: null, Configuration: { Members.IsEmpty: false } members } status)
         {
             leader = members.TryGetMember(status.Leader, out var member) ? member.Store.Value : 0;
             voters = [.. members.Members.ToArray().Where(one => members.IsVoter(one.Replica)).Select(StoreOf)];
+            (term, generation) = (status.Term, members.RecoveryGeneration);
         }
         else if (leader == StoreId)
         {
@@ -158,7 +160,7 @@ internal sealed class QueueStore
         }
 
         var isUsable = Catalog.View.FindMember(leader) is not null && IsConnected(leader);
-        return new RegionLeadership(isUsable ? leader : 0, voters);
+        return new RegionLeadership(isUsable ? leader : 0, voters, term, generation);
 
         static ulong StoreOf(Member member) => member.Store.Value;
     }

@@ -30,6 +30,9 @@ internal sealed record QueueStoreOptions
     /// <summary>Returns whether another store is connected to this one.</summary>
     public required Func<ulong, bool> IsConnected { get; init; }
 
+    /// <summary>Receives the events for the log.</summary>
+    public required IQueueEvents Events { get; init; }
+
     /// <summary>The sizes of files and the distance of checkpoints.</summary>
     public required QueueOptions Files { get; init; }
 

@@ -32,6 +32,9 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
     /// <summary>The gaps in the sequence numbers of the connection's producer; only for a handler's call.</summary>
     public SequenceGaps? Gaps { get; init; }
 
+    /// <summary>The last batches of the connection's producer; only for a handler's call.</summary>
+    public BatchOrder? Order { get; init; }
+
     /// <summary>Completed by Produce when it has proposed its batches. The next Produce can then begin.</summary>
     public TaskCompletionSource? Proposed { get; init; }
 

@@ -104,6 +104,7 @@ internal sealed class KafkaMetrics(TimeProvider time)
         13 => "LeaveGroup",
         14 => "SyncGroup",
         22 => "InitProducerId",
+        23 => "OffsetForLeaderEpoch",
         _ => "Administration",
     };
 }

@@ -14,8 +14,9 @@ namespace Sampan.Server.Queue;
 internal static class QueueGroups
 {
     /// <summary>Returns the settings of the queue.</summary>
-    public static QueueStoreOptions OptionsOf(ServerOptions options, EtcdServiceOptions services) => new()
+    public static QueueStoreOptions OptionsOf(ServerOptions options, EtcdServiceOptions services, QueueLog log) => new()
     {
+        Events = log,
         StoreId = options.Self.Id,
         ClusterId = options.ClusterId,
         Address = KafkaSettings.AddressOf(options),

@@ -25,7 +25,7 @@ public sealed class KafkaDefinitionTests : IDisposable
     private int _version;
 
     [ConformanceTheory(Part)]
-    [InlineData(28)]
+    [InlineData(29)]
     public async Task Each_version_of_each_request_has_the_defined_fields(int kinds)
     {
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();

@@ -25,6 +25,7 @@ public sealed class KafkaLimitsTests : IDisposable
         "13 4 'j #1 ' 'i . .", "14 5 'j i1 'm null null null #1 'm * . .", "15 5 #1 'j b1 .", "16 4 #1 'Empty .",
         "17 1 'PLAIN", "18 3 'a 'b .", "19 7 #1 'n i1 h1 #0 #1 'retention.ms '9 . . i0 b0 .",
         "20 6 #1 'n l0 l0 . i0 .", "21 2 #1 'orders #1 i0 l1 . . i0 .", "22 4 null i0 l-1 h-1 .",
+        "23 4 i-1 #1 'orders #1 i0 i-1 i0 . . .",
         "32 4 #1 b2 'orders #0 . b1 b1 .", "33 2 #1 b2 'n #1 'retention.ms '9 . . b0 .", "35 2 #1 'orders #1 i0 . .",
         "36 2 * .", "37 3 #1 'n i2 #0 . i0 b0 .", "42 2 #1 'g .",
         "44 1 #1 b2 'n #1 'cleanup.policy b2 'compact . . b0 .", "47 0 'g #1 'orders #1 i0", "60 0 b0 .",

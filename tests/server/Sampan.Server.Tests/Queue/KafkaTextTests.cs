@@ -19,6 +19,7 @@ public sealed class KafkaTextTests : IDisposable
         "3 9 #1 * . b1 b0 b0 .", "19 7 #1 * i1 h1 #0 #0 . i0 b0 .", "19 7 #1 'n i1 h1 #0 #1 * '1 . . i0 b0 .",
         "20 5 #1 * i0 .", "32 4 #1 b2 * #0 . b1 b1 .", "10 4 b0 #1 * .",
         "8 8 * i-1 ' null #1 'orders #1 i0 l0 i-1 ' . . .", "15 5 #1 * b1 .", "18 3 * * .",
+        "0 9 null h-1 i0 #1 * #1 i0 * . . .", "11 9 * i1 i1 ' * 'c #1 'range ' . * .",
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-kafka-text-").FullName;

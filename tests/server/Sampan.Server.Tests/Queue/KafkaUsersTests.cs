@@ -49,7 +49,7 @@ public sealed class KafkaUsersTests : IDisposable
             "1 4 i-1 i0 i0 i999 b0 #1 'orders #1 i0 l0 i999", "21 0 #1 'orders #1 i0 l1 i0",
             "2 1 i-1 #1 'secrets #1 i0 l-1", "19 0 #1 'more i1 h1 #0 #0 i0", "20 0 #1 'orders i0",
             "37 0 #1 'orders i9 #0 i0 b0", "33 0 #1 b2 'orders #0 b0", "44 0 #1 b2 'orders #0 b0",
-            "32 0 #1 b2 'secrets #0",
+            "32 0 #1 b2 'secrets #0", "23 0 #1 'secrets #1 i0 i0",
         ];
         foreach (var request in refused)
         {

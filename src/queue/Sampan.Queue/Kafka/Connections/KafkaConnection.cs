@@ -54,6 +54,7 @@ internal sealed class KafkaConnection : IDisposable
     private readonly ByteBudget _waiting = new(WaitingBytesMax);
     private readonly Dictionary<PartitionId, ReadCursor> _cursors = [];
     private readonly SequenceGaps _gaps = new();
+    private readonly BatchOrder _order;
 
     // Has the reason when the server has refused the connection. No request begins after that.
     private readonly TaskCompletionSource<string> _refusal = new();
@@ -68,6 +69,7 @@ internal sealed class KafkaConnection : IDisposable
     {
         (_service, _stream, _caller, _host, _stopping) = (service, stream, caller, host, stopping);
         _session = new KafkaSession(caller, service.Apis);
+        _order = new BatchOrder(service.Time);
         _ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         _readLimit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, service.Time);
         _writeLimit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, service.Time);
@@ -154,6 +156,7 @@ internal sealed class KafkaConnection : IDisposable
             ClientHost = _host,
             Cursors = _cursors,
             Gaps = _gaps,
+            Order = _order,
             Proposed = proposed,
         };
         call.Request.SkipTags();

@@ -9,10 +9,10 @@ internal static class KafkaRequests
     /// <summary>Creates the handlers.</summary>
     /// <param name="store">The queue of this member.</param>
     /// <param name="responsesBytesMax">The size of the batches in all responses that are not sent yet.</param>
-    /// <param name="report">Gets the reason of a failure that clients do not get, or do not show.</param>
+    /// <param name="report">Gets the reason of a failure that clients do not get.</param>
     public static IReadOnlyList<KafkaApi> Create(QueueStore store, long responsesBytesMax, Action<string> report)
     {
-        var (produce, offsets) = (new ProduceRequest(store, report), new OffsetRequests(store));
+        var (produce, offsets) = (new ProduceRequest(store), new OffsetRequests(store));
         var (topics, configs) = (new TopicRequests(store), new ConfigRequests(store));
         var metadata = new MetadataRequest(store, report);
         return
@@ -26,6 +26,7 @@ internal static class KafkaRequests
             new(20, 0, 6, 4, topics.DeleteAsync),
             new(21, 0, 2, 2, offsets.DeleteAsync),
             new(22, 0, 4, 2, produce.InitProducerAsync),
+            new(23, 0, 4, 4, new EpochRequest(store).AnswerAsync),
             new(32, 0, 4, 4, configs.DescribeAsync),
             new(33, 0, 2, 2, configs.ReplaceAsync),
             new(35, 0, 2, 2, offsets.DescribeFoldersAsync),

@@ -91,7 +91,7 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
             }
         });
 
-    private static void WritePartition(KafkaCall call, int number, RegionLeadership region, Members members)
+    private static void WritePartition(KafkaCall call, int number, RegionLeadership region, int epoch, Members members)
     {
         var response = call.Response;
         var leader = members.Connected.GetValueOrDefault(region.Leader, -1);
@@ -102,8 +102,7 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         response.WriteInt32(leader);
         if (call.Version >= 7)
         {
-            // Clients never see a message that is truncated later, so they need no leader epoch.
-            response.WriteInt32(-1);
+            response.WriteInt32(epoch);
         }
 
         response.WriteValues(replicas, response.WriteInt32);
@@ -194,9 +193,14 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
             }
 
             response.WriteLength(entry.Topic?.Partitions ?? 0);
-            foreach (var (number, region) in (entry.Topic?.Regions ?? []).Index())
+            if (entry.Topic is { } topic)
             {
-                WritePartition(call, number, regions[region], members);
+                var hasEpochs = LeaderEpochs.AreReported(topic, store.Catalog.View, store.Time.GetUtcNow());
+                foreach (var (number, region) in topic.Regions.Select(id => regions[id]).Index())
+                {
+                    var epoch = hasEpochs ? LeaderEpochs.Of(topic, region) : LeaderEpochs.None;
+                    WritePartition(call, number, region, epoch, members);
+                }
             }
 
             if (version >= 8)

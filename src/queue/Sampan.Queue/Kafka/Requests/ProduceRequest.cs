@@ -10,7 +10,7 @@ using Sampan.Queue.Records;
 namespace Sampan.Queue.Kafka.Requests;
 
 /// <summary>Answers Produce and InitProducerId.</summary>
-internal sealed class ProduceRequest(QueueStore store, Action<string> report)
+internal sealed class ProduceRequest(QueueStore store)
 {
     private const string NoTransactions = "Sampan does not support Kafka's transactions";
 
@@ -24,41 +24,35 @@ internal sealed class ProduceRequest(QueueStore store, Action<string> report)
         // The client enforces its own timeout; a proposal has that of the server.
         _ = request.ReadInt32();
         var topics = Partitions.Read(request, () => new Batch(request.ReadInt32(), request.ReadBytes()));
-        var led = await Partitions.FindLedAsync(store, topics, call.Rights.MaySend, cancellation).ConfigureAwait(false);
-        foreach (var batch in led)
+        await Partitions.FindLedAsync(store, topics, call.Rights.MaySend, cancellation).ConfigureAwait(false);
+        var batches = topics.SelectMany(topic => topic.Partitions).ToList();
+        try
         {
-            (batch.Error, batch.Message) = acks is < -1 or > 1 ? (KafkaError.InvalidRequiredAcks, null)
-                : isTransactional ? (KafkaError.TransactionalIdAuthorizationFailed, NoTransactions)
-                : Check(call, batch);
-            if (batch is { Error: KafkaError.None, Topic: { } topic } && DelayedTopic.Is(topic.Name))
+            // The connection's next request waits for Proposed, so a wait before that keeps the order.
+            foreach (var (name, partitions) in topics)
             {
-                // The connection's next request waits for Proposed, so a wait here keeps the order.
-                (batch.Error, batch.Message, batch.Bytes) = await DelayAdmission
-                    .CheckAsync(store, call.Rights, batch.Bytes, cancellation).ConfigureAwait(false);
-                if (batch is { Error: KafkaError.InvalidRecord, Message: { } reason })
+                foreach (var batch in partitions)
                 {
-                    // librdkafka shows only the error's code.
-                    report(reason);
+                    Check(call, batch, acks, isTransactional);
+                    await FollowAsync(call, name, batch).ConfigureAwait(false);
+                    await PrepareAsync(call, batch, cancellation).ConfigureAwait(false);
+                    if (batch.Error != KafkaError.None)
+                    {
+                        batch.Stored?.SetResult(false);
+                    }
                 }
             }
-            else if (batch.Error == KafkaError.None)
-            {
-                SetTimestamp(batch);
-            }
+
+            await AppendAllAsync(call, batches, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            batches.ForEach(batch => batch.Stored?.TrySetResult(false));
         }
 
-        Task[] appends =
-        [
-            .. led.Where(batch => batch.Error == KafkaError.None)
-                .GroupBy(batch => (batch.Region, batch.Resumes))
-                .SelectMany(Pack)
-                .Select(batches => AppendAsync(batches, cancellation)),
-        ];
-        call.Proposed?.TrySetResult();
-        await Task.WhenAll(appends).ConfigureAwait(false);
+        topics.ForEach(topic => ReportRefusals(call, topic));
         call.IsOneWay = acks == 0;
-        if (call.IsOneWay && topics.SelectMany(topic => topic.Partitions)
-            .FirstOrDefault(batch => batch.Error != KafkaError.None) is { } refused)
+        if (call.IsOneWay && batches.Find(batch => batch.Error != KafkaError.None) is { } refused)
         {
             // Only the end of the connection makes such a producer look for the leader again.
             call.CloseReason = $"a batch that was sent with acks=0 was refused: {refused.Error}";
@@ -104,7 +98,17 @@ internal sealed class ProduceRequest(QueueStore store, Action<string> report)
         call.Response.WriteInt16(error == KafkaError.None ? (short)0 : (short)-1);
     }
 
-    private static (KafkaError, string?) Check(KafkaCall call, Batch batch) => batch.Check() switch
+    private static void Check(KafkaCall call, Batch batch, short acks, bool isTransactional)
+    {
+        if (batch.Error == KafkaError.None)
+        {
+            (batch.Error, batch.Message) = acks is < -1 or > 1 ? (KafkaError.InvalidRequiredAcks, null)
+                : isTransactional ? (KafkaError.TransactionalIdAuthorizationFailed, NoTransactions)
+                : CheckContents(call, batch);
+        }
+    }
+
+    private static (KafkaError, string?) CheckContents(KafkaCall call, Batch batch) => batch.Problem switch
     {
         BatchProblem.OldFormat => (KafkaError.UnsupportedForMessageFormat, "messages need the format of Kafka 0.11"),
         _ when batch.Topic?.BatchBytesMax is { } limit && batch.Bytes.Length > limit =>
@@ -118,6 +122,28 @@ internal sealed class ProduceRequest(QueueStore store, Action<string> report)
         BatchProblem.Transactional => (KafkaError.TransactionalIdAuthorizationFailed, NoTransactions),
         _ => (KafkaError.InvalidRecord, "the data is not one batch whose messages agree with its header"),
     };
+
+    private static ValueTask FollowAsync(KafkaCall call, string topic, Batch batch)
+    {
+        if (!batch.HasHeader)
+        {
+            call.Order?.AddDamaged(topic, batch.Number);
+        }
+        else if (batch.Producer >= 0 && call.Order is { } order)
+        {
+            batch.Stored = new(call.Proposed, TaskCreationOptions.RunContinuationsAsynchronously);
+            (batch.Previous, var mustWait) = order.Add(topic, batch.Id, batch.Bytes.Span, batch.Stored.Task);
+
+            // If a request names a partition twice, its first batch is not proposed yet.
+            if (mustWait && batch.Previous is { } previous
+                && (previous.IsCompleted || previous.AsyncState != call.Proposed))
+            {
+                return batch.RequirePreviousAsync(KafkaError.OutOfOrderSequenceNumber);
+            }
+        }
+
+        return default;
+    }
 
     // A command is never larger than one with the largest batch, which fits into a log entry: the server
     // refuses a lower request limit together with a Kafka port.
@@ -174,6 +200,19 @@ internal sealed class ProduceRequest(QueueStore store, Action<string> report)
         }
     }
 
+    private async ValueTask PrepareAsync(KafkaCall call, Batch batch, CancellationToken cancellation)
+    {
+        if (batch is { Error: KafkaError.None, Topic: { } topic } && DelayedTopic.Is(topic.Name))
+        {
+            (batch.Error, batch.Message, batch.Bytes) = await DelayAdmission
+                .CheckAsync(store, call.Rights, batch.Bytes, cancellation).ConfigureAwait(false);
+        }
+        else if (batch.Error == KafkaError.None)
+        {
+            SetTimestamp(batch);
+        }
+    }
+
     private void SetTimestamp(Batch batch)
     {
         var bytes = batch.Bytes.Span;
@@ -186,6 +225,25 @@ internal sealed class ProduceRequest(QueueStore store, Action<string> report)
         {
             // Searches by time rely on this field, which sarama before 1.45.1 leaves to the broker.
             batch.Bytes = BatchWriter.WithMaxTimestamp(bytes, FindMaxTimestamp(batch.Bytes));
+        }
+    }
+
+    private async Task AppendAllAsync(KafkaCall call, List<Batch> batches, CancellationToken cancellation)
+    {
+        Task[] appends =
+        [
+            .. batches.Where(batch => batch.Error == KafkaError.None)
+                .GroupBy(batch => (batch.Region, batch.Resumes))
+                .SelectMany(Pack)
+                .Select(packed => AppendAsync(packed, cancellation)),
+        ];
+        call.Proposed?.TrySetResult();
+        await Task.WhenAll(appends).ConfigureAwait(false);
+        foreach (var batch in batches)
+        {
+            // This error leaves open whether the batch is stored. The producer retries both batches.
+            await batch.RequirePreviousAsync(KafkaError.RequestTimedOut).ConfigureAwait(false);
+            batch.Stored?.TrySetResult(batch.Error == KafkaError.None);
         }
     }
 
@@ -210,8 +268,25 @@ internal sealed class ProduceRequest(QueueStore store, Action<string> report)
         }
     }
 
+    // librdkafka retries most errors silently, and shows only the code of the others.
+    private void ReportRefusals(KafkaCall call, TopicPartitions<Batch> topic)
+    {
+        foreach (var batch in topic.Partitions.Where(batch => batch.Error != KafkaError.None))
+        {
+            store.Options.Events.OnRefused(new RefusedBatch(topic.Name, batch.Number, batch.Error, batch.Message)
+            {
+                ClientId = call.ClientId,
+                ClientHost = call.ClientHost,
+                Producer = batch.Producer,
+                Sequence = batch.Sequence,
+            });
+        }
+    }
+
     private sealed class Batch(int number, ReadOnlyMemory<byte> bytes) : RequestedPartition(number)
     {
+        private readonly ReadOnlyMemory<byte> _received = bytes;
+
         public ReadOnlyMemory<byte> Bytes { get; set; } = bytes;
 
         public string? Message { get; set; }
@@ -219,11 +294,27 @@ internal sealed class ProduceRequest(QueueStore store, Action<string> report)
         // -1 if the messages keep the timestamps of their producer.
         public long AppendTime { get; set; } = -1;
 
-        public BatchProblem Check() => RecordBatch.Check(Bytes.Span);
+        public BatchProblem Problem { get; } = RecordBatch.Check(bytes.Span);
 
-        // These two need a batch that has passed its check.
-        public long Producer => RecordBatch.ProducerId(Bytes.Span);
+        public bool HasHeader => Problem is not (BatchProblem.Corrupt or BatchProblem.OldFormat);
+
+        public long Producer => HasHeader ? RecordBatch.ProducerId(_received.Span) : -1;
+
+        public int Sequence => HasHeader ? RecordBatch.BaseSequence(_received.Span) : -1;
 
         public bool Resumes => Producer >= 0 && Producer < Topic?.FirstProducerId;
+
+        // See BatchOrder. Both are null unless the producer is idempotent. The state of a task identifies its request.
+        public TaskCompletionSource<bool>? Stored { get; set; }
+
+        public Task<bool>? Previous { get; set; }
+
+        public async ValueTask RequirePreviousAsync(KafkaError otherwise)
+        {
+            if (Error == KafkaError.None && Previous is not null && !await Previous.ConfigureAwait(false))
+            {
+                (Error, Offset, Message) = (otherwise, -1, "the producer's previous batch has failed");
+            }
+        }
     }
 }

@@ -1,0 +1,17 @@
+using Sampan.Queue.Catalog.Consumers;
+using Sampan.Queue.Kafka;
+
+namespace Sampan.Queue.Hosting;
+
+/// <summary>
+/// Receives the events that explain to an administrator why clients wait or fail. Clients determine their rate and
+/// parts of their texts. Any thread; a call must not block.
+/// </summary>
+internal interface IQueueEvents
+{
+    /// <summary>A batch was not acknowledged.</summary>
+    void OnRefused(RefusedBatch batch);
+
+    /// <summary>The coordinator has changed a consumer group, or has refused a consumer.</summary>
+    void OnGroupEvent(ConsumerGroupEvent happened);
+}
