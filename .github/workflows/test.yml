@@ -1,4 +1,4 @@
-# Runs all tests on Linux, and builds the program and checks the calls for files on Windows and macOS.
+# Runs the quick and the slow tests on Linux. On Windows and macOS, it starts the CLI and checks the calls for files.
 name: Test
 on:
   push:
@@ -20,7 +20,7 @@ jobs:
         with:
           global-json-file: global.json
       # As root, it installs the programs that some tests need.
-      - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" ./.ci/run
+      - run: sudo env "PATH=$PATH:$CONDA/bin" "DOTNET_ROOT=$DOTNET_ROOT" ./.ci/run
 
   others:
     strategy:
@@ -36,5 +36,5 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - run: dotnet build src/Sampan.Cli -c Release
-      - run: dotnet run --project tests/engine/Sampan.Io.Tests -c Release -- suite files
+      - run: dotnet run --project src/Sampan.Cli -c Release -- --version
+      - run: dotnet run --project tests/Sampan.FileProbe -c Release -- suite files

@@ -1,5 +1,6 @@
 # Sums result files of the test runner (trx): slowest tests, reasons of skipped ones, failures, and the closing line.
 # lost = projects without results, status = exit code of the runner. Exits with 1 on any failure.
+# If strict is set, a skipped test is a failure, unless it matches a line of the file that expected names.
 
 function attribute(line, name,    rest, start) {
     start = index(line, " " name "=\"")
@@ -16,6 +17,12 @@ function unescape(text) {
 
 function seconds(duration,    parts) {
     return split(duration, parts, ":") == 3 ? parts[1] * 3600 + parts[2] * 60 + parts[3] : 0
+}
+
+function is_expected(skip,    pattern, found) {
+    while ((getline pattern < expected) > 0) if (pattern ~ /^[^#]/ && skip ~ pattern) found = 1
+    close(expected)
+    return found
 }
 
 /<UnitTestResult / {
@@ -51,11 +58,16 @@ END {
         for (test in reason) print "  " test ": " reason[test] | "sort"
         close("sort")
     }
+    if (strict != "" && strict != "false") for (test in reason) if (!is_expected(test ": " reason[test])) {
+        skipped--
+        failures[++failed] = "Unexpected skip of " test ": " reason[test]
+    }
     if (failed > 0) print "Failed tests:"
     for (i = 1; i <= failed; i++) print "  " failures[i]
     failed += lost + aborted
     # All known tests passed, so the runner failed for another reason.
     if (status != 0 && failed == 0) { print "The test runner exited with " status "."; failed++ }
+    if (passed + failed + skipped == 0) { print "No test of this level matches the arguments."; failed++ }
     tail = ""
     if (skipped) tail = ", " skipped " skipped"
     printf "%d passed, %d failed%s\n", passed, failed, tail

@@ -1,15 +1,26 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Sampan.Cli.Commands;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Cli.Tests;
 
 /// <summary>The output and the exit code of a command.</summary>
 internal sealed record CommandRun(int Code, string Output, string Error)
 {
-    /// <summary>Runs the program with these arguments until it ends.</summary>
-    public static Task<CommandRun> OfAsync(params string[] arguments) => OfAsync(arguments, CancellationToken.None);
+    /// <summary>Runs the program with these arguments until it ends; in the quick level, inside this process.</summary>
+    public static async Task<CommandRun> OfAsync(params string[] arguments)
+    {
+        if (!TestedProgram.IsPublished)
+        {
+            return await OfAsync(arguments, CancellationToken.None);
+        }
 
-    /// <summary>Runs the program until it ends. The token requests its end.</summary>
+        var (code, output, error) = await ChildProcess.RunAsync(new ProcessStartInfo(TestedProgram.Path, arguments));
+        return new CommandRun(code, output, error);
+    }
+
+    /// <summary>Runs the program inside this process until it ends. The token requests its end.</summary>
     public static async Task<CommandRun> OfAsync(string[] arguments, CancellationToken stop)
     {
         using var output = new StringWriter();

@@ -12,6 +12,7 @@ public sealed class ConfigFileTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_first_wish_ends_a_server_that_waits_for_its_settings()
     {
         var pipe = Path.Combine(_folder, "settings.json");
@@ -69,6 +70,7 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Settings_are_read_from_a_pipe()
     {
         var pipe = Path.Combine(_folder, "settings.json");

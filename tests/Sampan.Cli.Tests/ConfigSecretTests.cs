@@ -8,6 +8,7 @@ namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: <c>sampan config</c> keeps each secret hidden, and readable for each reader.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
 {
     private const string Plain = " correct hörse ";
@@ -86,7 +87,6 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task A_terminal_does_not_show_the_value_and_wrong_input_changes_nothing()
     {
         await RunAsync("readers add orders ~/orders.pub");
@@ -103,7 +103,7 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
                 mkfifo keys
                 script -qec "$0" /dev/null <> keys | { read -rd :; printf 'wrong\025horsx\177e\r' > keys; cat; }
                 """,
-                $"'{MemberCluster.Present}' config set orders --secret Pin {_cluster}",
+                $"'{TestedProgram.Path}' config set orders --secret Pin {_cluster}",
             ])
         {
             WorkingDirectory = _folder,
@@ -164,7 +164,7 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
         await File.WriteAllBytesAsync($"{_folder}/input", input);
         var script = $"exec \"$0\" config set orders --secret Pin {_cluster} < \"$1\"";
         var run = await ChildProcess.RunAsync(
-            new ProcessStartInfo("sh", ["-c", script, MemberCluster.Present, $"{_folder}/input"]));
+            new ProcessStartInfo("sh", ["-c", script, TestedProgram.Path, $"{_folder}/input"]));
         Assert.True(run.Code == code, run.Error);
         return run.Output + run.Error;
     }

@@ -10,6 +10,7 @@ namespace Sampan.Cli.Tests;
 /// Purpose: the steps that `sampan dev` suggests work: after the leader of a development cluster is killed,
 /// acknowledged writes are still there. However the program ends, only the data remains.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class DevTests : IDisposable
 {
     private const string Row = @"│ (?<name>\w+) +│ (?<endpoint>[0-9.:]+) +│ (?<role>.*?) +│ (?<process>\d+) +│";

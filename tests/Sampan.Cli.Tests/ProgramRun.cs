@@ -22,7 +22,7 @@ internal sealed class ProgramRun : IDisposable
 
     /// <summary>Starts the program with additional environment variables, as <c>NAME=VALUE</c>.</summary>
     public ProgramRun(string[] variables, string[] arguments)
-        : this(variables, Path.Combine(AppContext.BaseDirectory, "sampan"), arguments)
+        : this(variables, TestedProgram.Path, arguments)
     {
     }
 

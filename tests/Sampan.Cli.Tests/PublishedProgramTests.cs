@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Cli.Tests;
 
@@ -27,7 +28,7 @@ public sealed class PublishedProgramTests : IDisposable
     public async Task Its_store_answers_clients_of_etcd_and_of_Consul_and_its_own_commands()
     {
         using var server = ProgramRun.Of(
-            PublishedFactAttribute.Program,
+            TestedProgram.Path,
             "server", "--data-dir", Path.Combine(_folder, "data"), "--enable-ui",
             "--listen-client-urls", $"http://{Clients}", "--listen-peer-urls", $"http://{Peers}",
             "--listen-consul-address", Consul);
@@ -57,7 +58,7 @@ public sealed class PublishedProgramTests : IDisposable
 
     private static async Task RunAsync(string arguments, string expected)
     {
-        using var run = ProgramRun.Of(PublishedFactAttribute.Program, arguments.Split(' '));
+        using var run = ProgramRun.Of(TestedProgram.Path, arguments.Split(' '));
         await run.UntilAsync(expected);
         Assert.Equal((0, string.Empty), await run.EndAsync());
     }

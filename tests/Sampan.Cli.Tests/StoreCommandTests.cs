@@ -86,6 +86,7 @@ public sealed class StoreCommandTests : IDisposable
 
     /// <summary>The other members of the cluster were never started. Only the store itself knows that.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Status_says_why_there_is_no_leader()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(3, _folder)[0]).StartAsync();

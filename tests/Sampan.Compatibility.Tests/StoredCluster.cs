@@ -40,7 +40,7 @@ internal static class StoredCluster
         }
 
         var source = Path.Combine(RepositoryRoot.Path, "tests", "compatibility", arguments[0]);
-        var command = arguments.Length > 1 ? arguments[1..] : [Path.Combine(AppContext.BaseDirectory, "sampan")];
+        var command = arguments.Length > 1 ? arguments[1..] : [TestedProgram.Path];
         var work = Directory.CreateTempSubdirectory("sampan-compatibility-").FullName;
         var members = new List<Process>();
         try

@@ -60,9 +60,20 @@ internal static class Checks
             Assert.Equal(Writers.ValueOf(key), kept.Value);
         }
 
-        // Every put created its own revision. The leader creates others if a member is away for a minute: an alarm.
+        if (!writers.SharesCluster)
+        {
+            await RevisionsAsync(cluster, writers, member, revision, [.. found.Values.Select(kept => kept.Revision)]);
+        }
+
+        writers.CheckHistory();
+        return revision;
+    }
+
+    // Every put created its own revision. The leader creates others if a member is away for a minute: an alarm.
+    private static async Task RevisionsAsync(
+        MemberCluster cluster, Writers writers, int member, long revision, long[] ofPuts)
+    {
         long[] all = [.. Enumerable.Range(2, (int)revision - 1).Select(each => (long)each)];
-        long[] ofPuts = [.. found.Values.Select(kept => kept.Revision)];
         foreach (var other in all.Except(ofPuts).Except(writers.RevisionsOfServer).ToArray())
         {
             var before = await ReadOwnKeysAsync(cluster, member, other - 1);
@@ -73,8 +84,6 @@ internal static class Checks
         }
 
         Assert.Equal(all, ofPuts.Concat(writers.RevisionsOfServer).Order());
-        writers.CheckHistory();
-        return revision;
     }
 
     /// <summary>Checks that all members have the same history up to a revision.</summary>

@@ -49,6 +49,7 @@ public sealed class NothingLostTests
 
     [Fact]
     [Trait("Level", "Slow")]
+    [Trait("Part", "kills")]
     public async Task What_was_acknowledged_survives_kills_freezes_and_broken_installs()
     {
         var rounds = RunSettings.Read("SAMPAN_ROUNDS", DefaultRounds);

@@ -42,6 +42,12 @@ internal sealed class Writers
     /// <summary>The numbers of the members to which they write.</summary>
     public int[] Targets { get; set; } = [0, 1, 2];
 
+    /// <summary>
+    /// Whether other workloads use the cluster too. Each writer then pauses between its puts, and stays with one
+    /// member, so that a sick member stops only its own writers.
+    /// </summary>
+    public bool SharesCluster { get; init; }
+
     /// <summary>Returns the value of a key.</summary>
     public static string ValueOf(string key) => $"value of {key} {new string('v', 500)}";
 
@@ -50,15 +56,15 @@ internal sealed class Writers
         Task.WhenAll(Enumerable.Range(0, Count).Select(writer => RunAsync(writer, end)));
 
     /// <summary>
-    /// Checks that one order of all writes and reads explains their answers, and that it agrees with real time. No
-    /// other client may have written.
+    /// Checks that one order of all writes and reads explains their answers, and that it agrees with real time.
     /// </summary>
     public void CheckHistory()
     {
         lock (_gate)
         {
+            var hasGaps = SharesCluster || RevisionsOfServer.Count > 0;
             var result = RevisionedKvChecker.Check(
-                _history, new RevisionedRules(InitialRevision: 1, MayHaveGaps: RevisionsOfServer.Count > 0));
+                _history, new RevisionedRules(InitialRevision: 1, MayHaveGaps: hasGaps));
             Assert.True(
                 result.Outcome == CheckOutcome.Linearizable,
                 $"{result.Outcome}: {string.Join("; ", result.Failure?.States ?? [])}");
@@ -80,7 +86,7 @@ internal sealed class Writers
             {
                 if (prng.Chance(1, 4))
                 {
-                    await ReadAsync(writer, prng.NextBelow(Count), Targets[prng.NextBelow(Targets.Length)]);
+                    await ReadAsync(writer, prng.NextBelow(Count), NextMember());
                 }
 
                 var put = Invoke(writer, new RevisionedInput
@@ -89,8 +95,7 @@ internal sealed class Writers
                     Key = key,
                     Value = key,
                 });
-                var response = await _cluster.CallAsync<PutRequest, PutResponse>(
-                    Targets[prng.NextBelow(Targets.Length)], request);
+                var response = await _cluster.CallAsync<PutRequest, PutResponse>(NextMember(), request);
                 Complete(put, new RevisionedOutput { Revision = response.Header.Revision, HasChanged = true });
                 _acknowledged[key] = response.Header.Revision;
             }
@@ -101,8 +106,13 @@ internal sealed class Writers
                 // starting.
                 await Task.Delay(TimeSpan.FromMilliseconds(5), MemberCluster.Time, CancellationToken.None);
             }
+
+            await Task.Delay(SharesCluster ? Trials.ClusterLoad.Pause : default, MemberCluster.Time, default);
         }
+
+        int NextMember() => Targets[SharesCluster ? writer % Targets.Length : prng.NextBelow(Targets.Length)];
     }
+
     private async Task ReadAsync(int reader, int writer, int member)
     {
         var key = $"w{writer}/{Volatile.Read(ref _last[writer]):D9}";

@@ -7,12 +7,13 @@ using Sampan.TestSupport.Processes;
 
 namespace Sampan.TestClusters;
 
-/// <summary>A running cluster of one kind of server.</summary>
+/// <summary>A running cluster of one kind of server. Only in the quick level, Sampan runs in this process.</summary>
 public sealed class Cluster : IAsyncDisposable
 {
     private readonly List<TestStore> _stores = [];
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-etcd-client-").FullName;
     private RealEtcd? _etcd;
+    private MemberCluster? _processes;
     private GrpcChannel[] _channels = [];
 
     /// <summary>The addresses of the members.</summary>
@@ -25,6 +26,12 @@ public sealed class Cluster : IAsyncDisposable
         {
             cluster._etcd = await RealEtcd.StartAsync(members);
             cluster.Addresses = [.. cluster._etcd.Endpoints.Select(endpoint => new Uri($"http://{endpoint}"))];
+        }
+        else if (TestedProgram.IsPublished)
+        {
+            cluster._processes = new MemberCluster(members: members);
+            cluster.Addresses = [.. cluster._processes.Members.Select(member => member.Endpoint)];
+            await cluster._processes.ReadyAsync([.. Enumerable.Range(0, members)]);
         }
         else
         {
@@ -80,6 +87,7 @@ public sealed class Cluster : IAsyncDisposable
     /// <summary>Stops all stores of Sampan but the first one, so that there is no quorum.</summary>
     public async Task LoseQuorumAsync()
     {
+        _processes?.Members[1..].ForEach(member => member.Kill());
         foreach (var store in _stores.Skip(1))
         {
             await store.DisposeAsync();
@@ -89,6 +97,7 @@ public sealed class Cluster : IAsyncDisposable
     /// <summary>Starts the stopped stores again.</summary>
     public async Task RestoreQuorumAsync()
     {
+        _processes?.Members[1..].ForEach(member => member.Start());
         for (var i = 1; i < _stores.Count; i++)
         {
             _stores[i] = new TestStore(_stores[i].Options);
@@ -124,6 +133,7 @@ public sealed class Cluster : IAsyncDisposable
         }
 
         _etcd?.Dispose();
+        _processes?.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 }

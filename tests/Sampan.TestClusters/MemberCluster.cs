@@ -5,6 +5,7 @@ using Sampan.Cli;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
 using Sampan.TestSupport;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.TestClusters;
 
@@ -24,10 +25,19 @@ public sealed class MemberCluster : IDisposable
     private readonly string? _ownPath;
     private readonly GrpcChannel[] _channels;
 
-    /// <summary>Starts three members with <c>sampan server</c>, of the present release if none is given.</summary>
-    public MemberCluster(string? program = null, Func<MemberProcess, string[]>? flags = null)
-        : this(Directory.CreateTempSubdirectory("sampan-robust").FullName, program ?? Present, flags)
+    /// <summary>Starts members with <c>sampan server</c>.</summary>
+    /// <param name="program">The binary, if it is not <see cref="TestedProgram"/>.</param>
+    /// <param name="flags">Returns further flags of a member.</param>
+    /// <param name="members">The number of members.</param>
+    /// <param name="network">Carries the connections between the members, if they need faults.</param>
+    public MemberCluster(
+        string? program = null,
+        Func<MemberProcess, string[]>? flags = null,
+        int members = 3,
+        PeerNetwork? network = null)
+        : this(NewFolders(members), [program ?? TestedProgram.Path, "server"], flags, network)
     {
+        _ownPath = Path.GetDirectoryName(Members[0].DataPath);
         Members.ForEach(member => member.Start());
     }
 
@@ -36,34 +46,28 @@ public sealed class MemberCluster : IDisposable
     /// program is <c>SmallMember</c>.
     /// </summary>
     public MemberCluster(IReadOnlyList<string> dataPaths, Func<MemberProcess, string[]>? flags = null)
-        : this(dataPaths, [Path.Combine(AppContext.BaseDirectory, "Sampan.Robustness.Tests")], flags)
+        : this(dataPaths, [Path.Combine(AppContext.BaseDirectory, "Sampan.Robustness.Tests")], flags, network: null)
     {
     }
 
-    private MemberCluster(string ownPath, string program, Func<MemberProcess, string[]>? flags)
-        : this(
-            [.. Enumerable.Range(0, 3).Select(i => Path.Combine(ownPath, $"m{i}"))],
-            [program, "server"],
-            flags) => _ownPath = ownPath;
-
     private MemberCluster(
-        IReadOnlyList<string> dataPaths, IReadOnlyList<string> program, Func<MemberProcess, string[]>? flags)
+        IReadOnlyList<string> dataPaths,
+        IReadOnlyList<string> program,
+        Func<MemberProcess, string[]>? flags,
+        PeerNetwork? network)
     {
         var count = dataPaths.Count;
         var ports = Ports.Take(2 * count);
-        var initial = string.Join(
-            ',', Enumerable.Range(0, count).Select(i => $"m{i}={MemberProcess.Url(ports[i + count])}"));
+        string[] peerUrls = [.. ports.Skip(count).Select(MemberProcess.Url).Select(url => network?.Add(url) ?? url)];
+        var initial = string.Join(',', peerUrls.Select((url, i) => $"m{i}={url}"));
         Members =
         [
             .. dataPaths.Select((path, i) => new MemberProcess(
-                $"m{i}", path, (ports[i], ports[i + count]), initial) { Program = program }),
+                $"m{i}", path, (ports[i], ports[i + count]), initial, peerUrls[i]) { Program = program }),
         ];
         Members.ForEach(member => member.MoreFlags = flags?.Invoke(member) ?? []);
         _channels = [.. Members.Select(member => GrpcClient.Connect(member.Endpoint, receiveBytesMax: 64 << 20))];
     }
-
-    /// <summary>The program of the present release.</summary>
-    public static string Present => Path.Combine(AppContext.BaseDirectory, "sampan");
 
     /// <summary>The clock.</summary>
     public static TimeProvider Time => TimeProvider.System;
@@ -130,6 +134,18 @@ public sealed class MemberCluster : IDisposable
         }
     }
 
+    /// <summary>Stops a member as an administrator does, and checks that it exits without an error.</summary>
+    public async Task StopAsync(int member)
+    {
+        Members[member].Terminate();
+        await UntilAsync($"m{member} stops", () => Task.FromResult(!Members[member].IsRunning));
+        Assert.True(Members[member].ExitCode == 0, string.Join('\n', Members[member].Said.TakeLast(15)));
+    }
+
+    /// <summary>Runs a command of the CLI with the endpoints of all members.</summary>
+    public Task<(int Code, string Said)> RunAsync(params string[] arguments) => MemberProcess.RunAsync(
+        [.. arguments, "--endpoints", string.Join(',', Members.Select(member => member.Endpoint.Authority))]);
+
     /// <summary>Waits for a condition. Failed calls are repeated.</summary>
     public async Task UntilAsync(string what, Func<Task<bool>> condition)
     {
@@ -173,5 +189,11 @@ public sealed class MemberCluster : IDisposable
         {
             Directory.Delete(_ownPath, recursive: true);
         }
+    }
+
+    private static string[] NewFolders(int count)
+    {
+        var parent = Directory.CreateTempSubdirectory("sampan-robust").FullName;
+        return [.. Enumerable.Range(0, count).Select(i => Path.Combine(parent, $"m{i}"))];
     }
 }

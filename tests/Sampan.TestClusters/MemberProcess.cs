@@ -11,9 +11,11 @@ public sealed class MemberProcess : IDisposable
     private readonly string[] _flags;
     private ChildProcess? _process;
     private string _earlierOutput = string.Empty;
+    private volatile bool _isEndExpected;
 
     /// <summary>Creates a member that is not started yet.</summary>
-    public MemberProcess(string name, string dataPath, (int Client, int Peer) ports, string initialCluster)
+    public MemberProcess(
+        string name, string dataPath, (int Client, int Peer) ports, string initialCluster, string? peerUrl = null)
     {
         Name = name;
         DataPath = dataPath;
@@ -24,7 +26,7 @@ public sealed class MemberProcess : IDisposable
             "--data-dir", dataPath,
             "--listen-client-urls", Url(ports.Client),
             "--listen-peer-urls", Url(ports.Peer),
-            "--initial-advertise-peer-urls", Url(ports.Peer),
+            "--initial-advertise-peer-urls", peerUrl ?? Url(ports.Peer),
             "--initial-cluster", initialCluster,
             "--heartbeat-interval", "50",
             "--election-timeout", "500",
@@ -89,13 +91,14 @@ public sealed class MemberProcess : IDisposable
 
         _earlierOutput += _process?.Output;
         _process = new ChildProcess(start);
+        _isEndExpected = false;
     }
 
     /// <summary>Runs a command of <c>sampan</c>. Returns its exit code and its output.</summary>
     public static async Task<(int Code, string Said)> RunAsync(params string[] arguments)
     {
         var (code, output, error) = await ChildProcess.RunAsync(
-            new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "sampan"), arguments));
+            new ProcessStartInfo(TestedProgram.Path, arguments));
         return (code, output + error);
     }
 
@@ -119,7 +122,14 @@ public sealed class MemberProcess : IDisposable
     public void Press() => _process?.Input.WriteLine();
 
     /// <summary>Kills the process. Unlike a power failure, this keeps the page cache.</summary>
-    public void Kill() => _process?.Kill();
+    public void Kill()
+    {
+        _isEndExpected |= IsRunning;
+        _process?.Kill();
+    }
+
+    /// <summary>Whether the process has exited although the test has neither killed nor stopped it.</summary>
+    public bool HasCrashed => !_isEndExpected && ExitCode is not null;
 
     /// <summary>The ID of the process; 0 if it was never started.</summary>
     public int ProcessId => _process?.Id ?? 0;
@@ -158,7 +168,11 @@ public sealed class MemberProcess : IDisposable
     public Task WhileRunningAsync(Task task) => Started.WhileRunningAsync(task);
 
     /// <summary>Asks the process to stop, as an administrator does.</summary>
-    public void Terminate() => Started.Signal("TERM");
+    public void Terminate()
+    {
+        _isEndExpected = true;
+        Started.Signal("TERM");
+    }
 
     /// <summary>Pauses the process.</summary>
     public void Freeze() => Started.Signal("STOP");

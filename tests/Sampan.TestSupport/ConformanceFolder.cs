@@ -10,9 +10,16 @@ public static class ConformanceFolder
     public const string Variable = "SAMPAN_CONFORMANCE";
 
     /// <summary>Why the tests of a part, such as <c>etcd-raft/quorum</c>, cannot run; null if they can.</summary>
-    public static string? Absence(string part) => Directory.Exists(PathOf(part))
-        ? null
-        : $"the test files {part} are neither in ../shared/conformance nor in the folder that {Variable} names";
+    public static string? Absence(string part)
+    {
+        // eng/testing/expected-skips accepts only the first reason.
+        if (!Directory.Exists(PathOf(string.Empty)))
+        {
+            return $"there are no test files of other projects, in ../shared/conformance or in {Variable}";
+        }
+
+        return Directory.Exists(PathOf(part)) ? null : $"the test files of other projects lack the folder {part}";
+    }
 
     /// <summary>The names of a part's files in order, as the data of a theory.</summary>
     public static TheoryData<string> Files(string part, string pattern) =>

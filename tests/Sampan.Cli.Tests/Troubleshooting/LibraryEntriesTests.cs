@@ -9,6 +9,7 @@ namespace Sampan.Cli.Tests.Troubleshooting;
 /// Purpose: a member whose program was installed without RocksDB's library refuses the requests that need it, says so,
 /// and serves all others.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class LibraryEntriesTests : IDisposable
 {
     private const string Missing = "the key-value store needs RocksDB's library, which cannot be loaded: copy ";
@@ -17,9 +18,9 @@ public sealed class LibraryEntriesTests : IDisposable
 
     public LibraryEntriesTests()
     {
-        // The library is in the folder runtimes.
         Directory.CreateDirectory(Programs);
-        foreach (var file in Directory.GetFiles(AppContext.BaseDirectory))
+        foreach (var file in Directory.GetFiles(Path.GetFullPath("..", TestedProgram.Path))
+            .Where(file => Path.GetFileName(file) is not "librocksdb.so"))
         {
             File.Copy(file, Path.Combine(Programs, Path.GetFileName(file)));
         }
@@ -47,7 +48,6 @@ public sealed class LibraryEntriesTests : IDisposable
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task A_member_starts_with_its_regions_and_serves_them_again_when_it_has_the_library()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -69,7 +69,6 @@ public sealed class LibraryEntriesTests : IDisposable
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task The_other_members_take_the_first_write()
     {
         var options = TestStore.OptionsOf(3, _folder);
@@ -84,7 +83,6 @@ public sealed class LibraryEntriesTests : IDisposable
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task The_only_member_with_the_library_names_the_others()
     {
         var options = TestStore.OptionsOf(3, _folder);

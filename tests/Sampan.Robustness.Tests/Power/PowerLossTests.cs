@@ -14,6 +14,7 @@ namespace Sampan.Robustness.Tests.Power;
 /// power failures for each kind of file system (eng/faults/power does this), and SAMPAN_SEED selects their times.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
+[Trait("Part", "power")]
 public sealed class PowerLossTests
 {
     private const int DefaultCuts = 10;

@@ -56,7 +56,13 @@ internal sealed class QueueClients : IAsyncDisposable
 
     /// <summary>Returns the flags with which a member serves these clients.</summary>
     public static string[] FlagsOf(MemberProcess member) =>
-        ["--listen-kafka-address", member.KafkaAddress, "--kafka-default-partitions", $"{Partitions}"];
+    [
+        "--listen-kafka-address", member.KafkaAddress, "--kafka-default-partitions", $"{Partitions}",
+
+        // Kafka's default. Without it, the first consumer loses partitions while it still asks for their offsets. The
+        // late answers make librdkafka fetch from there, and jump to the committed offset after a later assignment.
+        "--kafka-initial-rebalance-delay", "3000",
+    ];
 
     /// <summary>Starts the producers, which run until <see cref="CheckAsync"/>.</summary>
     public void Send()
@@ -149,6 +155,11 @@ internal sealed class QueueClients : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        if (_end.IsCancellationRequested)
+        {
+            return;
+        }
+
         _isSending = false;
         await _end.CancelAsync();
         await Task.WhenAll([.. _consumers, .. _sends])
@@ -258,8 +269,7 @@ internal sealed class QueueClients : IAsyncDisposable
                 continue;
             }
 
-            // In a rebalance, librdkafka can return to the offset at which it began, also without a revocation.
-            Assert.InRange(read.Offset.Value, 0, next.GetValueOrDefault(read.Partition, read.Offset));
+            Assert.Equal(next.GetValueOrDefault(read.Partition, read.Offset), read.Offset.Value);
             History.Read(group, read.Partition, read.Offset, Parse(read.Message.Value));
             next[read.Partition] = read.Offset + 1;
             if (++reads % ReadsPerCommit == 0)

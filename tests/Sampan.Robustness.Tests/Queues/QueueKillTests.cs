@@ -10,6 +10,7 @@ namespace Sampan.Robustness.Tests.Queues;
 /// </summary>
 [Collection(MemberCluster.TestsName)]
 [Trait("Level", "Slow")]
+[Trait("Part", "kills")]
 public sealed class QueueKillTests(ITestOutputHelper output)
 {
     private const int DefaultRounds = 4;

@@ -10,6 +10,7 @@ namespace Sampan.Robustness.Tests.Queues;
 /// <see cref="QueueClients"/>. SAMPAN_CUTS and SAMPAN_SEED work as in <see cref="PowerLossTests"/>.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
+[Trait("Part", "power")]
 public sealed class QueuePowerTests(ITestOutputHelper output)
 {
     private const int DefaultCuts = 4;

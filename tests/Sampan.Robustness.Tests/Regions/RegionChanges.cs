@@ -49,13 +49,15 @@ internal sealed class RegionChanges(MemberCluster cluster, RegionWriters writers
         {
             await cluster.UntilAsync(
                 "the regions have reached their goals", async () => end.IsCancellationRequested || await DecideAsync());
+            await Task.Delay(20 * writers.Pause, MemberCluster.Time, CancellationToken.None);
         }
     }
 
     // Returns whether a region has got a new goal.
     private async Task<bool> DecideAsync()
     {
-        var regions = await _placement.ReadAsync(new ListRegions());
+        var regions = (await _placement.ReadAsync(new ListRegions()))
+            .Where(region => !RegionNumber.IsQueue(region.Region)).ToArray();
         ReportedRegion[] reports = [.. regions.Select(region => region.Report).OfType<ReportedRegion>()];
         if (reports.Length == 0 || regions.Any(region => region.Goal is not null))
         {

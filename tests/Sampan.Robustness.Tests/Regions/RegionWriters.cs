@@ -41,6 +41,9 @@ internal sealed class RegionWriters : IDisposable
     /// <summary>The number of acknowledged writes.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
 
+    /// <summary>The time between two writes of a writer.</summary>
+    public TimeSpan Pause { get; init; }
+
     /// <summary>Returns the key with a number.</summary>
     public static string KeyOf(int number) => $"k{number:D3}";
 
@@ -138,6 +141,7 @@ internal sealed class RegionWriters : IDisposable
             await _cluster.UntilAsync(
                 "a write to a region",
                 async () => await WriteAsync(prng.NextBelow(Keys)) || end.IsCancellationRequested);
+            await Task.Delay(Pause, MemberCluster.Time, CancellationToken.None);
         }
     }
 

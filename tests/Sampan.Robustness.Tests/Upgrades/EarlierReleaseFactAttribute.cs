@@ -4,19 +4,29 @@ using Sampan.TestSupport.Levels;
 namespace Sampan.Robustness.Tests.Upgrades;
 
 /// <summary>
-/// A test that runs the last release, which <c>eng/testing/earlier-release</c> builds. It is skipped with a reason if
+/// A test that runs an earlier release, which <c>eng/testing/earlier-release</c> builds. It is skipped with a reason if
 /// that was not possible.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class EarlierReleaseFactAttribute : FactAttribute, INeedsPrograms
 {
-    private static readonly string _folder = Path.Combine(RepositoryRoot.Path, "artifacts", "earlier-release");
+    /// <summary>The commit of the previous release.</summary>
+    public const string Previous = "0c042d7d";
 
-    /// <summary>Skips the test if the program is missing.</summary>
-    public EarlierReleaseFactAttribute() => Skip = File.Exists(Program) ? null
-        : File.Exists(_folder + ".skip") ? File.ReadAllText(_folder + ".skip").Trim()
-        : "the last release is not there (eng/testing/earlier-release builds it)";
+    /// <summary>The commit of the first release, which has only etcd's keys, without leases.</summary>
+    public const string First = "12b7fcc";
 
-    /// <summary>The program of the last release.</summary>
-    public static string Program => Path.Combine(_folder, "12b7fcc", "sampan");
+    /// <summary>Skips the test if the program of this commit is missing.</summary>
+    public EarlierReleaseFactAttribute(string commit)
+    {
+        Commit = commit;
+        Skip = File.Exists(ProgramOf(commit)) ? null : $"eng/testing/earlier-release has not built commit {commit}";
+    }
+
+    /// <summary>The commit of the release.</summary>
+    public string Commit { get; }
+
+    /// <summary>Returns the program of a release.</summary>
+    public static string ProgramOf(string commit) =>
+        Path.Combine(RepositoryRoot.Path, "artifacts", "earlier-release", commit, "sampan");
 }

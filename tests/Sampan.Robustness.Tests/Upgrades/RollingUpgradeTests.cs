@@ -7,6 +7,7 @@ using Sampan.Protocol.Etcd;
 using Sampan.Robustness.Tests.Queues;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Robustness.Tests.Upgrades;
 
@@ -15,21 +16,23 @@ namespace Sampan.Robustness.Tests.Upgrades;
 /// nothing, and the members have the same data at any time.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
+[Trait("Level", "Nightly"), Trait("Part", "upgrades")]
 public sealed class RollingUpgradeTests
 {
     private static readonly LeaseGrantRequest _lease = new() { TTL = 600 };
+    private static readonly string _first = EarlierReleaseFactAttribute.ProgramOf(EarlierReleaseFactAttribute.First);
 
-    [EarlierReleaseFact]
+    [EarlierReleaseFact(EarlierReleaseFactAttribute.First)]
     public async Task A_cluster_is_upgraded_and_downgraded_while_clients_write()
     {
-        using var cluster = new MemberCluster(EarlierReleaseFactAttribute.Program);
+        using var cluster = new MemberCluster(_first);
         await cluster.ReadyAsync(0, 1, 2);
         var clients = new RetryingClients(cluster);
         using var end = new CancellationTokenSource();
         var writing = clients.RunAsync(end.Token);
         (string Program, int[] Order)[] rounds =
         [
-            (MemberCluster.Present, [0, 1, 2]), (EarlierReleaseFactAttribute.Program, [1, 2, 0]),
+            (TestedProgram.Path, [0, 1, 2]), (_first, [1, 2, 0]),
         ];
         foreach (var (program, order) in rounds)
         {
@@ -53,49 +56,49 @@ public sealed class RollingUpgradeTests
     }
 
     /// <summary>It would skip the commands that it does not know, and have other data from then on.</summary>
-    [EarlierReleaseFact]
+    [EarlierReleaseFact(EarlierReleaseFactAttribute.First)]
     public async Task A_member_of_an_earlier_release_never_meets_a_lease()
     {
-        using var cluster = new MemberCluster(EarlierReleaseFactAttribute.Program);
+        using var cluster = new MemberCluster(_first);
         await cluster.ReadyAsync(0, 1, 2);
-        await RestartAsync(cluster, 0, MemberCluster.Present);
-        await RestartAsync(cluster, 1, MemberCluster.Present);
+        await RestartAsync(cluster, 0, TestedProgram.Path);
+        await RestartAsync(cluster, 1, TestedProgram.Path);
         var refused = await Assert.ThrowsAsync<RpcException>(
             () => cluster.CallAsync<LeaseGrantRequest, LeaseGrantResponse>(0, _lease));
         Assert.Equal(StatusCode.FailedPrecondition, refused.StatusCode);
         TroubleshootingPage.Explains("runs an earlier release", "upgrade", GrpcClient.ReasonOf(refused));
 
-        await RestartAsync(cluster, 2, MemberCluster.Present);
+        await RestartAsync(cluster, 2, TestedProgram.Path);
         await cluster.UntilAsync("a lease is granted", async () =>
             (await cluster.CallAsync<LeaseGrantRequest, LeaseGrantResponse>(0, _lease)).ID != 0);
         await cluster.ReadyAsync(0, 1, 2);
 
         var member = cluster.Members[2];
-        await StopAsync(cluster, 2);
-        member.Program = [EarlierReleaseFactAttribute.Program, "server"];
+        await cluster.StopAsync(2);
+        member.Program = [_first, "server"];
         member.Start();
         await cluster.UntilAsync("the earlier release refuses the data", () => Task.FromResult(!member.IsRunning));
         Assert.Equal(1, member.ExitCode);
 
-        member.Program = [MemberCluster.Present, "server"];
+        member.Program = [TestedProgram.Path, "server"];
         member.Start();
         await cluster.ReadyAsync(0, 1, 2);
         await AssertSameDataAsync(cluster);
     }
 
-    [EarlierReleaseFact]
+    [EarlierReleaseFact(EarlierReleaseFactAttribute.First)]
     public async Task The_queue_is_refused_until_all_members_are_upgraded()
     {
-        using var cluster = new MemberCluster(EarlierReleaseFactAttribute.Program);
+        using var cluster = new MemberCluster(_first);
         await cluster.ReadyAsync(0, 1, 2);
         var first = cluster.Members[0];
-        await RestartAsync(cluster, 0, MemberCluster.Present, hasQueue: true);
-        await RestartAsync(cluster, 1, MemberCluster.Present, hasQueue: true);
+        await RestartAsync(cluster, 0, TestedProgram.Path, hasQueue: true);
+        await RestartAsync(cluster, 1, TestedProgram.Path, hasQueue: true);
         await AssertQueueIsRefusedAsync(cluster);
 
         // Neither the setting nor the refused client prevents the return.
-        await RestartAsync(cluster, 2, MemberCluster.Present, hasQueue: true);
-        await RestartAsync(cluster, 0, EarlierReleaseFactAttribute.Program);
+        await RestartAsync(cluster, 2, TestedProgram.Path, hasQueue: true);
+        await RestartAsync(cluster, 0, _first);
         await AssertSameDataAsync(cluster);
 
         // Producers that retry get their acknowledgments when the last member is upgraded.
@@ -106,14 +109,14 @@ public sealed class RollingUpgradeTests
             clients.Send();
             await cluster.UntilAsync("a member logs the refusal", () => Task.FromResult(refusals.Any()));
             Assert.Equal(0, clients.History.Acknowledged);
-            await RestartAsync(cluster, 0, MemberCluster.Present, hasQueue: true);
+            await RestartAsync(cluster, 0, TestedProgram.Path, hasQueue: true);
             await clients.MoreAsync(100);
             await clients.CheckAsync();
         }
 
         await QueueFiles.AreCopiedAsync(cluster);
-        await StopAsync(cluster, 0);
-        (first.Program, first.MoreFlags) = ([EarlierReleaseFactAttribute.Program, "server"], []);
+        await cluster.StopAsync(0);
+        (first.Program, first.MoreFlags) = ([_first, "server"], []);
         first.Start();
         await cluster.UntilAsync("the earlier release refuses the data", () => Task.FromResult(!first.IsRunning));
         Assert.Equal(1, first.ExitCode);
@@ -138,18 +141,11 @@ public sealed class RollingUpgradeTests
 
     private static async Task RestartAsync(MemberCluster cluster, int member, string program, bool hasQueue = false)
     {
-        await StopAsync(cluster, member);
+        await cluster.StopAsync(member);
         cluster.Members[member].MoreFlags = hasQueue ? QueueClients.FlagsOf(cluster.Members[member]) : [];
         cluster.Members[member].Program = [program, "server"];
         cluster.Members[member].Start();
         await cluster.ReadyAsync(0, 1, 2);
-    }
-
-    private static async Task StopAsync(MemberCluster cluster, int member)
-    {
-        cluster.Members[member].Terminate();
-        await cluster.UntilAsync("the member stops", () => Task.FromResult(!cluster.Members[member].IsRunning));
-        Assert.Equal(0, cluster.Members[member].ExitCode);
     }
 
     private static async Task AssertSameDataAsync(MemberCluster cluster)

@@ -35,7 +35,7 @@ public sealed class LevelFramework(IMessageSink diagnostics) : XunitTestFramewor
             if (message is ITestCaseDiscoveryMessage { TestCase: var found }
                 && Array.Exists(attributes, attribute => attribute.NeedsPrograms(found.TestMethodArguments ?? [])))
             {
-                found.Traits["Level"] = ["Slow"];
+                found.Traits.TryAdd("Level", ["Slow"]);
             }
 
             return inner.QueueMessage(message);

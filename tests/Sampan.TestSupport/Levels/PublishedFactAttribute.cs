@@ -1,3 +1,5 @@
+using Sampan.TestSupport.Processes;
+
 namespace Sampan.TestSupport.Levels;
 
 /// <summary>A test that runs the program that users install. <c>eng/test</c> publishes it.</summary>
@@ -6,8 +8,5 @@ public sealed class PublishedFactAttribute : FactAttribute, INeedsPrograms
 {
     /// <summary>Skips the test if the program is missing.</summary>
     public PublishedFactAttribute() =>
-        Skip = File.Exists(Program) ? null : "the published program is not there (eng/test --slow creates it)";
-
-    /// <summary>The program.</summary>
-    public static string Program => Path.Combine(RepositoryRoot.Path, "artifacts", "published", "sampan");
+        Skip = TestedProgram.IsPublished ? null : "only eng/test publishes the binary that users install";
 }

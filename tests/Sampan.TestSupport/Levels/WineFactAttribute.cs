@@ -9,7 +9,7 @@ public sealed class WineFactAttribute : FactAttribute, INeedsPrograms
     /// <summary>Skips the test if Wine or the programs are missing.</summary>
     public WineFactAttribute() =>
         Skip = !File.Exists(Wine.Program) ? "Wine is not installed; eng/testing/peers says why"
-            : !Directory.Exists(Programs) ? "the programs for Windows are not there (eng/test --slow publishes them)"
+            : !Directory.Exists(Programs) ? "only eng/test --nightly wine publishes the programs for Windows"
             : null;
 
     /// <summary>The folder with the published programs.</summary>

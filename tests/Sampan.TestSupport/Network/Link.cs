@@ -16,6 +16,8 @@ public sealed class Link : IAsyncDisposable
     private Uri _target;
     private bool _isOpen = true;
     private bool _isSilent;
+    private Func<byte[], bool> _isHeld = _ => false;
+    private TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Link(Uri target)
     {
@@ -63,6 +65,19 @@ public sealed class Link : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// Delays both directions of present and future connections until the next call. The function selects them by the
+    /// first bytes of their client.
+    /// </summary>
+    public void Hold(Func<byte[], bool> isHeld)
+    {
+        lock (_gate)
+        {
+            _released.SetResult();
+            (_isHeld, _released) = (isHeld, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
@@ -70,6 +85,14 @@ public sealed class Link : IAsyncDisposable
         Break();
         await _accepting;
         _end.Dispose();
+    }
+
+    private Task WaitWhileHeldAsync(byte[] greeting)
+    {
+        lock (_gate)
+        {
+            return _isHeld(greeting) ? _released.Task : Task.CompletedTask;
+        }
     }
 
     private void Each(Action<Connection> change)
@@ -84,6 +107,7 @@ public sealed class Link : IAsyncDisposable
     {
         while (!_end.IsCancellationRequested)
         {
+            Connection? connection = null;
             try
             {
                 var client = await _listener.AcceptTcpClientAsync(_end.Token);
@@ -99,9 +123,10 @@ public sealed class Link : IAsyncDisposable
                     target = _target;
                 }
 
-                var member = new TcpClient();
+                client.NoDelay = true;
+                var member = new TcpClient { NoDelay = true };
+                connection = new Connection(this, client, member);
                 await member.ConnectAsync(target.Host, target.Port, _end.Token);
-                var connection = new Connection(client, member);
                 lock (_gate)
                 {
                     connection.IsSilent = _isSilent;
@@ -113,13 +138,15 @@ public sealed class Link : IAsyncDisposable
             catch (Exception exception) when (exception is OperationCanceledException or SocketException)
             {
                 // The test has ended, or the member refuses connections.
+                connection?.Close();
             }
         }
     }
 
-    private sealed class Connection(TcpClient client, TcpClient member)
+    private sealed class Connection(Link link, TcpClient client, TcpClient member)
     {
         private volatile bool _isSilent;
+        private volatile byte[]? _greeting;
 
         public bool IsSilent
         {
@@ -145,6 +172,7 @@ public sealed class Link : IAsyncDisposable
             {
                 while (await from.GetStream().ReadAsync(buffer) is > 0 and var length)
                 {
+                    await link.WaitWhileHeldAsync(_greeting ??= buffer[..length]);
                     if (!isDropped())
                     {
                         await to.GetStream().WriteAsync(buffer.AsMemory(0, length));
@@ -157,6 +185,7 @@ public sealed class Link : IAsyncDisposable
                 // One side has closed the connection, so the other one is closed too.
             }
 
+            await link.WaitWhileHeldAsync(_greeting ?? []);
             Close();
         }
     }

@@ -10,6 +10,7 @@ namespace Sampan.RocksDb.Tests;
 /// Kills a program that writes (<see cref="Writer"/>). Its database must contain all batches up to one of them, which
 /// is not before the last flush. SAMPAN_ROUNDS sets the number of rounds, and SAMPAN_SEED selects other moments.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class CrashTests : IDisposable
 {
     private readonly TemporaryDatabase _database = new();

@@ -22,7 +22,7 @@ internal sealed class DiscoveryCommand : IDisposable
     {
         var ports = Ports.Take(3);
         var program = new ChildProcess(
-            Path.Combine(AppContext.BaseDirectory, "sampan"),
+            TestedProgram.Path,
             "discovery",
             "--endpoints", cluster.Addresses[0].Authority,
             "--listen-dns-address", $"127.0.0.1:{ports[0]}",

@@ -61,6 +61,7 @@ public sealed class NodeTests(SharedStores stores)
     [Theory]
     [OnServer(ServerKind.Sampan)]
     [OnServer(ServerKind.Etcd)]
+    [Trait("Level", "Slow")]
     public async Task A_killed_process_is_replaced(ServerKind kind)
     {
         var cluster = await stores.GetAsync(kind);

@@ -6,6 +6,7 @@ using Sampan.TestClusters;
 namespace Sampan.RateLimiting.Tests;
 
 /// <summary>Purpose: real processes keep the quota when the one that divides it is killed.</summary>
+[Trait("Level", "Slow")]
 public sealed class KilledAllocatorTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

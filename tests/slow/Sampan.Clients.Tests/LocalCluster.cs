@@ -1,5 +1,4 @@
 using System.Globalization;
-using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Cli.Snapshots;
 using Sampan.Etcd.Machine.Backup;
 using Sampan.Io;
@@ -7,16 +6,18 @@ using Sampan.Server;
 using Sampan.Server.Options;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Network;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Clients.Tests;
 
-/// <summary>
-/// Stores with all their services in this process. They use the loopback interface and the real disk.
-/// </summary>
+/// <summary>Processes of <c>sampan server</c> with default settings, on the loopback interface.</summary>
 internal sealed class LocalCluster : IAsyncDisposable
 {
+    private const string Ready = "ready to serve client requests";
+
     private readonly string _dataPath = Directory.CreateTempSubdirectory("sampan-clients").FullName;
-    private readonly List<StoreServer> _servers = [];
+    private readonly List<string[]> _arguments = [];
+    private readonly List<ChildProcess> _servers = [];
 
     private LocalCluster(IEnumerable<int> ports) => Endpoints = [.. ports.Select(port => $"127.0.0.1:{Text(port)}")];
 
@@ -64,53 +65,47 @@ internal sealed class LocalCluster : IAsyncDisposable
                 cluster.AddCertificates(flags, authority);
             }
 
-            var none = new Dictionary<string, string>(StringComparer.Ordinal);
-            var settings = Settings.Gather(flags, none, null);
             if (snapshot is not null)
             {
+                var settings = Settings.Gather(flags, new Dictionary<string, string>(StringComparer.Ordinal), null);
                 new MemberRestore(new OsFileSystem(), InitialMember.From(settings))
                     .Run(RestoredState.Read(snapshot), snapshot.Hash, raisedBy: 1_000);
             }
 
-            var options = InitialMember.Fit(
-                ServerOptions.From(settings), settings["initial-cluster-token"], new OsFileSystem());
-            cluster._servers.Add(ServerOf(options with { SegmentBytes = 8 << 20 }));
+            cluster._arguments.Add(["server", .. flags.Select(flag => $"--{flag.Key}={flag.Value}")]);
+            cluster._servers.Add(new ChildProcess(TestedProgram.Path, cluster._arguments[i]));
         }
 
-        cluster._servers.ForEach(server => server.Listen());
-        foreach (var server in cluster._servers)
+        await foreach (var ready in Task.WhenEach(cluster._servers.Select(server => server.LineAsync(Ready))))
         {
-            await server.StartAsync(CancellationToken.None);
+            await ready;
         }
 
-        await Task.WhenAll(cluster._servers.Select(server => server.Published));
         return cluster;
     }
 
     /// <summary>Stops a store. <see cref="StartAgainAsync"/> starts it with its data.</summary>
-    public Task StopAsync(int store) => _servers[store].StopAsync();
+    public async Task StopAsync(int store)
+    {
+        _servers[store].Signal("TERM");
+        Assert.True(await _servers[store].EndAsync() == 0, _servers[store].Output);
+    }
 
     /// <summary>Returns when the store has a leader and serves clients.</summary>
     public async Task StartAgainAsync(int store)
     {
-        _servers[store] = ServerOf(_servers[store].Options);
-        await _servers[store].StartAsync(CancellationToken.None);
-        await _servers[store].Published;
+        _servers[store].Dispose();
+        _servers[store] = new ChildProcess(TestedProgram.Path, _arguments[store]);
+        await _servers[store].LineAsync(Ready);
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        foreach (var server in _servers)
-        {
-            await server.DisposeAsync();
-        }
-
+        _servers.ForEach(server => server.Dispose());
         Directory.Delete(_dataPath, recursive: true);
+        return ValueTask.CompletedTask;
     }
-
-    private static StoreServer ServerOf(ServerOptions options) =>
-        new(options, new OsFileSystem(), new BootTimeProvider(), NullLoggerFactory.Instance);
 
     private void AddCertificates(Dictionary<string, string> flags, TestAuthority authority)
     {

@@ -42,7 +42,7 @@ public sealed class SecretPasswordTests : IDisposable
         using var member = new MemberProcess(
             "a", $"{_folder}/data", (_ports[0], _ports[1]), $"a={MemberProcess.Url(_ports[1])}")
         {
-            Program = [MemberCluster.Present, "server"],
+            Program = [TestedProgram.Path, "server"],
         };
         await StartAsync(member);
         using var key = RSA.Create(2048);
@@ -137,7 +137,7 @@ public sealed class SecretPasswordTests : IDisposable
     private async Task<string> SampanAsync(string command, string? input = null)
     {
         using var process = new ChildProcess(
-            new ProcessStartInfo(MemberCluster.Present, [.. command.Split(' '), "--endpoints", Endpoint])
+            new ProcessStartInfo(TestedProgram.Path, [.. command.Split(' '), "--endpoints", Endpoint])
             {
                 WorkingDirectory = _folder,
             });

@@ -7,6 +7,7 @@ namespace Sampan.Samples.Tests;
 
 /// <summary>Purpose: the banks do what their README says.</summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class BankTests(SamplePackages packages) : IDisposable
 {
     private readonly string _folder = packages.NewFolder();

@@ -8,6 +8,7 @@ namespace Sampan.Samples.Tests;
 
 /// <summary>Purpose: the failure of a cell stays in that cell, as the README of the sample says.</summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class CellsTests(SamplePackages packages) : IDisposable
 {
     private const int Rounds = 20;

@@ -5,6 +5,7 @@ namespace Sampan.Samples.Tests;
 /// the data of the target as it is.
 /// </summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class DataFolderTests(SamplePackages packages)
 {
     private readonly string _folder = packages.NewFolder();

@@ -13,7 +13,6 @@ namespace Sampan.Samples.Tests;
 /// To save time, the application with the libraries does not run against the forms that have the tool's assemblies.
 /// </remarks>
 [Collection(nameof(SamplePackages))]
-[Trait("Level", "Slow")]
 public sealed class FormsTests(SamplePackages packages, FormsTests.Postgres postgres)
     : IClassFixture<FormsTests.Postgres>
 {
@@ -25,9 +24,11 @@ public sealed class FormsTests(SamplePackages packages, FormsTests.Postgres post
     private string Application => packages.ProgramOf("EveryPart");
 
     [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "packages")]
     public Task The_checkout_has_all_parts() => ServeAndUseAsync(application: null, Built);
 
     [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "packages")]
     public async Task The_tool_has_all_parts_and_the_library_for_Alpine()
     {
         await ServeAndUseAsync(Application, await packages.InstallToolAsync(_folder));
@@ -35,11 +36,12 @@ public sealed class FormsTests(SamplePackages packages, FormsTests.Postgres post
     }
 
     [PublishedFact]
+    [Trait("Level", "Nightly"), Trait("Part", "packages")]
     public async Task The_archive_has_all_parts_after_the_commands_of_the_manual()
     {
         // An archive has these files. The commands get another root.
         var archive = Directory.CreateDirectory(Path.Combine(_folder, "archive")).FullName;
-        string[] folders = [Path.GetFullPath("..", PublishedFactAttribute.Program), $"{RepositoryRoot.Path}/deploy"];
+        string[] folders = [Path.GetFullPath("..", TestedProgram.Path), $"{RepositoryRoot.Path}/deploy"];
         foreach (var file in folders.SelectMany(Directory.GetFiles))
         {
             File.CreateSymbolicLink(Path.Combine(archive, Path.GetFileName(file)), file);
@@ -58,12 +60,14 @@ public sealed class FormsTests(SamplePackages packages, FormsTests.Postgres post
     }
 
     [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "packages")]
     public Task The_server_of_an_AppHost_has_all_parts() => ServeAndUseAsync(
         application: null,
         "dotnet",
         Path.GetFullPath("../sampan-server/sampan.dll", packages.ProgramOf("Orders/AppHost")));
 
     [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "packages")]
     public async Task A_LocalServer_has_all_parts()
     {
         using var server = new ChildProcess(Application, "local");
@@ -74,6 +78,7 @@ public sealed class FormsTests(SamplePackages packages, FormsTests.Postgres post
     }
 
     [WineFact]
+    [Trait("Level", "Nightly"), Trait("Part", "wine")]
     public async Task The_program_for_Windows_has_all_parts()
     {
         var wine = new Wine();

@@ -9,6 +9,7 @@ namespace Sampan.Samples.Tests;
 
 /// <summary>Purpose: Orleans keeps its grains in the key-value store, also while stores are killed.</summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class GrainsTests(SamplePackages packages)
 {
     private const int Stores = 3;

@@ -7,6 +7,7 @@ namespace Sampan.Samples.Tests;
 
 /// <summary>Purpose: the commands at the top of the sample Reminders work.</summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class RemindersTests(SamplePackages packages)
 {
     [Fact]

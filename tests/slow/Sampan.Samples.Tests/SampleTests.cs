@@ -7,6 +7,7 @@ namespace Sampan.Samples.Tests;
 
 /// <summary>Purpose: the samples work from packages, and do what their first lines say.</summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class SampleTests(SamplePackages packages) : IDisposable
 {
     private readonly string _folder = packages.NewFolder();

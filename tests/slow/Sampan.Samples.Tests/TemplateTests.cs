@@ -7,6 +7,7 @@ namespace Sampan.Samples.Tests;
 /// in a repository with settings of its own.
 /// </summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class TemplateTests : IDisposable
 {
     // Neither an identifier of C# nor the name of a service.

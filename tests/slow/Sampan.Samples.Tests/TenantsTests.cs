@@ -9,6 +9,7 @@ namespace Sampan.Samples.Tests;
 
 /// <summary>Purpose: two instances of the sample answer every request while their tenants change.</summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class TenantsTests(SamplePackages packages, ITestOutputHelper output) : IDisposable
 {
     // Only ends a load whose end does not come.

@@ -4,6 +4,7 @@ namespace Sampan.Samples.Tests;
 
 /// <summary>Purpose: the sample Trips passes its own tests, which need no cluster.</summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class TripsTests(SamplePackages packages)
 {
     [Fact]

@@ -7,6 +7,7 @@ namespace Sampan.Samples.Tests;
 
 /// <summary>Purpose: a program with an embedded store works on Windows, here in Wine.</summary>
 [Collection(nameof(SamplePackages))]
+[Trait("Level", "Nightly"), Trait("Part", "wine")]
 public sealed class WindowsTests(SamplePackages packages, Wine wine) : IClassFixture<Wine>
 {
     [WineFact]

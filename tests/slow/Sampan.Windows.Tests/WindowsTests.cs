@@ -11,6 +11,7 @@ namespace Sampan.Windows.Tests;
 /// Purpose: the programs for Windows do what those for Linux do. Wine shows neither the sync of a real disk nor a power
 /// failure, and it allows some calls that Windows refuses; <c>SimulatedFileSystem</c> refuses those in all other tests.
 /// </summary>
+[Trait("Level", "Nightly"), Trait("Part", "wine")]
 public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 {
     // It only ends a wait that hangs.

@@ -19,10 +19,6 @@ internal sealed class Processes : IDisposable
     private readonly Dictionary<string, ChildProcess> _running = new(StringComparer.Ordinal);
     private readonly List<ChildProcess> _started = [];
 
-    /// <summary>The binary that users install if it is published, which needs much less CPU time to start.</summary>
-    public static string Sampan =>
-        File.Exists(PublishedFactAttribute.Program) ? PublishedFactAttribute.Program : MemberCluster.Present;
-
     /// <summary>The working directory of all processes.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("sampan-kube").FullName;
 

@@ -1,5 +1,6 @@
 using Sampan.TestSupport;
 using Sampan.TestSupport.Network;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Kubernetes.Tests.Fixture;
 
@@ -50,7 +51,7 @@ internal sealed class TlsStore
     public Task StartAsync(int member)
     {
         _processes.Start($"m{member}", _processes.Command(
-            Processes.Sampan,
+            TestedProgram.Path,
         [
             "server", .. IdentityOf(member), "--snapshot-count=10000", "--watch-progress-notify-interval=5s",
             $"--listen-client-urls={ClientUrl(member)}", $"--advertise-client-urls={ClientUrl(member)}",
@@ -66,7 +67,7 @@ internal sealed class TlsStore
 
     /// <summary>Runs a command of <c>sampan</c> against the members.</summary>
     public Task<(int Code, string Said)> RunAsync(params string[] arguments) =>
-        _processes.RunAsync(Processes.Sampan, [.. arguments, .. Flags]);
+        _processes.RunAsync(TestedProgram.Path, [.. arguments, .. Flags]);
 
     /// <summary>Kills the leader, and returns its number.</summary>
     public async Task<int> KillLeaderAsync()
@@ -97,7 +98,7 @@ internal sealed class TlsStore
         {
             Directory.Delete(_processes.PathOf($"m{member}"), recursive: true);
             var (code, said) = await _processes.RunAsync(
-                Processes.Sampan, ["snapshot", "restore", backupPath, .. IdentityOf(member), .. flags]);
+                TestedProgram.Path, ["snapshot", "restore", backupPath, .. IdentityOf(member), .. flags]);
             Assert.True(code == 0, said);
         }
 

@@ -6,6 +6,7 @@ using Sampan.Cli.Connections;
 using Sampan.Kubernetes.Kms;
 using Sampan.Kubernetes.Tests.Fixture;
 using Sampan.TestSupport;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Kubernetes.Tests.Kms;
 
@@ -142,7 +143,7 @@ public sealed class ApiServerSecretsTests
     {
         string[] arguments =
             ["kms", "serve", $"--socket={node}.sock", $"--private-key={reader}.key", .. plane.Store.Flags];
-        return plane.Processes.Start(node, plane.Processes.Command(Processes.Sampan, arguments))
+        return plane.Processes.Start(node, plane.Processes.Command(TestedProgram.Path, arguments))
             .LineAsync("answers the API server");
     }
 

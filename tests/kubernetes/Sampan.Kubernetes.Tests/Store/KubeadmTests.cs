@@ -1,6 +1,7 @@
 using Sampan.Kubernetes.Tests.Fixture;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Network;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Kubernetes.Tests.Store;
 
@@ -18,7 +19,7 @@ public sealed class KubeadmTests
         authority.Save(processes.Folder, "member");
         var member = processes.Start("member", processes.Command(
             "unshare", "--map-root-user", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh",
-            Processes.Sampan, "server", "--data-dir=data", "--listen-client-urls=https://127.0.0.1:2379",
+            TestedProgram.Path, "server", "--data-dir=data", "--listen-client-urls=https://127.0.0.1:2379",
             "--cert-file=certificate.pem", "--key-file=key.pem", "--trusted-ca-file=authority.pem",
             "--client-cert-auth=true"));
         await member.LineAsync("ready to serve client requests");

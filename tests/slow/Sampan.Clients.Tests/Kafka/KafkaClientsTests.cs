@@ -27,7 +27,7 @@ public sealed class KafkaClientsTests : IAsyncLifetime
     {
         var port = Ports.TakeConsecutive(9);
         _dev = new ChildProcess(
-            Path.Combine(AppContext.BaseDirectory, "sampan"),
+            TestedProgram.Path,
             ["dev", "--port", $"{port}", "--kafka-port", $"{port + 6}", "--data-dir", Path.Combine(_folder, "data")]);
         while (_members.Count < 3)
         {

@@ -10,6 +10,7 @@ namespace Sampan.Npgsql.Tests.Faults;
 /// to this number, also with kills inside of steps, and SAMPAN_SEED selects them.
 /// </summary>
 [Collection(nameof(KillTests))]
+[Trait("Part", "kills")]
 public sealed class KillTests(Site site, ITestOutputHelper output) : IClassFixture<Site>
 {
     [PostgresFact]

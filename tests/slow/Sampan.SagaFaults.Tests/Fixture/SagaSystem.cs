@@ -171,7 +171,7 @@ internal sealed class SagaSystem : IAsyncDisposable
             receivers, $$"""{ "operators": { "type": "dingtalk", "url": "{{Messages.Address}}" } }""");
         foreach (var member in _cluster.Members)
         {
-            member.Program = [MemberCluster.Present, "server", "--alarm-file", receivers];
+            member.Program = [TestedProgram.Path, "server", "--alarm-file", receivers];
             member.Start();
         }
 

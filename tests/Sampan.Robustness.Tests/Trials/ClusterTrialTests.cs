@@ -1,0 +1,76 @@
+using Sampan.Base;
+using Sampan.Robustness.Tests.Queues;
+using Sampan.Robustness.Tests.Upgrades;
+using Sampan.TestClusters;
+using Sampan.TestSupport.Processes;
+using Xunit.Abstractions;
+
+namespace Sampan.Robustness.Tests.Trials;
+
+/// <summary>
+/// Purpose: one cluster serves all parts at once, and loses nothing under faults and upgrades. SAMPAN_ROUNDS sets the
+/// number of faults, and SAMPAN_SEED selects them.
+/// </summary>
+[Collection(MemberCluster.TestsName)]
+[Trait("Level", "Slow")]
+public sealed class ClusterTrialTests(ITestOutputHelper output)
+{
+    private readonly Prng _prng = new((ulong)RunSettings.Read("SAMPAN_SEED", 1));
+
+    [Fact]
+    [Trait("Part", "cluster")]
+    public async Task All_parts_survive_kills_pauses_and_partitions()
+    {
+        await using var network = new PeerNetwork();
+        using var cluster = new MemberCluster(flags: QueueClients.FlagsOf, network: network);
+        await using var load = new ClusterLoad(cluster, _prng.Next());
+        var faults = new ClusterFaults(cluster, network, load).All;
+        await load.StartAsync();
+        for (var round = 0; round < RunSettings.Read("SAMPAN_ROUNDS", faults.Length); round++)
+        {
+            // Each fault first hits the leader of etcd's keys. Every member leads some regions.
+            var (fault, member) = round < faults.Length
+                ? (faults[round], await cluster.LeaderAsync())
+                : (faults[_prng.NextBelow(faults.Length)], _prng.NextBelow(3));
+            Report($"{fault.Name} m{member}", load);
+            await fault.InjectAsync(member);
+            await cluster.ReadyAsync(0, 1, 2);
+            await load.ProgressAsync(Parts.All);
+        }
+
+        Report("check", load);
+        await load.CheckAsync();
+    }
+
+    // If the changelog gets a change that cannot be undone, only the first rollback remains possible.
+    [EarlierReleaseFact(EarlierReleaseFactAttribute.Previous)]
+    [Trait("Part", "upgrades")]
+    public async Task All_parts_survive_a_rolling_upgrade_from_the_previous_release_and_a_rollback()
+    {
+        var previous = EarlierReleaseFactAttribute.ProgramOf(EarlierReleaseFactAttribute.Previous);
+        using var cluster = new MemberCluster(previous, QueueClients.FlagsOf);
+        await using var load = new ClusterLoad(cluster, _prng.Next());
+        await load.StartAsync();
+        (string Program, int[] Members)[] steps =
+        [
+            (TestedProgram.Path, [0, 1]), (previous, [0]), (TestedProgram.Path, [2, 0]), (previous, [1, 2, 0]),
+        ];
+        foreach (var (program, member) in steps.SelectMany(step => step.Members.Select(one => (step.Program, one))))
+        {
+            Report($"restart m{member} with {program}", load);
+            await cluster.StopAsync(member);
+            cluster.Members[member].Program = [program, "server"];
+            cluster.Members[member].Start();
+            await cluster.ReadyAsync(0, 1, 2);
+            await load.ProgressAsync(Parts.All);
+        }
+
+        // This release restores the backup of the previous one.
+        cluster.Members.ForEach(member => member.Program = [TestedProgram.Path, "server"]);
+        Report("check", load);
+        await load.CheckAsync();
+    }
+
+    private void Report(string step, ClusterLoad load) =>
+        output.WriteLine($"{MemberCluster.Time.GetUtcNow():T} {step}, after {load}");
+}
