@@ -90,9 +90,11 @@ internal sealed class DtmRequests
                 return (409, "its sender has aborted it");
             }
 
-            Host.Current?.Find(result.Id)?.Wake();
+            // A second start would send the message again if this process was frozen until the result expired.
+            var owner = Host.Current?.Find(result.Id);
+            owner?.Wake();
             result = transaction.WaitResult
-                ? await StartAsync(transaction, isAwaited: true, http.RequestAborted).ConfigureAwait(false)
+                ? await _starter.WaitAsync(result.Id, owner, http.RequestAborted).ConfigureAwait(false)
                 : result;
         }
 

@@ -30,6 +30,9 @@ internal sealed class SagaKeys(string root, string name)
     /// <summary>The beginning of the running instances.</summary>
     public string Instances { get; } = $"{SagasOf(root)}{name}/instances/";
 
+    /// <summary>The beginning of the keys with which instances make their delayed start requests fail.</summary>
+    public string Fences { get; } = $"{SagasOf(root)}{name}/fences/";
+
     /// <summary>The beginning of what operators request.</summary>
     public string Requests { get; } = $"{SagasOf(root)}{name}/requests/";
 

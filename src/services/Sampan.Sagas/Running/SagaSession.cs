@@ -15,6 +15,7 @@ internal sealed class SagaSession : IAsyncDisposable
 
     private readonly SagaContext _context;
     private readonly SagaStore _store;
+    private readonly StartFence _fence;
     private readonly OpenSagas _open;
     private readonly CancellationTokenSource _lost;
     private readonly CancellationTokenSource _ending;
@@ -37,13 +38,21 @@ internal sealed class SagaSession : IAsyncDisposable
     /// <param name="alarms">The keys of alarms.</param>
     /// <param name="id">How records name this session.</param>
     /// <param name="revision">The revision of its key.</param>
+    /// <param name="lease">The lease of its key.</param>
     /// <param name="restored">The last restored backup of the cluster; null if none.</param>
     /// <param name="lost">The end of the session.</param>
     public SagaSession(
-        SagaContext context, AlarmKeys alarms, string id, long revision, string? restored, CancellationToken lost)
+        SagaContext context,
+        AlarmKeys alarms,
+        string id,
+        long revision,
+        long lease,
+        string? restored,
+        CancellationToken lost)
     {
         (_context, Id, _restored) = (context, id, restored);
         _store = new SagaStore(context, alarms, $"{context.Keys.Instances}{id}", revision);
+        _fence = new StartFence(context, id, revision, lease);
         _open = new OpenSagas(context, _store);
         _lost = CancellationTokenSource.CreateLinkedTokenSource(lost);
         _ending = CancellationTokenSource.CreateLinkedTokenSource(_lost.Token);
@@ -69,8 +78,10 @@ internal sealed class SagaSession : IAsyncDisposable
         // Deletes the keys of earlier sessions of this process. Such a key remains if the cluster did not answer when
         // the session closed, and no instance would then take over the sagas of that session.
         var process = $"{SagaKeys.OwnerOf(lease)}-";
-        await context.Cluster.WriteAsync(
-            new EtcdTransaction().Delete(EtcdRange.Prefix($"{keys.Instances}{process}")), lost).ConfigureAwait(false);
+        var earlier = new EtcdTransaction()
+            .Delete(EtcdRange.Prefix($"{keys.Instances}{process}"))
+            .Delete(EtcdRange.Prefix($"{keys.Fences}{process}"));
+        await context.Cluster.WriteAsync(earlier, lost).ConfigureAwait(false);
         var id = $"{process}{number}";
         var key = $"{keys.Instances}{id}";
         var written = await context.Cluster.WriteAsync(
@@ -80,6 +91,7 @@ internal sealed class SagaSession : IAsyncDisposable
             alarms,
             id,
             written.Found.Find(key)?.ModRevision ?? written.Revision,
+            lease,
             restored.Find(keys.Restored)?.Text,
             lost);
     }
@@ -108,7 +120,7 @@ internal sealed class SagaSession : IAsyncDisposable
         Reserve(id);
         try
         {
-            var result = await _store.CreateAsync(id, mine, stop).ConfigureAwait(false);
+            var result = await _fence.CreateAsync(id, mine, stop).ConfigureAwait(false);
             if (result.IsApplied)
             {
                 var revision = result.Found.Find($"{_context.Keys.Open}{id}")?.ModRevision ?? result.Revision;
@@ -124,7 +136,7 @@ internal sealed class SagaSession : IAsyncDisposable
         }
         catch (Exception exception) when (exception is EtcdException or OperationCanceledException)
         {
-            // The saga can be stored nevertheless.
+            // The saga can be stored nevertheless, now or later. The takeover fences the request.
             Orphaned.Set();
             throw;
         }
@@ -188,6 +200,7 @@ internal sealed class SagaSession : IAsyncDisposable
     /// <param name="isLast">Whether to take sagas that other instances have left.</param>
     public async Task<bool> TakeOverAsync(IReadOnlyCollection<string> instances, bool isLast)
     {
+        await _fence.EnsureAsync(_lostToken).ConfigureAwait(false);
         var keys = _context.Keys;
         var restored = await _context.Cluster.ReadAsync(EtcdRange.Key(keys.Restored), _lostToken)
             .ConfigureAwait(false);
@@ -196,6 +209,9 @@ internal sealed class SagaSession : IAsyncDisposable
             .Where(saga => !IsExecuted(saga, instances))
             .Select(saga => (Saga: saga, Obstacle: _open.FindObstacle(saga.Record))).ToList();
         var mine = orphans.FindAll(open => open.Obstacle is null && (isLast || IsMine(open.Saga, instances)));
+
+        // The start of one of these sagas can have failed during the reads.
+        await _fence.EnsureAsync(_lostToken).ConfigureAwait(false);
         foreach (var some in mine.Chunk(TakenTogether))
         {
             _endingToken.ThrowIfCancellationRequested();

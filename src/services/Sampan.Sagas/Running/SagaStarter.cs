@@ -23,7 +23,14 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
         IReadOnlyList<SagaStepRecord> steps, JsonElement input, string? id, CancellationToken cancellation)
     {
         var (key, start) = await BeginAsync(steps, input, id, cancellation).ConfigureAwait(false);
-        if (start.Owner is { } owner)
+        return await WaitAsync(key, start.Owner, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits like <see cref="RunAsync"/> for a saga that has started. The owner is null if this instance
+    /// does not execute the saga.</summary>
+    public async Task<SagaResult> WaitAsync(string key, SagaOwner? owner, CancellationToken cancellation)
+    {
+        if (owner is not null)
         {
             var settled = await owner.Settled.WaitAsync(cancellation).ConfigureAwait(false);
             if (settled.HasEnded || (settled.WaitingFor is null && owner.Saga.Record.Error is not null))
@@ -35,7 +42,7 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
         // Another instance executes it, or it has reached a wait.
         while (true)
         {
-            var next = start.Owner?.SettledAgainAsync() ?? new TaskCompletionSource().Task;
+            var next = owner?.SettledAgainAsync() ?? new TaskCompletionSource().Task;
             var (result, isFailing) = await ReadAsync(key, cancellation).ConfigureAwait(false);
             if (result is null || result.HasEnded || isFailing
                 || await IsWithoutSignalAsync(result, cancellation).ConfigureAwait(false))
@@ -117,23 +124,11 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
                 $"The input has {length:N0} bytes as JSON; it can have {InputBytesMax:N0}.", nameof(input));
         }
 
-        while (true)
-        {
-            var session = await host.SessionAsync(cancellation).ConfigureAwait(false);
-            var start = await session.StartAsync(key, record, cancellation).ConfigureAwait(false);
-            if (HasAnotherInput(start, input))
-            {
-                throw new SagaConflictException($"The saga \"{id}\" exists with another input.");
-            }
-
-            if (start != default)
-            {
-                return (key, start);
-            }
-
-            // The session has just been lost.
-            await Task.Delay(_readInterval, context.Time, cancellation).ConfigureAwait(false);
-        }
+        var session = await host.SessionAsync(cancellation).ConfigureAwait(false);
+        var start = await session.StartAsync(key, record, cancellation).ConfigureAwait(false);
+        return HasAnotherInput(start, input)
+            ? throw new SagaConflictException($"The saga \"{id}\" exists with another input.")
+            : (key, start);
     }
 
     /// <summary>Returns how far a saga is, and whether it has an alarm. The result is null if the ID is

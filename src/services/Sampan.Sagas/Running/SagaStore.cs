@@ -19,22 +19,6 @@ internal sealed class SagaStore(SagaContext context, AlarmKeys alarms, string in
         context, context.KeepResults > _keepChanged ? context.KeepResults : _keepChanged);
 
     /// <summary>
-    /// Stores a new saga. If the ID is known, the result has the keys of the other saga; if they are missing too, the
-    /// session is lost.
-    /// </summary>
-    /// <exception cref="EtcdException">The cluster did not answer, or refused it. The saga can be stored.</exception>
-    public Task<EtcdTransactionResult> CreateAsync(string id, SagaRecord record, CancellationToken stop)
-    {
-        var keys = context.Keys;
-        return context.Cluster.WriteAsync(
-            new EtcdTransaction()
-                .Put($"{keys.Open}{id}", JsonSerializer.Serialize(record, SagaJson.Readable.SagaRecord), revision: 0)
-                .Require($"{keys.Ended}{id}", 0)
-                .Require(instance, instanceRevision),
-            stop);
-    }
-
-    /// <summary>
     /// Writes a record. Returns the new state, or null if another instance owns the saga. Repeats the request until the
     /// cluster accepts it.
     /// </summary>

@@ -117,8 +117,15 @@ public sealed partial class SagaSessionTests
             }
         }
 
-        var takeover = session.TakeOverAsync(["a"], isLast: true);
-        await _time.AdvanceUntilAsync(takeover, _day);
+        // A takeover fails if it cannot fence the starts without an answer. The host then retries it.
+        Task<bool> takeover;
+        do
+        {
+            takeover = session.TakeOverAsync(["a"], isLast: true);
+            await _time.AdvanceUntilAsync(Task.WhenAny(takeover), _day);
+        }
+        while (takeover.Exception?.InnerException is EtcdException);
+
         Assert.True(await takeover);
         await UntilAsync(() => !_cluster.Keys.Any(key => key.Contains("/open/", StringComparison.Ordinal)));
         Assert.All(
@@ -363,7 +370,7 @@ public sealed partial class SagaSessionTests
         var written = await _cluster.WriteAsync(
             new EtcdTransaction().Put($"/sampan/sagas/transfer/instances/{id}", id, revision: 0), default);
         var context = NewContext() with { Continuations = continuations };
-        return new SagaSession(context, _alarms, id, written.Revision, restored: null, lost);
+        return new SagaSession(context, _alarms, id, written.Revision, lease: 0, restored: null, lost);
     }
 
     private SagaContext NewContext() => new(
