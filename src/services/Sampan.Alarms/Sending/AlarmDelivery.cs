@@ -114,13 +114,13 @@ internal sealed class AlarmDelivery
         NoteMissing(_known, active, now);
         var chosen = AlarmPlan.MustWait(_known, now)
             ? []
-            : _retries.Choose(AlarmPlan.FindDue(active, _known, _missingSince, now));
+            : _retries.Choose(Array.FindAll(AlarmPlan.FindDue(active, _known, _missingSince, now), MaySend));
         foreach (var reports in chosen.Length == 0 ? [] : receiver.Divide(chosen))
         {
             // The alarm can end or return before there is an answer, also when another store leads.
             var due = AlarmPlan.MessageOf(_known, reports, now);
             await KeepAsync(AlarmPlan.Sending(_known, due), ended).ConfigureAwait(false);
-            if (!await DeliverAsync(receiver, reports, ended).ConfigureAwait(false))
+            if (!reports.All(MaySend) || !await DeliverAsync(receiver, reports, ended).ConfigureAwait(false))
             {
                 return;
             }
@@ -138,6 +138,10 @@ internal sealed class AlarmDelivery
             (_failingSince, Health) = (null, ReceiverHealth.Working);
         }
     }
+
+    // An end waits until the cluster knows that the receiver may get it. Otherwise the next leader would not report
+    // that the alarm has returned.
+    private bool MaySend(AlarmReport report) => _isStored || report.Kind != ReportKind.Over;
 
     private async Task KeepAsync(Announcements known, CancellationToken ended)
     {

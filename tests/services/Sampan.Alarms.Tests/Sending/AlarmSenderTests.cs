@@ -49,6 +49,24 @@ public sealed class AlarmSenderTests : IDisposable
         Assert.NotNull(await _store.ReadAsync("/sampan/announced/chat", default));
     }
 
+    // If the alarm returned, the next leader would believe that the receiver still knows it.
+    [Fact]
+    public async Task A_leader_that_cannot_write_reports_new_alarms_but_no_ends()
+    {
+        _store.Put("/sampan/alarms/backup/default", "No backup");
+        await LeadAsync(async () =>
+        {
+            Assert.Equal("New backup", await NextAsync(_chat));
+            _store.IsReadOnly = true;
+            _store.Put("/sampan/alarms/backup/default", null);
+            await AfterAsync(seconds: 120, "/sampan/announced/chat");
+            _store.Put("/sampan/alarms/disk/default", "Disk full");
+            Assert.Equal("New disk", await NextAsync(_chat));
+            _store.IsReadOnly = false;
+            Assert.Equal("Over backup", await NextAsync(_chat));
+        });
+    }
+
     [Fact]
     public async Task A_receiver_that_gets_nothing_is_an_alarm_for_the_others()
     {
