@@ -55,6 +55,28 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         Assert.Equal((70, 130), (bank["ann"], bank["bob"]));
     }
 
+    // Delayed copies of the requests that opened a session can delete its key and write it again.
+    [Fact]
+    public async Task An_instance_opens_another_session_when_its_key_was_written_again()
+    {
+        await using var bank = await BankProgram.StartAsync();
+        await using var program = await StartAsync(ServerKind.Sampan, bank, "rewritten");
+        var saga = program.Services.GetRequiredService<Saga<Transfer>>();
+        var key = $"/sampan/sagas/rewritten/instances/{(await saga.Host.SessionAsync(default)).Id}";
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        await cluster.PutAsync(key, "again");
+
+        using var connection = cluster.Connect();
+        using var hang = new CancellationTokenSource(TimeSpan.FromMinutes(3), TimeProvider.System);
+        await using var cache = new KeyRangeCache(connection, EtcdRange.Key(key));
+        while ((await cache.ReadNextAsync(hang.Token)).Keys.Find(key) is not null)
+        {
+            // The instance deletes the key when it closes the session.
+        }
+
+        Assert.Equal(SagaState.Succeeded, (await saga.RunAsync(new Transfer("ann", "bob", 30))).State);
+    }
+
     [Fact]
     public async Task An_instance_gives_up_its_session_when_the_cluster_begins_to_require_a_user()
     {

@@ -182,9 +182,9 @@ internal sealed class SagaHost : IHostedService, IAsyncDisposable
                 {
                     var update = await changed.ConfigureAwait(false);
                     instances = [.. update.Keys.All.Keys.Select(key => key[_context.Keys.Instances.Length..])];
-                    if (!instances.Contains(session.Id, StringComparer.Ordinal))
+                    if (!session.IsRegistered(update.Keys))
                     {
-                        // Another client has deleted the key, so the records of this session can no longer change.
+                        // The key was deleted or replaced, so the records of this session can no longer change.
                         return;
                     }
 

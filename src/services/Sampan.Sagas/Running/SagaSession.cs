@@ -14,6 +14,7 @@ internal sealed class SagaSession : IAsyncDisposable
     private const int TakenTogether = 64;
 
     private readonly SagaContext _context;
+    private readonly long _revision;
     private readonly SagaStore _store;
     private readonly StartFence _fence;
     private readonly OpenSagas _open;
@@ -50,7 +51,7 @@ internal sealed class SagaSession : IAsyncDisposable
         string? restored,
         CancellationToken lost)
     {
-        (_context, Id, _restored) = (context, id, restored);
+        (_context, Id, _revision, _restored) = (context, id, revision, restored);
         _store = new SagaStore(context, alarms, $"{context.Keys.Instances}{id}", revision);
         _fence = new StartFence(context, id, revision, lease);
         _open = new OpenSagas(context, _store);
@@ -101,6 +102,13 @@ internal sealed class SagaSession : IAsyncDisposable
 
     /// <summary>Is set when a saga may have no instance that executes it.</summary>
     public Signal Orphaned { get; }
+
+    /// <summary>
+    /// Whether the key of this instance is unchanged, which all writes require. It is not enough that the key exists:
+    /// a delayed request of <see cref="OpenAsync"/> can write it again after it was deleted.
+    /// </summary>
+    public bool IsRegistered(EtcdKeys instances) =>
+        instances.Find($"{_context.Keys.Instances}{Id}")?.ModRevision == _revision;
 
     /// <summary>The sagas that this instance executes, and how many of them have an alarm.</summary>
     public (int Open, int Failing) Count()

@@ -141,7 +141,7 @@ internal sealed class SagaProgram
                 [
                     .. read.All.Keys.Select(key => key[keys.Instances.Length..]).Order(StringComparer.Ordinal),
                 ];
-                if (!instances.Contains(Id, StringComparer.Ordinal))
+                if (!session.IsRegistered(read))
                 {
                     return;
                 }
