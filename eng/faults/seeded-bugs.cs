@@ -1,10 +1,9 @@
 #:property PublishAot=false
 
 // Inserts the bugs of eng/faults/seeded-bugs into a copy of the sources, builds it, and searches seeds of the simulator
-// for each bug: `dotnet run -c Release eng/faults/seeded-bugs.cs -- [build | find]`. The last line is `seeded bugs: N
-// of M found`, and the exit code is 0 only if all were found. eng/sim --seeded-bugs does the same. Options of find:
-// --base N (the first seed; 1), --seeds N (the number of seeds per bug; 2000), --events N (10000), --bugs A01,B05 (only
-// these), --more (the bugs of eng/faults/seeded-bugs/more instead), --jobs N (2).
+// for each bug: `dotnet run -c Release eng/faults/seeded-bugs.cs -- [build | find]`. The last lines count the bugs
+// that were found. The exit code is 0 only if all were found. eng/sim --seeded-bugs does the same, and
+// `eng/sim --help` describes the options of find.
 
 using System.Diagnostics;
 using System.Globalization;
@@ -109,7 +108,13 @@ int Find()
     Console.WriteLine();
     Console.WriteLine($"median of seeds: {(seeds.Length == 0 ? 0 : seeds[seeds.Length / 2])}, most: "
         + $"{seeds.LastOrDefault()}; {outside} found by a checker outside production code");
-    Console.WriteLine($"seeded bugs: {found.Length} of {chosen.Length} found");
+    foreach (var place in findings.OfType<Finding>().GroupBy(finding => finding.Bug.Place))
+    {
+        var missed = string.Join(", ", place.Where(one => one.Seeds == 0).Select(one => one.Bug.Name));
+        Console.WriteLine($"seeded bugs in {place.Key}: {place.Count(one => one.Seeds > 0)} of {place.Count()} found"
+            + (missed.Length > 0 ? $"; not found: {missed}" : ""));
+    }
+
     return found.Length == chosen.Length ? 0 : 1;
 }
 
@@ -124,7 +129,8 @@ Finding Look(Process hunter, Bug bug, int number)
     var answer = hunter.StandardOutput.ReadLine()
         ?? throw new InvalidOperationException($"{bug.Name}: the search process crashed, see above");
     return answer.Length == 0
-        ? new Finding(bug, 0, "")
+        ? new Finding(bug, 0, $"repeat with: eng/sim --seeded-bugs --bugs {bug.Name} --base {first}"
+            + (isMore ? " --more" : ""))
         : new Finding(bug, long.Parse(answer.Split(' ', ',')[1], CultureInfo.InvariantCulture) - first + 1, answer);
 }
 
@@ -224,6 +230,11 @@ internal sealed record Finding(Bug Bug, long Seeds, string Sign)
 // A file of eng/faults/seeded-bugs: the removed and the inserted lines, for each source file.
 internal sealed record Bug(string Name, string What, IReadOnlyList<(string Path, string Goes, string Comes)> Hunks)
 {
+    // A bug in the simulator's own version of a component says nothing about the product's version.
+    public string Place => Hunks.Any(hunk => hunk.Path.StartsWith("src/testing/", StringComparison.Ordinal))
+        ? "the simulator's imitations"
+        : "the product";
+
     public static Bug Read(string path)
     {
         var lines = File.ReadAllLines(path);

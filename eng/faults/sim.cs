@@ -67,7 +67,12 @@ void Take(SimulationReport report)
     done++;
     events += report.Events;
     moves += report.Moves;
-    unjudged += report.IsJudged ? 0 : 1;
+    if (!report.IsJudged)
+    {
+        (failed, unjudged) = (failed + 1, unjudged + 1);
+        Console.WriteLine($"seed {report.Seed}: its history was too long to check");
+    }
+
     foreach (var (kind, times) in report.Faults)
     {
         faults[kind] = faults.GetValueOrDefault(kind) + times;
@@ -78,8 +83,7 @@ void Take(SimulationReport report)
         Console.WriteLine(
             $"seed {report.Seed}: {report.Shape}; {report.Events} events in {report.Elapsed.TotalSeconds:F1} simulated "
             + $"seconds; {report.Writes} writes, {report.Reads} reads, {report.Failures} refused or lost, "
-            + $"{report.Crashes} crashes{(report.Moves > 0 ? $", {report.Moves} moves" : "")}; hash {report.Hash:x16}"
-            + (report.IsJudged ? string.Empty : "; its history was too long to check"));
+            + $"{report.Crashes} crashes{(report.Moves > 0 ? $", {report.Moves} moves" : "")}; hash {report.Hash:x16}");
     }
     else if (watch.Elapsed - lastStatus > TimeSpan.FromSeconds(10))
     {

@@ -32,6 +32,11 @@ internal sealed class ClusterShape
         LeaseReads = prng.Chance(1, 2);
         AppendBytesMax = prng.Chance(1, 3) ? prng.NextBetween(1, 200) : 256 * 1024;
         InflightMessagesMax = prng.Chance(1, 3) ? prng.NextBetween(1, 4) : 256;
+        if (options.Provoked == RareSituation.LongBacklog)
+        {
+            (AppendBytesMax, InflightMessagesMax) = (1, 1);
+        }
+
         SegmentBytes = DrawSegmentBytes(prng);
         CatchUpEntriesMax = (ulong)prng.NextBetween(1, 100);
         ListsPeers = prng.Chance(1, 2);

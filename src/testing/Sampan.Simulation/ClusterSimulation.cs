@@ -133,6 +133,7 @@ public sealed class ClusterSimulation
             Backups = _world.Regions?.Checker.Backups ?? 0,
             Expiries = _world.Regions?.Checker.Expiries ?? 0,
             QueueSuccesses = _queue?.Successes ?? 0,
+            Situations = _world.Situations,
             Crashes = _world.Crashes,
             IsJudged = isJudged,
             Faults = _world.FaultCounts.Counts,

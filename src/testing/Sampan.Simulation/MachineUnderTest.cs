@@ -46,4 +46,7 @@ public sealed record MachineUnderTest
     /// positions and repeat them.
     /// </summary>
     internal bool HasSessions { get; init; }
+
+    /// <summary>Runs before a replica on a store installs a snapshot.</summary>
+    internal Action<StoreId>? BeforeInstall { get; init; }
 }

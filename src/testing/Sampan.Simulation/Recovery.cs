@@ -160,6 +160,7 @@ internal sealed class Recovery
         _backlog = CountBacklog();
         if (_backlog < before)
         {
+            _world.Situations.Add(RareSituation.LongBacklog);
             BeginWait();
         }
 

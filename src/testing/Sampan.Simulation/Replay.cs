@@ -22,7 +22,7 @@ internal static class Replay
     /// <summary>The command that repeats the run.</summary>
     public static string Command(SimulationOptions options)
     {
-        if (options.Machine is not null)
+        if (options.Machine is not null || options.Provoked is not null)
         {
             return $"the same SimulationOptions with Seed = {options.Seed}";
         }

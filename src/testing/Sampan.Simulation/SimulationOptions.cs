@@ -36,6 +36,9 @@ public sealed record SimulationOptions
     /// <summary>Election timeout of all groups, above 200 ms.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>A situation that the run makes likely; null for none.</summary>
+    internal RareSituation? Provoked { get; init; }
+
     /// <summary>Throws <see cref="ArgumentException"/> naming the setting, its value and what is allowed.</summary>
     public void Validate()
     {

@@ -47,6 +47,9 @@ public sealed record SimulationReport
     /// <summary>Acknowledged batches of idempotent producers, or generations of the consumer group.</summary>
     internal int QueueSuccesses { get; init; }
 
+    /// <summary>The rare situations that occurred.</summary>
+    internal IReadOnlyCollection<RareSituation> Situations { get; init; } = [];
+
     /// <summary>Crashes of stores.</summary>
     public required int Crashes { get; init; }
 }

@@ -44,7 +44,7 @@ internal sealed class SimulationWorld
                 Enumerable.Range(i + Shape.Voters, Shape.Learners).Select(k => MemberAt(ids, k)));
             _groups.Add(group, initial);
             var draws = new Prng(options.Seed + group.Value);
-            _checkers.Add(group, new GroupChecker(group, initial, Shape.LeaseReads, draws));
+            _checkers.Add(group, new GroupChecker(group, initial, Shape.LeaseReads, draws) { Situations = Situations });
         }
 
         Sagas = options.Machine is null && Shape.Workload == SimulatedWorkload.Sagas
@@ -113,6 +113,9 @@ internal sealed class SimulationWorld
 
     /// <summary>The injected faults.</summary>
     public FaultCounts FaultCounts { get; } = new();
+
+    /// <summary>The rare situations that have occurred.</summary>
+    public SortedSet<RareSituation> Situations { get; } = [];
 
     /// <summary>Whether faults have stopped.</summary>
     public bool HaveFaultsStopped { get; set; }

@@ -10,9 +10,7 @@ namespace Sampan.Placement.Tests;
 /// </summary>
 public sealed class PlacementSeedTests(ITestOutputHelper output)
 {
-    private static ulong Seeds => Environment.GetEnvironmentVariable("SAMPAN_SEEDS") is { Length: > 0 } wanted
-        ? ulong.Parse(wanted, CultureInfo.InvariantCulture)
-        : 30;
+    private static ulong Seeds => Setting("SAMPAN_SEEDS", 30);
 
     /// <summary><c>SAMPAN_SEEDS</c> sets the number of seeds.</summary>
     [Fact]
@@ -37,16 +35,54 @@ public sealed class PlacementSeedTests(ITestOutputHelper output)
         for (var seed = 1UL; seed <= Seeds / 6; seed++)
         {
             output.WriteLine($"seed {seed}");
-            var cluster = PlacementSimulation.RunWithQueue(seed);
-
-            // A region whose goals have failed repeatedly waits up to 64 minutes for the next one.
-            cluster.Run(cluster.State.Regions.Values.Any(region => region.Failures > 4) ? 130 : 1);
-            var regions = cluster.Regions.Where(region => region.IsQueue).ToArray();
-            Assert.Equal(4 * cluster.State.Stores.Count, regions.Length);
-            Assert.Equal(regions.Select(region => region.Region), QueueRegions.FindReady(cluster.State));
-            Assert.All(regions, region => Assert.Equal(3, region.Members.Voters.Length));
-            var led = cluster.State.Stores.Keys.Select(store => regions.Count(one => one.Leader == store)).ToArray();
-            Assert.True(led[0] == 0 && led[1..].Max() - led[1..].Min() <= 2, $"leaders: {string.Join(' ', led)}");
+            var led = RunWithQueue(seed);
+            Assert.True(led[1..].Max() - led[1..].Min() <= 2, $"leaders: {string.Join(' ', led)}");
         }
+    }
+
+    /// <summary><c>SAMPAN_SEED</c> sets the first seed, which is another number each night.</summary>
+    [Fact]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
+    public void New_seeds_keep_every_promise()
+    {
+        var first = Setting("SAMPAN_SEED", 1);
+        for (var seed = first; seed < first + Setting("SAMPAN_SEEDS", 1_000); seed++)
+        {
+            var failure = Record.Exception(() => PlacementSimulation.Run(seed))
+                ?? (seed % 6 == 0 ? Record.Exception(() => RunWithQueue(seed)) : null);
+            Assert.True(
+                failure is null,
+                $"{failure}\nreplay: SAMPAN_SEED={seed} SAMPAN_SEEDS=1 dotnet test -c Release tests/regions "
+                + $"--filter {nameof(New_seeds_keep_every_promise)}");
+        }
+    }
+
+    private static ulong Setting(string name, ulong otherwise) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text
+            ? ulong.Parse(text, CultureInfo.InvariantCulture)
+            : otherwise;
+
+    // Returns how many queue regions each store leads.
+    private static int[] RunWithQueue(ulong seed)
+    {
+        var cluster = PlacementSimulation.RunWithQueue(seed);
+
+        // A region whose goals have failed repeatedly waits up to 64 minutes for the next one.
+        cluster.Run(cluster.State.Regions.Values.Any(region => region.Failures > 4) ? 130 : 1);
+        var regions = cluster.Regions.Where(region => region.IsQueue).ToArray();
+
+        // The placement group replaces a region that seems lost, and keeps both if that region reports later.
+        Assert.InRange(regions.Length - (4 * cluster.State.Stores.Count), 0, cluster.Unreported.Count);
+        Assert.Equal(regions.Select(region => region.Region), QueueRegions.FindReady(cluster.State));
+        Assert.All(regions, region => Assert.Equal(3, region.Members.Voters.Length));
+        var led = cluster.State.Stores.Keys.Select(store => regions.Count(one => one.Leader == store)).ToArray();
+        Assert.Equal(0, led[0]);
+
+        // A store can lead only the regions of which it is a voter, and after some seeds it has few of them.
+        Assert.All(regions, region => Assert.DoesNotContain(
+            cluster.State.Regions[region.Region].Report?.Voters ?? [],
+            voter => voter != 1 && led[region.Leader - 1] - led[voter - 1] > 2));
+        return led;
     }
 }

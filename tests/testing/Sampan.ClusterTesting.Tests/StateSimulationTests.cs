@@ -13,6 +13,7 @@ public sealed class StateSimulationTests
     private static readonly string[] _items = ["apple", "pear", "plum", "fig", "lime", "kiwi"];
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_state_with_unordered_collections_is_correct() =>
         StateSimulation.Run(Shop.Commands, DrawCorrect, _ => new Shop.Count(), seeds: 60);
 

@@ -18,6 +18,8 @@ public sealed class SpeedTests(ITestOutputHelper output)
     [Theory]
     [InlineData(1_000_000, 300, 1)]
     [InlineData(200_000, 200_000, 0)]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
     public void A_million_operations_on_registers_are_decided(int operations, int operationsAKey, int lossesInHundred)
     {
         var history = Make(operations, operationsAKey, lossesInHundred);

@@ -14,6 +14,7 @@ public sealed class MachineUnderTestTests
     private const ulong SeedsMax = 30;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_deterministic_machine_passes() => Assert.Null(Find(() => new Counter()));
 
     [Fact]
@@ -57,7 +58,7 @@ public sealed class MachineUnderTestTests
         {
             for (var seed = 1UL; seed <= SeedsMax; seed++)
             {
-                ClusterSimulation.Run(new SimulationOptions { Seed = seed, Machine = Under(create) });
+                CheckedRun.Of(new SimulationOptions { Seed = seed, Machine = Under(create) });
             }
 
             return null;

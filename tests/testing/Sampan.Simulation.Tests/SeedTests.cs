@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using Sampan.Base;
 using Sampan.Simulation.Faults;
-using Sampan.TestSupport;
 using Xunit.Abstractions;
 
 namespace Sampan.Simulation.Tests;
@@ -49,17 +49,17 @@ public sealed class SeedTests
                 total.Add(Run(new SimulationOptions { Seed = seeds }));
             }
         }
-
-        Assert.True(total.Unjudged == 0, $"{total.Unjudged} histories were too hard to judge");
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
     public void Etcds_state_machine_stays_equal_on_all_replicas() => RunAll(
         EtcdSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Etcd });
 
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
     public void Locks_and_elections_have_one_owner_at_a_time() => RunAll(
         EtcdSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Leases });
 
@@ -69,8 +69,8 @@ public sealed class SeedTests
         SagaSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Sagas });
 
     [Fact]
-    public void A_delayed_start_finds_the_result_of_its_saga() =>
-        Assert.True(Run(new SimulationOptions { Seed = 1043, Workload = SimulatedWorkload.Sagas }).Events > 0);
+    public void A_start_that_arrives_after_the_result_has_expired_is_refused() => RunUntil(
+        RareSituation.LateSagaStart, new() { Seed = 10, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
 
     [Fact]
     [Trait("Level", "Slow")]
@@ -86,8 +86,12 @@ public sealed class SeedTests
     [Trait("Level", "Slow")]
     [InlineData(SimulatedWorkload.Queue)]
     [InlineData(SimulatedWorkload.ConsumerGroups)]
-    public void The_message_queue_keeps_every_promise(SimulatedWorkload workload) =>
-        RunAll(RegionSeedsMax, seed => new SimulationOptions { Seed = seed, Events = 10_000, Workload = workload });
+    public void The_message_queue_keeps_every_promise(SimulatedWorkload workload)
+    {
+        var total = RunAll(
+            RegionSeedsMax, seed => new SimulationOptions { Seed = seed, Events = 10_000, Workload = workload });
+        Assert.True(total.QueueSuccesses >= RegionSeedsMax, $"only {total.QueueSuccesses} batches or generations");
+    }
 
     [Theory]
     [InlineData(SimulatedWorkload.Queue, 50)]
@@ -111,25 +115,32 @@ public sealed class SeedTests
     [Fact]
     public void Queue_regions_never_run_on_the_earlier_release()
     {
-        var report = Run(new SimulationOptions { Seed = 302, Workload = SimulatedWorkload.Queue });
-        Assert.DoesNotContain(FaultKind.StoreUpgraded, report.Faults.Keys);
+        var options = new SimulationOptions { Seed = 302, Workload = SimulatedWorkload.Queue };
+        Assert.True(AreMixed(options with { Workload = SimulatedWorkload.Registers }));
+        Assert.False(AreMixed(options));
+        Assert.DoesNotContain(FaultKind.StoreUpgraded, Run(options).Faults.Keys);
+
+        static bool AreMixed(SimulationOptions options) =>
+            new SimulationWorld(options, new Prng(options.Seed)).Network.Releases is { AreMixed: true };
+    }
+
+    /// <summary>Damaged or unreadable snapshots, learners far behind and late moves are no violations.</summary>
+    [Theory]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
+    [InlineData(nameof(RareSituation.DamagedQueueSnapshot), SimulatedWorkload.Queue, 3, 10_000)]
+    [InlineData(nameof(RareSituation.LongBacklog), SimulatedWorkload.Regions, 1, 50_000)]
+    [InlineData(nameof(RareSituation.UnreadableSnapshot), SimulatedWorkload.Regions, 3, 10_000)]
+    [InlineData(nameof(RareSituation.LateMove), SimulatedWorkload.Regions, 3, 5_000)]
+    public void Rare_histories_are_accepted(string name, SimulatedWorkload workload, int voters, int events)
+    {
+        var situation = Enum.Parse<RareSituation>(name);
+        var first = new SimulationOptions { Seed = 1, Events = events, Workload = workload, Provoked = situation };
+        RunUntil(situation, first with { Voters = voters, Learners = 2 }, seedsMax: 500);
     }
 
     [Fact]
-    public void A_store_starts_although_its_snapshot_names_a_damaged_file_of_the_queue() => Assert.True(
-        Run(new SimulationOptions { Seed = 20_261_228_479, Events = 5000, Workload = SimulatedWorkload.Queue })
-            .QueueSuccesses > 0);
-
-    /// <summary>Learners that are far behind, an unreadable snapshot and a late move are no violations.</summary>
-    [Theory]
     [Trait("Level", "Slow")]
-    [InlineData(20_000_716)]
-    [InlineData(20_001_229)]
-    [InlineData(40_000_096)]
-    public void Rare_histories_of_regions_are_accepted(ulong seed) => Assert.True(
-        Run(new SimulationOptions { Seed = seed, Events = 50_000, Workload = SimulatedWorkload.Regions }).Writes > 0);
-
-    [Fact]
     public void A_hundred_groups_on_three_stores_keep_every_promise()
     {
         var options = new SimulationOptions
@@ -201,25 +212,21 @@ public sealed class SeedTests
             }));
     }
 
-    private SimulationReport Run(SimulationOptions options)
-    {
-        try
-        {
-            return ClusterSimulation.Run(options);
-        }
-        catch (SimulationFailedException failure)
-        {
-            _output.WriteLine(failure.LastEvents);
-            if (failure.HistoryPage.Length > 0)
-            {
-                var folder = Directory.CreateDirectory(Path.Combine(RepositoryRoot.Path, "artifacts"));
-                var page = Path.Combine(folder.FullName, $"history-{options.Seed}.html");
-                File.WriteAllText(page, failure.HistoryPage);
-                _output.WriteLine($"what clients saw: {page}");
-            }
+    private SimulationReport Run(SimulationOptions options) => CheckedRun.Of(options, _output);
 
-            throw;
+    // Any change of the store changes which seed reaches the situation.
+    private void RunUntil(RareSituation situation, SimulationOptions first, ulong seedsMax)
+    {
+        for (var seed = first.Seed; seed < first.Seed + seedsMax; seed++)
+        {
+            if (Run(first with { Seed = seed }).Situations.Contains(situation))
+            {
+                _output.WriteLine($"seed {seed} has reached {situation}");
+                return;
+            }
         }
+
+        Assert.Fail($"None of {seedsMax} seeds has reached {situation}. The first is: {Replay.Command(first)}");
     }
 
     private Total RunAll(ulong seeds, Func<ulong, SimulationOptions> draw)
@@ -257,7 +264,7 @@ public sealed class SeedTests
 
         public int Expiries { get; private set; }
 
-        public int Unjudged { get; private set; }
+        public int QueueSuccesses { get; private set; }
 
         public SortedDictionary<FaultKind, long> Faults { get; } = [];
 
@@ -266,9 +273,9 @@ public sealed class SeedTests
             Events += report.Events;
             Writes += report.Writes;
             Crashes += report.Crashes;
+            QueueSuccesses += report.QueueSuccesses;
             Moves += report.Moves;
             (Backups, Expiries) = (Backups + report.Backups, Expiries + report.Expiries);
-            Unjudged += report.IsJudged ? 0 : 1;
             foreach (var (kind, times) in report.Faults)
             {
                 Faults[kind] = Faults.GetValueOrDefault(kind) + times;

@@ -1,50 +1,49 @@
-using System.Globalization;
 using Sampan.TestSupport;
 using Xunit.Abstractions;
 
 namespace Sampan.Simulation.Tests;
 
-/// <summary>
-/// Tests that the simulator finds seeded bugs. Each run searches for a few, which the number of commits selects.
-/// <c>eng/sim --seeded-bugs</c> searches for all.
-/// </summary>
-public sealed class SeededBugTests
+/// <summary>Tests that the simulator finds the seeded bugs.</summary>
+public sealed class SeededBugTests(ITestOutputHelper output)
 {
-    // The number of runs that together search for all bugs. The names distribute slow and fast ones evenly: a run takes
-    // about 75 seeds, and rarely twice as many.
-    private const int Turns = 32;
+    /// <summary>The first letters of the bugs. Each has its own test, so that no test looks as if it hangs.</summary>
+    public static TheoryData<string> Letters() =>
+        [.. Files().Select(file => NameOf(file)[..1]).Distinct(StringComparer.Ordinal)];
 
-    private readonly ITestOutputHelper _output;
-
-    /// <summary>Prints which seed found which bug.</summary>
-    public SeededBugTests(ITestOutputHelper output) => _output = output;
+    [Theory]
+    [MemberData(nameof(Letters))]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeded-bugs")]
+    public async Task The_simulator_finds_the_seeded_bugs(string letter)
+    {
+        var bugs = Files().Select(NameOf).Where(name => name.StartsWith(letter, StringComparison.Ordinal)).ToArray();
+        var search = await Repository.RunAsync(
+            Path.Combine(RepositoryRoot.Path, "eng", "sim"), "--seeded-bugs", "--bugs", string.Join(',', bugs));
+        output.WriteLine(search.Output);
+        Assert.Equal(0, search.Code);
+        Assert.All(bugs, bug => Assert.Contains($"| {bug} |", search.Output, StringComparison.Ordinal));
+    }
 
     [Fact]
-    [Trait("Level", "Slow")]
-    public async Task Some_of_the_seeded_bugs_are_found_by_plain_seeds()
+    public void The_readme_counts_the_bugs_in_the_product_and_in_imitations_separately()
     {
-        var commits = await Repository.RunAsync("git", "rev-list", "--count", "HEAD");
-        var turn = int.TryParse(commits.Output, CultureInfo.InvariantCulture, out var count) ? count % Turns : 0;
-        var chosen = Files().Select(Path.GetFileNameWithoutExtension).Where((_, i) => i % Turns == turn).ToArray();
-        var program = Path.Combine(RepositoryRoot.Path, "eng", "sim");
-        var hunt = await Repository.RunAsync(
-            program, "--seeded-bugs", "--jobs", "2", "--bugs", string.Join(',', chosen));
-        _output.WriteLine(hunt.Output);
-        Assert.NotEmpty(chosen);
+        var readme = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "eng", "faults", "seeded-bugs", "README.md"));
+        var imitated = Files().Where(file => Hunks(File.ReadAllLines(file))
+            .Any(hunk => hunk.Path.StartsWith("src/testing/", StringComparison.Ordinal))).Select(NameOf).ToArray();
         Assert.Contains(
-            $"seeded bugs: {chosen.Length} of {chosen.Length} found", hunt.Output, StringComparison.Ordinal);
-        Assert.Equal(0, hunt.Code);
+            $"{Files().Length - imitated.Length} bugs are in the product, and {imitated.Length} are in",
+            readme,
+            StringComparison.Ordinal);
+        Assert.All(imitated, bug => Assert.Contains($"| {bug} |", readme, StringComparison.Ordinal));
     }
 
     [Fact]
     public void Every_seeded_bug_has_its_place_in_the_code()
     {
-        var files = Files();
-        Assert.Equal(116, files.Length);
-        foreach (var file in files.Concat(Files("more")))
+        foreach (var file in Files().Concat(Files("more")))
         {
             var text = File.ReadAllText(file).ReplaceLineEndings("\n");
-            Assert.StartsWith(Path.GetFileNameWithoutExtension(file) + " ", text, StringComparison.Ordinal);
+            Assert.StartsWith(NameOf(file) + " ", text, StringComparison.Ordinal);
             foreach (var (path, goes) in Hunks(text.Split('\n')))
             {
                 var code = File.ReadAllText(Path.Combine(RepositoryRoot.Path, path)).ReplaceLineEndings("\n");
@@ -52,6 +51,8 @@ public sealed class SeededBugTests
             }
         }
     }
+
+    private static string NameOf(string file) => Path.GetFileNameWithoutExtension(file);
 
     private static string[] Files(string below = "")
     {

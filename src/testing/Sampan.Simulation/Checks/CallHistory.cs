@@ -36,8 +36,8 @@ internal sealed class CallHistory
     public void Failed(OperationId call) => _history.Fail(call);
 
     /// <summary>
-    /// Throws if no order of the calls explains the answers. Returns false if the search reached its limits without a
-    /// result.
+    /// Throws if no order of the calls explains the answers. Returns false if the search reached its limits, and
+    /// <see cref="HasOrderOfValues"/> finds no order either.
     /// </summary>
     public bool Check()
     {
@@ -48,7 +48,40 @@ internal sealed class CallHistory
                 + $"{(failure.Unplaced is { } unplaced ? _history[unplaced] : null)} in "
                 + string.Join(", ", failure.States))
             { HistoryPage = Draw(result) }
-            : result.Outcome == CheckOutcome.Linearizable;
+            : result.Outcome == CheckOutcome.Linearizable || HasOrderOfValues();
+    }
+
+    /// <summary>
+    /// Decides without a search, which takes exponential time if dozens of writes overlap. Each value is written once,
+    /// so a write and its reads are adjacent in any order. An order exists unless a read precedes its write, or two
+    /// values must each precede the other.
+    /// </summary>
+    public bool HasOrderOfValues()
+    {
+        var calls = _history.Where(call => call.IsAnswered
+            || (call.Input.Action == RegisterAction.Write && call.Outcome != OperationOutcome.Failed));
+        foreach (var register in calls.GroupBy(call => call.Input.Key, StringComparer.Ordinal))
+        {
+            var spans = new List<(long FirstReturn, long LastInvoke)>();
+            foreach (var value in register.GroupBy(
+                call => call.Input.Action == RegisterAction.Write ? call.Input.Value : call.Output.Value))
+            {
+                // The initial value counts as written before all calls.
+                var firstReturn = value.Key == 0 ? long.MinValue : value.Min(call => call.ReturnPosition);
+                var lastInvoke = value.Max(call => call.InvokePosition);
+                var writes = value.Where(call => call.Input.Action == RegisterAction.Write).ToList();
+                if (writes.Count != (value.Key == 0 ? 0 : 1)
+                    || writes.Exists(write => write.InvokePosition > firstReturn)
+                    || spans.Exists(other => other.FirstReturn < lastInvoke && firstReturn < other.LastInvoke))
+                {
+                    return false;
+                }
+
+                spans.Add((firstReturn, lastInvoke));
+            }
+        }
+
+        return true;
     }
 
     /// <summary>An HTML page of the calls if no order explains them; otherwise empty.</summary>

@@ -39,6 +39,9 @@ internal sealed class GroupChecker
         Revisions = new RevisionChecker(History, prng);
     }
 
+    /// <summary>The rare situations of the whole run.</summary>
+    public required ISet<RareSituation> Situations { get; init; }
+
     /// <summary>The known facts.</summary>
     public GroupHistory History { get; }
 

@@ -22,6 +22,9 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
 
     // The alarms of each saga.
     private readonly SortedDictionary<string, SortedSet<string>> _alarms = new(StringComparer.Ordinal);
+
+    // What happens when the key of a result is deleted.
+    private readonly Dictionary<string, Action> _afterExpiry = new(StringComparer.Ordinal);
     private long _revision;
 
     /// <summary>The group whose clients execute sagas.</summary>
@@ -62,6 +65,10 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
             if (IdOf(key, Keys.Ended) is { } id && !change.Version.IsTombstone)
             {
                 ended.Add(id, SagaJson.ParseEnded(Read(change.Version)) ?? throw Unreadable(key));
+            }
+            else if (_afterExpiry.Remove(key, out var expired))
+            {
+                expired();
             }
             else if (IdOf(key, Keys.Signals)?.Split('/') is [var saga, var step] && !change.Version.IsTombstone)
             {
@@ -104,6 +111,10 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
             CheckAlarm(id);
         }
     }
+
+    /// <summary>Runs an action when the next result with this ID expires.</summary>
+    public void AfterExpiry(string id, Action action) =>
+        _afterExpiry[$"{Keys.Ended}{id}"] = _afterExpiry.GetValueOrDefault($"{Keys.Ended}{id}") + action;
 
     /// <summary>Whether a saga was stored.</summary>
     public bool IsKnown(string uuid) => _sagas.ContainsKey(uuid);

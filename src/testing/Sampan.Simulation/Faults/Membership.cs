@@ -108,10 +108,12 @@ internal static class Membership
         ReplicaId replica,
         IReadOnlyCollection<SimulatedStore> lost)
     {
-        // Before its first start, a replica has no data to lose.
+        // Before its first start, a replica has no data to lose. But the others can already know the incarnation of
+        // its store, and then refuse that store with another disk.
         if (!history.Tracks.TryGetValue(replica, out var track))
         {
-            return history.Initial.TryGetMember(replica, out var member) && lost.All(store => store.Id != member.Store);
+            return history.Initial.TryGetMember(replica, out var member) && lost.All(store => store.Id != member.Store)
+                && world.StoreOf(member.Store) is { IsDamaged: false, WasWiped: false };
         }
 
         // A replica without a configuration grants no votes (A14).

@@ -105,6 +105,9 @@ internal sealed class QueueProcess : IAttachedFiles, IDisposable
         return true;
     }
 
+    /// <summary>Kills the process, and deletes the files of all regions.</summary>
+    public void LoseFiles() => _store.LoseFiles(Folder);
+
     /// <summary>Whether an exception is a failure of the disk that ends the process.</summary>
     public bool IsEnding(Exception cause) =>
         (HasFailed || !Process.IsAlive) && cause is not SimulationFailedException;

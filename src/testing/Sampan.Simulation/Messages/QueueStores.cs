@@ -70,6 +70,7 @@ internal sealed class QueueStores
         CreateReplica = (store, group) => ProcessOf(store).Create(group, _checkers[group]),
         DeleteReplica = (store, group) => ProcessOf(store).Delete(group),
         AttachedOf = ProcessOf,
+        BeforeInstall = _world.Options.Provoked == RareSituation.DamagedQueueSnapshot ? PlanLoss : null,
         NextCommand = prng => prng.NextBelow(40) switch
         {
             0 => QueueCommands.Drop(DrawOther(prng).Topic),
@@ -98,6 +99,16 @@ internal sealed class QueueStores
 
     private static PartitionBatch DrawBatch(Prng prng) =>
         new(DrawAny(prng), SimulatedBatch.Draw(prng, producer: -1, epoch: -1, sequence: -1));
+
+    // A store has a snapshot that names files only for a short time after a transfer.
+    private void PlanLoss(StoreId id) => _world.PlanAfter(_prng.NextBelow(TimeSpan.FromMilliseconds(20)), () =>
+    {
+        if (!_world.HaveFaultsStopped && _world.StoreOf(id) is { IsDamaged: false, Process.IsAlive: true } store
+            && Membership.CanLose(_world, [store]))
+        {
+            _processes[id].LoseFiles();
+        }
+    });
 
     private QueueProcess ProcessOf(StoreId id)
     {

@@ -21,6 +21,7 @@ internal sealed class MoveAgent
     private readonly TimeProvider _time;
     private readonly Prng _prng;
     private readonly RegionMover _mover;
+    private bool _abandonsMove;
 
     /// <summary>An agent that knows all regions.</summary>
     public MoveAgent(
@@ -38,7 +39,9 @@ internal sealed class MoveAgent
         var clients = regions.ToDictionary(
             region => region,
             region => new RegionClient(new Channel(directory.Open(region), time, prng), requestTimeout, time));
-        _mover = new RegionMover(region => clients[region]);
+        _mover = new RegionMover(region => _abandonsMove && owners.HasOpenMove
+            ? throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, "the agent has stopped")
+            : clients[region]);
     }
 
     /// <summary>Moves some chunks, or ends a move that is open.</summary>
@@ -60,6 +63,13 @@ internal sealed class MoveAgent
             MayEmptyRegion = _prng.Chance(1, 2),
         };
         return TryAsync(MoveAsync(source, target, search));
+    }
+
+    /// <summary>Tries to open a move, and leaves it open.</summary>
+    public Task AbandonMoveAsync()
+    {
+        _abandonsMove = true;
+        return ActAsync();
     }
 
     /// <summary>Ends the open move of each region, as far as they answer.</summary>

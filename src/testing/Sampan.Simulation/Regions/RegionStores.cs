@@ -8,6 +8,7 @@ using Sampan.Regions.Machine.Writes;
 using Sampan.Simulation.Checks;
 using Sampan.Simulation.Stores;
 using Sampan.Simulation.Workloads;
+using Sampan.Testing.Files;
 using Sampan.Testing.Regions;
 
 namespace Sampan.Simulation.Regions;
@@ -44,6 +45,13 @@ internal sealed class RegionStores
     public MachineUnderTest NewMachine() => new()
     {
         Create = () => throw new NotSupportedException("a region needs the storage of its store"),
+        BeforeInstall = store =>
+        {
+            if (_world is { Options.Provoked: RareSituation.UnreadableSnapshot, HaveFaultsStopped: false })
+            {
+                _world.StoreOf(store).AddFault(new FileFault { Kind = FileCallKind.Read });
+            }
+        },
         CreateReplica = (store, group) =>
             ProcessOf(store).Create(RegionOf(group), _world.Shape.CompactsToDurableStates),
         DeleteReplica = (store, group) => ProcessOf(store).Delete(RegionOf(group)),

@@ -73,6 +73,15 @@ internal sealed class RegionWorkload
         Begin(RepeatAsync(() => TryAsync(expiry.ActAsync()), millisecondsMax: 30));
         Begin(RepeatAsync(() => TryAsync(CleanUpAsync()), millisecondsMax: 300));
 
+        // A key that has expired in one region can then move to a region in which it would still be valid.
+        if (_world.Options.HasFaults && _prng.Chance(1, 3))
+        {
+            foreach (var one in _world.Stores)
+            {
+                one.WallSkew = _prng.NextBelow(TimeSpan.FromSeconds(5));
+            }
+        }
+
         // Backups stop writes and moves, which the other checks need.
         if (_prng.Chance(1, 2))
         {
@@ -183,11 +192,21 @@ internal sealed class RegionWorkload
         }
 
         CheckTable();
+        if (_world.Options.Provoked == RareSituation.LateMove)
+        {
+            await _newAgent().AbandonMoveAsync().ConfigureAwait(false);
+        }
+
         var reading = _newUser().ReadAllAsync();
         while (!reading.IsCompleted)
         {
             // A late copy of PrepareMove can still open a move. The agents of real stores never stop.
-            await (_checker.HasOpenMove ? agent.EndAllAsync() : Task.CompletedTask).ConfigureAwait(false);
+            if (_checker.HasOpenMove)
+            {
+                _world.Situations.Add(RareSituation.LateMove);
+                await agent.EndAllAsync().ConfigureAwait(false);
+            }
+
             await DelayAsync(milliseconds: 10).ConfigureAwait(false);
         }
 

@@ -32,9 +32,6 @@ internal sealed class ProgramCluster : ISagaCluster
     private readonly ProgramClock _clock;
     private readonly Prng _prng;
 
-    // The keys that writes have compared, with the number of such writes that can still be in the network.
-    private readonly SortedDictionary<string, int> _inDoubt = new(StringComparer.Ordinal);
-
     /// <summary>Creates the connection of a program.</summary>
     public ProgramCluster(
         SimulationWorld world, RegisterClients clients, GroupId group, ProgramClock clock, Prng prng) =>
@@ -53,12 +50,10 @@ internal sealed class ProgramCluster : ISagaCluster
     /// <inheritdoc/>
     public async Task<EtcdTransactionResult> WriteAsync(EtcdTransaction transaction, CancellationToken stop)
     {
-        var request = transaction.Request.Clone();
-        KeepNeededResults(request);
-        Count(request, 1);
-        var command = EtcdCodec.EncodeTxn(KeysMax, request.ToByteArray());
+        var command = EtcdCodec.EncodeTxn(KeysMax, transaction.Request.ToByteArray());
+        var isDelayed = MaybeDelayStart(transaction.Request, command);
         var (answer, attempts) = await CallAsync(command, isRead: false, stop).ConfigureAwait(false);
-        Count(request, attempts == 1 ? -1 : 0);
+        attempts += isDelayed ? 1 : 0;
         var response = TxnResponse.Parser.ParseFrom(answer.Span);
         var found = KeysOf(
             response.Header.Revision,
@@ -80,27 +75,41 @@ internal sealed class ProgramCluster : ISagaCluster
         revision,
         keys.Select(key => new EtcdKeyValue(key)).ToImmutableDictionary(key => key.Key, StringComparer.Ordinal));
 
-    // Sagas assume that no request is delayed for longer than results are kept. Here, results last only a second, so
-    // one that must still refuse a late start of its saga gets no lease.
-    private void KeepNeededResults(TxnRequest request)
+    // The connection breaks during the first attempt of a start, and a proxy delivers that attempt at the worst time:
+    // when the result of the saga has expired. The faults of the network rarely delay a request for so long.
+    private bool MaybeDelayStart(TxnRequest request, byte[] command)
     {
-        foreach (var put in request.Success.Select(one => one.RequestPut).OfType<PutRequest>())
+        var keys = SagaChecker.Keys;
+        if (!_world.Options.HasFaults || request.Compare is not [{ ModRevision: 0 } first, ..]
+            || !IsBelow(keys.Open, first.Key) || !_prng.Chance(1, 5))
         {
-            var key = put.Key.ToStringUtf8();
-            if (key.StartsWith(SagaChecker.Keys.Ended, StringComparison.Ordinal) && _inDoubt.GetValueOrDefault(key) > 0)
+            return false;
+        }
+
+        _world.Sagas?.AfterExpiry(
+            first.Key.ToStringUtf8()[keys.Open.Length..],
+            () => _world.PlanAfter(TimeSpan.Zero, () => Send(command, isRead: false, CountLateStart)));
+        return true;
+    }
+
+    // Counts only a start that neither another saga nor the end of the session has stopped.
+    private void CountLateStart(ReadOnlyMemory<byte>? answer)
+    {
+        if (answer is { } bytes && EtcdCodec.Decode(bytes, out var response) == EtcdError.None
+            && TxnResponse.Parser.ParseFrom(response.Span) is { Succeeded: false } refusal)
+        {
+            var keys = SagaChecker.Keys;
+            var found = refusal.Responses.SelectMany(one => one.ResponseRange.Kvs).Select(one => one.Key).ToList();
+            if (found.Exists(key => IsBelow(keys.Instances, key))
+                && !found.Exists(key => IsBelow(keys.Open, key) || IsBelow(keys.Ended, key)))
             {
-                put.Lease = 0;
+                _world.Situations.Add(RareSituation.LateSagaStart);
             }
         }
     }
 
-    private void Count(TxnRequest request, int change)
-    {
-        foreach (var key in request.Compare.Select(compare => compare.Key.ToStringUtf8()))
-        {
-            _inDoubt[key] = _inDoubt.GetValueOrDefault(key) + change;
-        }
-    }
+    private static bool IsBelow(string prefix, ByteString key) =>
+        key.ToStringUtf8().StartsWith(prefix, StringComparison.Ordinal);
 
     // Returns the answer and the number of attempts.
     private async Task<(ReadOnlyMemory<byte> Answer, int Attempts)> CallAsync(

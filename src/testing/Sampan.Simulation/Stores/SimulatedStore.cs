@@ -199,6 +199,16 @@ internal sealed class SimulatedStore
         return isHit;
     }
 
+    /// <summary>Kills its process, and deletes the files below a folder.</summary>
+    public void LoseFiles(string folder)
+    {
+        Crash(losesPower: false);
+        IsDamaged = true;
+        _files.ClearFaults();
+        _files.Tree().Where(path => path.StartsWith(folder, StringComparison.Ordinal) && !path.EndsWith('/')).ToList()
+            .ForEach(_files.DeleteFile);
+    }
+
     /// <summary>Damages its disk while it runs; false if impossible.</summary>
     public bool DamageAtRest(FaultKind kind)
     {

@@ -256,9 +256,10 @@ internal sealed class StoreLifecycle : IWorkerAlarm
         _ => prng.NextBetween(-ppmMax, ppmMax),
     };
 
-    // An entry has all keys that move, two batches of messages, or the members of a consumer group.
-    private static int CommandBytesOf(SimulationWorld world) =>
-        world.Regions is not null ? 8192 : world.Shape.Workload >= SimulatedWorkload.Queue ? 4096 : 1024;
+    // An entry has all keys that move, two batches of messages, the members of a consumer group, or all alarms.
+    private static int CommandBytesOf(SimulationWorld world) => world.Regions is not null || world.Sagas is not null
+        ? 8192
+        : world.Shape.Workload >= SimulatedWorkload.Queue ? 4096 : 1024;
 
     private static StoreOptions DrawOptions(SimulationWorld world, SimulatedStore owner, Prng prng) => new()
     {

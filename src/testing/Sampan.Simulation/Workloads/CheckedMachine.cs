@@ -20,22 +20,26 @@ internal sealed class CheckedMachine : ISimulatedMachine
 {
     private readonly StoreId _store;
     private readonly MachineChecker _checker;
+    private readonly ISet<RareSituation> _situations;
     private readonly RegisterMachine _registers;
     private readonly IStateMachine _machine;
     private readonly ulong _compareEvery;
+    private readonly Action<StoreId>? _beforeInstall;
     private readonly ApplyContext _apply = new();
     private readonly ReadContext _read = new();
     private readonly List<Command> _commands = [];
 
     /// <summary>Creates the machine of a new replica.</summary>
-    public CheckedMachine(StoreId store, GroupChecker checkers, IStateMachine machine, int compareEvery)
+    public CheckedMachine(StoreId store, GroupChecker checkers, IStateMachine machine, MachineUnderTest tested)
     {
         Invariant.Holds(machine.AppliedIndex == 0 || machine is IDurableStateMachine);
         _store = store;
         _checker = checkers.Machines;
+        _situations = checkers.Situations;
         _registers = new RegisterMachine(store, checkers.Applies, machine.AppliedIndex);
         _machine = machine;
-        _compareEvery = (ulong)compareEvery;
+        _compareEvery = (ulong)tested.CompareEvery;
+        _beforeInstall = tested.BeforeInstall;
     }
 
     /// <inheritdoc/>
@@ -114,6 +118,8 @@ internal sealed class CheckedMachine : ISimulatedMachine
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
     {
+        _beforeInstall?.Invoke(_store);
+
         // A queue region can refuse a snapshot, and the replica then continues without it.
         Guard("Install", () => _machine.Install(new Source(snapshot)));
         _registers.Install(snapshot);
@@ -184,6 +190,16 @@ internal sealed class CheckedMachine : ISimulatedMachine
         catch (Exception cause) when (!IsFaultOfStore(call, cause))
         {
             _checker.Threw(_store, LastIndex, call, cause);
+        }
+        catch (FileSystemException) when (call is nameof(Install))
+        {
+            _situations.Add(RareSituation.UnreadableSnapshot);
+            throw;
+        }
+        catch (StorageDamagedException) when (call is nameof(Install))
+        {
+            _situations.Add(RareSituation.DamagedQueueSnapshot);
+            throw;
         }
     }
 

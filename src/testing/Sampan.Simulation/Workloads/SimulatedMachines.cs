@@ -42,7 +42,7 @@ internal sealed class SimulatedMachines : IStateMachineFactory, IAttachedFiles
                 _store,
                 _checkers[group],
                 _tested.CreateReplica?.Invoke(_store, group) ?? _tested.Create(),
-                _tested.CompareEvery)
+                _tested)
             : _workload == SimulatedWorkload.Etcd
             ? new EtcdRegisterMachine(_store, group, _checkers[group])
             : _saves is not null

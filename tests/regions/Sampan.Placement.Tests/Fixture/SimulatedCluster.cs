@@ -89,13 +89,23 @@ internal sealed class SimulatedCluster
     /// <summary>Whether a store runs.</summary>
     public bool IsRunning(ulong store) => !_silence.ContainsKey(store);
 
-    /// <summary>A store loses its data, unless a region that was reported would lose its majority.</summary>
+    /// <summary>The queue regions that have survived the loss of their creator before their first report.</summary>
+    public HashSet<ulong> Unreported { get; } = [];
+
+    /// <summary>
+    /// A store loses its data, unless a region would lose its majority. The placement group replaces such a region only
+    /// if this store has created it and has not reported it yet.
+    /// </summary>
     public void MaybeWipe(ulong store)
     {
         var lost = ReplicasOf(store).Where(region => !HasMajority(region, other => other != store)).ToList();
-        if (lost.TrueForAll(region => State.Regions.GetValueOrDefault(region.Region) is { Report: null }))
+        if (lost.TrueForAll(region => State.Regions.GetValueOrDefault(region.Region) is { Report: null } known
+            && known.Creator == store))
         {
             lost.ForEach(region => _regions.Remove(region.Region));
+            Unreported.UnionWith(Regions
+                .Where(region => region.IsQueue && State.Regions.GetValueOrDefault(region.Region)?.Creator == store)
+                .Select(region => region.Region));
             _wipes[store] = _wipes.GetValueOrDefault(store) + 1;
         }
     }

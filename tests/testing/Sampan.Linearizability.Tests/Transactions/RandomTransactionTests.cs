@@ -36,6 +36,8 @@ public sealed class RandomTransactionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
     public void A_large_history_of_a_right_store_takes_linear_time()
     {
         var count = FuzzCount.Or(100_000);

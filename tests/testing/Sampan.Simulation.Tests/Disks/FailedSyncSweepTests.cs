@@ -10,7 +10,7 @@ namespace Sampan.Simulation.Tests.Disks;
 /// <summary>
 /// Tests that each of the first 500 syncs of one of three members can fail. In half of the cases, this member is the
 /// leader. It acknowledges nothing after the failure and stops (F1), the other two continue, and it restarts with the
-/// contents of its disk. CI tries every fourth sync; <c>SAMPAN_SYNCS=500</c> tries all.
+/// contents of its disk. The test tries every fourth sync; <c>SAMPAN_SYNCS=500</c> tries all.
 /// </summary>
 public sealed class FailedSyncSweepTests
 {
@@ -28,7 +28,8 @@ public sealed class FailedSyncSweepTests
     public FailedSyncSweepTests(ITestOutputHelper output) => _output = output;
 
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
     public void A_member_stops_at_any_failed_sync_and_the_cluster_goes_on()
     {
         var whole = Begin();

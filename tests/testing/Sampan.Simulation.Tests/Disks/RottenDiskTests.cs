@@ -29,7 +29,8 @@ public sealed class RottenDiskTests
     public RottenDiskTests(ITestOutputHelper output) => _output = output;
 
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
     public void A_flipped_bit_is_repaired_by_the_others_or_refused_and_nothing_is_lost()
     {
         var (refused, repaired) = (0, 0);

@@ -18,7 +18,8 @@ public sealed class LostMajorityTests
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
     public void One_store_goes_on_alone_and_nothing_comes_back_from_the_others(int count)
     {
         var (acknowledged, held) = (0, 0);

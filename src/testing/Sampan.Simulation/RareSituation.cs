@@ -1,0 +1,23 @@
+namespace Sampan.Simulation;
+
+/// <summary>
+/// A situation that few seeds reach. Any change of the store changes the run of a seed, so the test of such a situation
+/// sets <see cref="SimulationOptions.Provoked"/>, and checks that the situation has occurred.
+/// </summary>
+internal enum RareSituation
+{
+    /// <summary>A start of a running instance was executed after the result of its saga had expired.</summary>
+    LateSagaStart = 0,
+
+    /// <summary>A snapshot named a damaged file of the queue.</summary>
+    DamagedQueueSnapshot = 1,
+
+    /// <summary>The disk failed while a state machine installed a snapshot.</summary>
+    UnreadableSnapshot = 2,
+
+    /// <summary>A replica of a region was so far behind that the recovery needed more time.</summary>
+    LongBacklog = 3,
+
+    /// <summary>A delayed command opened a move after all agents had stopped.</summary>
+    LateMove = 4,
+}
