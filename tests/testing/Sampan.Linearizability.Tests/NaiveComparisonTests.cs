@@ -9,6 +9,7 @@ namespace Sampan.Linearizability.Tests;
 /// Tests that the search has the same results as the definition, with random histories of up to seven operations of
 /// every model. A failure contains the number of the case, which is its seed.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class NaiveComparisonTests(ITestOutputHelper output)
 {
     private const int OperationsMax = 7;

@@ -33,7 +33,8 @@ public sealed class SeedTests
 
     /// <summary>Each seed runs at least 5,000 events. <c>SAMPAN_SEEDS</c> sets the number of seeds.</summary>
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
     public void Hundreds_of_seeds_keep_every_promise()
     {
         var seeds = Environment.GetEnvironmentVariable("SAMPAN_SEEDS") is { Length: > 0 } wanted
@@ -165,6 +166,7 @@ public sealed class SeedTests
     }
 
     [Theory]
+    [Trait("Level", "Slow")]
     [InlineData(1, null)]
     [InlineData(17, null)]
     [InlineData(99, null)]
