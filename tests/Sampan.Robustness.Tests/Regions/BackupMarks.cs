@@ -64,6 +64,8 @@ internal sealed class BackupMarks(MemberCluster cluster, SampanClient client)
         var file = await File.ReadAllBytesAsync(path);
         Assert.Equal(Find(file, "first"), await next.KeyValues().ScanAsync("a").CountAsync());
         Assert.Equal(Find(file, "last"), await next.KeyValues().ScanAsync("z").CountAsync());
+        var last = Find(file, "last").ToString($"D{Digits}", CultureInfo.InvariantCulture);
+        Assert.Equal($"last={last}", $"{(await next.KeyValues().GetAsync($"z{last}"))?.Value}");
         var range = new RangeRequest { Key = ByteString.CopyFromUtf8("e"), RangeEnd = ByteString.CopyFromUtf8("f") };
         Assert.Equal(Find(file, "etcd"), (await cluster.CallAsync<RangeRequest, RangeResponse>(0, range)).Count);
         Assert.True(await next.KeyValues().PutAsync("z", "new") > _revision);
