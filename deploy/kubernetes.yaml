@@ -103,8 +103,9 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+          # Kubernetes stops the next member as soon as this one is ready, so it must have all its data by then.
           readinessProbe:
-            httpGet: {path: /readyz, port: client}
+            httpGet: {path: "/readyz?include=caught_up", port: client}
             periodSeconds: 5
             timeoutSeconds: 10
           resources:

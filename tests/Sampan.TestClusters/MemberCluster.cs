@@ -50,7 +50,8 @@ public sealed class MemberCluster : IDisposable
     {
     }
 
-    private MemberCluster(
+    /// <summary>Creates members of this program that are not started yet.</summary>
+    public MemberCluster(
         IReadOnlyList<string> dataPaths,
         IReadOnlyList<string> program,
         Func<MemberProcess, string[]>? flags,
@@ -97,6 +98,17 @@ public sealed class MemberCluster : IDisposable
         var text = await http.GetStringAsync(new Uri(Members[member].Endpoint, "/metrics"));
         var line = text.Split('\n').Single(row => row.StartsWith($"{name} ", StringComparison.Ordinal));
         return double.Parse(line[(name.Length + 1)..], System.Globalization.CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Waits until the answer of a member's HTTP endpoint contains a text.</summary>
+    public async Task UntilAnswersAsync(int member, string path, string text)
+    {
+        using var http = new HttpClient();
+        await UntilAsync($"{text} in {path} of m{member}", async () =>
+        {
+            using var answer = await http.GetAsync(new Uri(Members[member].Endpoint, path));
+            return (await answer.Content.ReadAsStringAsync()).Contains(text, StringComparison.Ordinal);
+        });
     }
 
     /// <summary>Returns the leader, according to the running members.</summary>

@@ -26,6 +26,7 @@ internal static class MemberCommand
             `add` and `replace` do not start the new member. They print the settings to
             start it with. The new member receives all data before it votes.
 
+            Before you restart or replace a running member, run `safe-to-stop --wait`.
             Before you remove a healthy member, run `drain`. It moves the member's regions
             of the key-value store to other members, so that no key loses a replica.
 
@@ -36,6 +37,7 @@ internal static class MemberCommand
             """)
         {
             List(connection),
+            SafeToStopCommand.Create(connection, MemberArgument()),
             Add(connection),
             Drain(connection),
             Remove(connection),

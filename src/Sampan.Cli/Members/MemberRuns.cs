@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net.Security;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Sampan.Cli.Connections;
@@ -12,8 +13,9 @@ internal static class MemberRuns
 {
     private const int ReceiveBytesMax = 4 << 20;
 
-    // A change can wait for an election, and a server answers within 7 s by default.
-    private static readonly TimeSpan _callTimeout = TimeSpan.FromSeconds(15);
+    /// <summary>A change can wait for an election, and a server answers within 7 s by default.</summary>
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
+
     private static readonly TimeSpan _probeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeProvider _time = new BootTimeProvider();
 
@@ -115,6 +117,14 @@ internal static class MemberRuns
         return null;
     }
 
+    /// <summary>Returns a client for the HTTP endpoints of a member. Like the gRPC calls, it uses no proxy.</summary>
+    public static HttpClient OpenHttp(Uri endpoint, SslClientAuthenticationOptions tls, TimeSpan timeout) =>
+        new(new SocketsHttpHandler { UseProxy = false, SslOptions = tls })
+        {
+            BaseAddress = endpoint,
+            Timeout = timeout,
+        };
+
     /// <summary>Says what to do about the errors that an operator can resolve.</summary>
     public static string Explain(RpcException exception) => GrpcClient.ReasonOf(exception) switch
     {
@@ -140,5 +150,5 @@ internal static class MemberRuns
     }
 
     private static CallOptions OptionsOf(Metadata headers, CancellationToken cancellation) =>
-        new(headers, (_time.GetUtcNow() + _callTimeout).UtcDateTime, cancellation);
+        new(headers, (_time.GetUtcNow() + CallTimeout).UtcDateTime, cancellation);
 }

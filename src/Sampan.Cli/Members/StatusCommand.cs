@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Net.Security;
+using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -21,6 +23,10 @@ internal static class StatusCommand
 
     private static readonly TimeSpan _callTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeProvider _time = new BootTimeProvider();
+    private static readonly JsonSerializerOptions _json = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     private static readonly string[] _columns =
     [
@@ -37,63 +43,92 @@ internal static class StatusCommand
             "status",
             "Shows the role, progress and health of each member.",
             """
-            A member is healthy if a linearizable read through it succeeds. The exit code is
-            1 if a member is not healthy. Active alarms are listed below the table. A narrow
+            A member is healthy if a linearizable read through it succeeds, and no critical
+            problem affects its clients. The exit code is 1 if a member is not healthy. The
+            problems of the cluster and active alarms are listed below the table. A narrow
             terminal shows fewer columns; files and pipes get all columns. Works with any
             etcd v3 server.
 
             Example:
               sampan status --endpoints 10.0.0.1:2379,10.0.0.2:2379
             """);
+        var isJson = new Option<bool>("--json") { Description = "Prints the members and the problems as JSON." };
+        command.Add(isJson);
         connection.AddTo(command);
-        command.SetAction((parsed, cancellation) => RunAsync(
-            connection.EndpointsOf(parsed),
-            connection.TlsOf(parsed),
-            channel => connection.LogInAsync(channel, parsed, OptionsOf([], cancellation)),
-            connection.UserOf(parsed),
-            parsed.InvocationConfiguration,
-            cancellation));
+        command.SetAction((parsed, cancellation) =>
+            RunAsync(connection, parsed, parsed.GetValue(isJson), cancellation));
         return command;
     }
 
     private static async Task<int> RunAsync(
-        IReadOnlyList<Uri> endpoints,
-        SslClientAuthenticationOptions tls,
-        Func<GrpcChannel, Task<Metadata>> logIn,
-        (string Name, string Password)? user,
-        InvocationConfiguration console,
-        CancellationToken cancellation)
+        ConnectionOptions connection, ParseResult parsed, bool isJson, CancellationToken cancellation)
     {
-        var rows = await Task.WhenAll(endpoints.Select(endpoint => RowAsync(endpoint, tls, logIn, cancellation)))
+        var (endpoints, tls) = (connection.EndpointsOf(parsed), connection.TlsOf(parsed));
+        var (user, console) = (connection.UserOf(parsed), parsed.InvocationConfiguration);
+        var rows = await Task.WhenAll(endpoints.Select(endpoint => RowAsync(endpoint, tls, LogInAsync, cancellation)))
             .ConfigureAwait(false);
-        Printing.WriteFitting(console.Output, _columns, [.. rows.Select(row => row.Cells)], _dispensable);
-        var role = Array.IndexOf(_columns, "role");
-        if (endpoints.Where((_, i) => rows[i].Cells[role] is "leader" or "follower").ToArray() is [_, ..] readable)
+
+        // A member that is cut off takes all others for stopped.
+        var listing = Array.Exists(rows, row => row.HasLeader) ? rows.Where(row => row.HasLeader) : rows;
+        var problems = listing.SelectMany(row => row.Problems).OrderByDescending(one => one.IsCritical)
+            .DistinctBy(one => (one.Code, one.Subject)).ToArray();
+        if (isJson)
         {
-            await StatusAlarms.WriteAsync(console.Output, readable, tls, user, cancellation).ConfigureAwait(false);
+            await Running.WriteLineAsync(console.Output, JsonOf(rows, problems)).ConfigureAwait(false);
+        }
+        else
+        {
+            Printing.WriteFitting(console.Output, _columns, [.. rows.Select(row => row.Cells)], _dispensable);
+            foreach (var problem in problems)
+            {
+                await Running.WriteLineAsync(console.Output, problem.Line).ConfigureAwait(false);
+            }
+
+            if (endpoints.Where((_, i) => rows[i].HasLeader).ToArray() is [_, ..] readable)
+            {
+                await StatusAlarms.WriteAsync(console.Output, readable, tls, user, cancellation).ConfigureAwait(false);
+            }
         }
 
-        foreach (var (cells, problem) in rows.Where(row => row.Problem.Length > 0))
+        foreach (var row in rows.Where(row => row.Failure.Length > 0))
         {
-            await Running.FailAsync(console, $"{cells[0]}: {problem}").ConfigureAwait(false);
+            await Running.FailAsync(console, $"{row["endpoint"]}: {row.Failure}").ConfigureAwait(false);
         }
 
-        return Array.TrueForAll(rows, row => row.Problem.Length == 0) ? 0 : Running.Failed;
+        return Array.TrueForAll(rows, row => row.Failure.Length == 0) ? 0 : Running.Failed;
+
+        Task<Metadata> LogInAsync(GrpcChannel channel) =>
+            connection.LogInAsync(channel, parsed, OptionsOf([], cancellation));
     }
 
-    private static async Task<(string[] Cells, string Problem)> RowAsync(
+    private static string JsonOf(Row[] rows, StatusProblem[] problems)
+    {
+        var members = rows.Select(row => new JsonObject
+        {
+            ["endpoint"] = row["endpoint"],
+            ["name"] = row["name"],
+            ["id"] = row["id"],
+            ["role"] = row["role"],
+            ["healthy"] = row.Failure.Length == 0,
+            ["reason"] = row.Failure,
+        });
+        var status = new JsonObject
+        {
+            ["members"] = new JsonArray([.. members]),
+            ["problems"] = new JsonArray([.. problems.Select(problem => problem.ToJson())]),
+        };
+        return PlainText.Json(status.ToJsonString(_json));
+    }
+
+    private static async Task<Row> RowAsync(
         Uri endpoint,
         SslClientAuthenticationOptions tls,
         Func<GrpcChannel, Task<Metadata>> logIn,
         CancellationToken cancellation)
     {
         using var channel = GrpcClient.Connect(endpoint, ReceiveBytesMax, tls);
-        // Like the gRPC calls, these requests do not use a proxy.
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = tls })
-        {
-            BaseAddress = endpoint,
-            Timeout = _callTimeout,
-        };
+        using var http = MemberRuns.OpenHttp(endpoint, tls, _callTimeout);
+        using var lists = MemberRuns.OpenHttp(endpoint, tls, MemberRuns.CallTimeout);
         try
         {
             var headers = await logIn(channel).ConfigureAwait(false);
@@ -108,24 +143,28 @@ internal static class StatusCommand
                 problem = string.Join("; ", status.Errors.Select(WithIds));
             }
 
-            if (problem.Length == 0)
-            {
-                problem = await KeyValues.KeyValueStatus.ReadAsync(http, cancellation).ConfigureAwait(false);
-            }
-
             var id = status.Header.MemberId;
             var name = members.Members.FirstOrDefault(member => member.ID == id)?.Name ?? string.Empty;
-            return ([
+            var others = members.Members.Where(member => member.ID != id).Select(member => member.Name);
+            var problems = await StatusProblem.ReadAsync(lists, cancellation).ConfigureAwait(false);
+            if (problem.Length == 0 && Array.Find(
+                problems, one => one.IsCritical && !others.Contains(one.Subject, StringComparer.Ordinal)) is { } own)
+            {
+                problem = own.Text;
+            }
+
+            return new Row([
                 endpoint.Authority, name, Printing.Id(id), RoleOf(status), $"{status.RaftTerm}", $"{status.RaftIndex}",
                 $"{status.RaftAppliedIndex}", $"{status.Header.Revision}", Amounts.Bytes(status.DbSize),
                 status.Version, problem.Length == 0 ? "yes" : "no",
-            ], problem);
+            ], problem, problems);
         }
         catch (RpcException exception)
         {
-            return (
+            return new Row(
                 [endpoint.Authority, .. _columns[2..].Select(_ => string.Empty), "no"],
-                await ReasonAsync(http, exception, cancellation).ConfigureAwait(false));
+                await ReasonAsync(http, exception, cancellation).ConfigureAwait(false),
+                []);
         }
     }
 
@@ -201,4 +240,12 @@ internal static class StatusCommand
 
     private static CallOptions OptionsOf(Metadata headers, CancellationToken cancellation) =>
         new(headers, (_time.GetUtcNow() + _callTimeout).UtcDateTime, cancellation);
+
+    // The failure is empty if the member is healthy.
+    private readonly record struct Row(string[] Cells, string Failure, StatusProblem[] Problems)
+    {
+        public bool HasLeader => this["role"] is "leader" or "follower";
+
+        public string this[string column] => Cells[Array.IndexOf(_columns, column)];
+    }
 }

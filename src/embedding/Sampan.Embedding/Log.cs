@@ -102,6 +102,12 @@ internal sealed partial class Log(ILogger logger, string cluster, WorkerThreadOp
     [LoggerMessage(10061, LogLevel.Information, "the disk has enough free space for the key-value store again")]
     public partial void EnoughSpace();
 
+    [LoggerMessage(10070, LogLevel.Warning, "{Reason}")]
+    public partial void Diverted(string reason);
+
+    [LoggerMessage(10071, LogLevel.Information, "This store leads groups and serves clients again")]
+    public partial void DiversionEnded();
+
     [LoggerMessage(10006, LogLevel.Error, "{Found}")]
     public partial void Damage(string found);
 

@@ -81,6 +81,13 @@ public sealed class MultiRaftStore : IGroupDirectory
     /// <summary>Bytes of the entries that wait for state machines. Only for tests, while no worker runs.</summary>
     internal long ApplyingBytes => _groupWorkers.Sum(worker => worker.Share.ApplyBudget.Used);
 
+    /// <summary>Requests to other stores.</summary>
+    internal RemoteRequests Remote => _remote;
+
+    /// <summary>The round of the log writer that runs now, or 0; and what lacks space. Any thread.</summary>
+    internal (int OpenRound, bool IsLogFull, bool IsOutOfSpace) Disk =>
+        (_workers.LogWriter.OpenRound, _workers.LogWriter.MustSaveSpace, _workers.IsOutOfSpace);
+
     /// <summary>How full the queues are now. Any thread.</summary>
     public StoreLoad GetLoad() => new(
         _requests.Usage,

@@ -38,6 +38,19 @@ public sealed class BuiltStore : IDisposable
     /// </summary>
     internal bool WasRemoved(GroupId group) => _removed.Contains(group);
 
+    /// <inheritdoc cref="MultiRaftStore.Disk"/>
+    internal (int OpenRound, bool IsLogFull, bool IsOutOfSpace) Disk => _store.Disk;
+
+    /// <summary>Sets the function that answers <see cref="AskAsync"/> of other stores, before the start.</summary>
+    internal void AnswerWith(Func<ReadOnlyMemory<byte>, Task<byte[]>> answer) =>
+        _store.Remote.AnswerQuestionAsync = answer;
+
+    /// <summary>
+    /// Asks another store about itself. An earlier release answers <see cref="RaftErrorCode.InvalidRequest"/>.
+    /// </summary>
+    internal ValueTask<ReadResult> AskAsync(StoreId store, byte[] question, CancellationToken cancellation) =>
+        _store.Remote.AskAsync(store, question, cancellation);
+
     /// <summary>The size of the log's files.</summary>
     public long LogBytes => _log.SizeBytes;
 

@@ -123,6 +123,7 @@ internal sealed class EtcdRequests
         EtcdCommandKind kind, ReadOnlyMemory<byte> message, GrpcCall call)
     {
         _alarms.Check(kind);
+        Divert(isWrite: true);
         var command = kind == EtcdCommandKind.BoundedTxn
             ? EtcdCodec.EncodeTxn(Options.TxnKeysMax, message.Span)
             : EtcdCodec.Encode(kind, message.Span);
@@ -186,6 +187,11 @@ internal sealed class EtcdRequests
         GrpcCall call)
     {
         _alarms.Check(kind);
+        if (consistency != ReadConsistency.Local)
+        {
+            Divert(isWrite: false);
+        }
+
         var query = EtcdCodec.Encode(kind, message.Span);
         var caller = Callers.Of(call);
         query = caller?.Wrap((byte)EtcdQueryKind.ByCaller, query) ?? query;
@@ -302,6 +308,14 @@ internal sealed class EtcdRequests
     {
         var error = EtcdCodec.Decode(result, out var response);
         return error == EtcdError.None ? response : throw EtcdErrors.Of(error);
+    }
+
+    private void Divert(bool isWrite)
+    {
+        if (Options.FindDiversion(isWrite) is { } reason)
+        {
+            throw new GrpcException(GrpcStatusCode.Unavailable, $"sampan: {reason}");
+        }
     }
 
     private async ValueTask<ReadOnlyMemory<byte>> ReadOwnAsync(EtcdQueryKind kind, CancellationToken cancellation)

@@ -35,6 +35,15 @@ public sealed record EtcdServiceOptions
     /// <summary>Returns what is wrong with another part of this member, for its status; null if nothing is.</summary>
     public Func<string?> FindProblem { get; init; } = () => null;
 
+    /// <summary>Returns why a client should send a write (true) or a read to another member; null if not.</summary>
+    public Func<bool, string?> FindDiversion { get; init; } = _ => null;
+
+    /// <summary>
+    /// Runs the removal of a member if all groups can do without it, or throws a <see cref="Grpc.GrpcException"/>.
+    /// </summary>
+    public Func<ulong, Func<Task>, CancellationToken, Task> GuardRemovalAsync { get; init; } =
+        (_, remove, _) => remove();
+
     /// <summary>The further groups that this store hosts, whose members follow those of etcd's group.</summary>
     public IReadOnlyList<GroupId> MoreGroups { get; init; } = [];
 

@@ -52,7 +52,9 @@ internal sealed class LeaderLoss
         for (var lost = 0; lost < Checks;)
         {
             await timer.WaitForNextTickAsync(ended).ConfigureAwait(false);
-            lost = _requests.HasLeader ? 0 : lost + 1;
+
+            // A member whose log does not advance knows the leader, but gets no events.
+            lost = _requests.HasLeader && _requests.Options.FindDiversion(false) is null ? 0 : lost + 1;
         }
 
         throw EtcdErrors.NoLeader;

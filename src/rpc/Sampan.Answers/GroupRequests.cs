@@ -2,6 +2,7 @@ using System.Globalization;
 using Google.Protobuf;
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
@@ -34,7 +35,7 @@ internal sealed class GroupRequests(
     public async Task<ProposeResponse> ProposeAsync(ProposeRequest request, CancellationToken cancellation)
     {
         var group = new GroupId(request.Group);
-        Check(group, request.Command, isCommand: true);
+        Check(group, request.Command, isCommand: true, isLocal: false);
         var result = await open(group).ProposeAsync(request.Command.Memory, term: null, cancellation)
             .ConfigureAwait(false);
         return new ProposeResponse { Result = UnsafeByteOperations.UnsafeWrap(result) };
@@ -44,7 +45,7 @@ internal sealed class GroupRequests(
     public async Task<ReadResponse> ReadAsync(ReadRequest request, CancellationToken cancellation)
     {
         var group = new GroupId(request.Group);
-        Check(group, request.Query, isCommand: false);
+        Check(group, request.Query, isCommand: false, request.IsLocal);
         var read = await open(group).ReadAsync(
             request.Query.Memory,
             request.IsLocal ? ReadConsistency.Local : ReadConsistency.Linearizable,
@@ -146,6 +147,7 @@ internal sealed class GroupRequests(
     /// <summary>Sends the state of this store's replica, or for group 0 a backup of the cluster, in parts.</summary>
     public Task SaveAsync(SaveRequest request, Func<SaveResponse, Task> send, CancellationToken cancellation)
     {
+        Divert(DiskState.Stopped);
         return request.Group == 0
             ? host.SendBackupAsync(SendAsync, cancellation)
             : host.Backups.SendAsync(Find(request.Group), SendAsync, cancellation);
@@ -185,7 +187,7 @@ internal sealed class GroupRequests(
                 throw new RaftException(RaftErrorCode.AccessDenied, RequestOutcome.NotApplied, refusal);
             }
 
-            Check(group, item.Request, isCommand: !item.IsQuery);
+            Check(group, item.Request, isCommand: !item.IsQuery, isLocal: item.IsQuery && item.IsLocal);
             if (item.IsQuery)
             {
                 var consistency = item.IsLocal ? ReadConsistency.Local : ReadConsistency.Linearizable;
@@ -226,11 +228,30 @@ internal sealed class GroupRequests(
             : default;
 
     // In a group without typed commands, the caller could propose bytes that stop it.
-    private void Check(GroupId group, ByteString request, bool isCommand)
+    private void Check(GroupId group, ByteString request, bool isCommand, bool isLocal)
     {
+        if (!isLocal)
+        {
+            Divert(isCommand ? DiskState.Full : DiskState.Stopped);
+        }
+
         if (find(group)?.ObjectionTo(request.Span, isCommand) is { } objection)
         {
+            if (objection.Code == RaftErrorCode.NoSpace)
+            {
+                Divert(DiskState.Low);
+            }
+
             throw objection;
+        }
+    }
+
+    private void Divert(DiskState failing)
+    {
+        if (host.Disk.FindDiversion(failing) is { } reason)
+        {
+            // After this code, a client asks its other endpoints, and does not wait for its time limit.
+            throw new RaftException(RaftErrorCode.Poisoned, RequestOutcome.NotApplied, reason);
         }
     }
 }

@@ -13,6 +13,7 @@ using Sampan.Etcd.Runtime.Maintenance;
 using Sampan.Etcd.Users;
 using Sampan.GroupAccess;
 using Sampan.Grpc;
+using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -21,6 +22,7 @@ using Sampan.Queue.Hosting;
 using Sampan.Server.Alarms;
 using Sampan.Server.Discovery;
 using Sampan.Server.Endpoints;
+using Sampan.Server.Health;
 using Sampan.Server.KeyValues;
 using Sampan.Server.Logging;
 using Sampan.Server.Members;
@@ -60,6 +62,7 @@ public sealed class StoreServer : IAsyncDisposable
     private readonly StoreEvents _events;
     private readonly StoreHost _host;
     private readonly StoreJobs _jobs;
+    private readonly HealthHosting _cluster;
     private readonly DurationHistogram _syncs = DurationHistogram.ForSyncs();
     private readonly DurationHistogram _dataSyncs = DurationHistogram.ForSyncs();
     private readonly GrpcHealth _health = new();
@@ -108,6 +111,8 @@ public sealed class StoreServer : IAsyncDisposable
         ];
         _etcdOptions = services with
         {
+            FindDiversion = isWrite => Host.Disk.FindDiversion(isWrite ? DiskState.Full : DiskState.Stopped),
+            GuardRemovalAsync = (member, remove, ended) => Cluster.Removals.RunAsync(member, remove, ended),
             FindProblem = () => KeyValueGroups.ProblemOf(_host),
             MoreGroups = [.. hosted.Select(group => group.Id)],
             GroupsWithAllMembers = [.. hosted.Where(group => group.CopiesMembers).Select(group => group.Id)],
@@ -137,6 +142,7 @@ public sealed class StoreServer : IAsyncDisposable
             EnsureGroupAsync = DemandAsync,
         };
         _jobs = _host.Jobs;
+        _cluster = new HealthHosting(_host, () => regions.Replicas.State, _text.NameOf);
     }
 
     /// <summary>The options of the server.</summary>
@@ -163,6 +169,9 @@ public sealed class StoreServer : IAsyncDisposable
 
     /// <summary>The store.</summary>
     internal StoreHost Host => _host;
+
+    /// <summary>The health of the cluster.</summary>
+    internal HealthHosting Cluster => _cluster;
 
     /// <summary>The message queue.</summary>
     internal QueueStore Queue => _queue;
@@ -369,6 +378,7 @@ public sealed class StoreServer : IAsyncDisposable
             Memory = _etcd.Observers.Memory,
             Alarms = _etcd.Observers.Alarms,
             Certificates = _certificates,
+            Problems = _cluster.Problems,
         };
         var health = new StoreHealth(_events, directory, _options.QuotaBytes, _time)
         {
@@ -379,7 +389,8 @@ public sealed class StoreServer : IAsyncDisposable
                 ? null
                 : _text.Of(store.Value),
         };
-        var http = new HttpEndpoints(_metrics, health, _etcdOptions.RequestTimeout);
+        var http = new HttpEndpoints(
+            _metrics, health, new ClusterEndpoints(_cluster, _options.Self.Id), _etcdOptions.RequestTimeout);
         var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time)) : null;
         return (
             ClientPort.Build(
@@ -455,16 +466,14 @@ public sealed class StoreServer : IAsyncDisposable
         if (_certificates is not null)
         {
             _jobs.StartPeriodic("watch certificates", CertificateWarnings.Interval, _certificates.CheckAsync);
-            var expiring = new CertificateAlarm(_certificates, _alarms.Keys, _options.Name);
-            _jobs.StartPeriodic("raise alarms for certificates", CertificateAlarm.Interval, expiring.CheckAsync);
+            _cluster.Add(() => _certificates.FindProblems(_options.Name));
         }
 
-        _alarms.Start(_jobs, _host, _queue, () => new ClusterChecks(
-            () => ListOthers(directory), () => (watch.DataBytes, _options.QuotaBytes), _time)
-        {
-            ReadWarnings = () => KeyValueGroups.WarningsOf(_host),
-        });
-        StartDiskAlarm();
+        _cluster.Add(new MemberProblems(_host, _options.Name, _syncs).Find);
+        _cluster.Add(new EtcdProblems(_etcd.Observers, _options, () => watch.DataBytes).Find);
+        _cluster.Add(() => KeyValueGroups.FindProblems(_host, _options.Name));
+        _ = _jobs.Start("find problems", _cluster.RunAsync);
+        _alarms.Start(_jobs, _host, _queue, _cluster);
         StartGroupJobs(directory);
     }
 
@@ -480,25 +489,6 @@ public sealed class StoreServer : IAsyncDisposable
             var pauses = new PauseWatch(Memory, _options.ElectionTimeout, _time, _logger);
             _jobs.StartPeriodic("report pauses", PauseWatch.Interval, pauses.CheckAsync);
         }
-    }
-
-    private void StartDiskAlarm()
-    {
-        if (KeyValueGroups.StoreOf(_host) is { } regions)
-        {
-            var alarm = new DiskAlarm(regions, _alarms.Keys, _options.Name);
-            _jobs.StartPeriodic("raise alarms for the disk", DiskAlarm.Interval, alarm.CheckAsync);
-        }
-    }
-
-    // The other members of etcd's group that have started, and how many bytes they have sent to this one.
-    private IEnumerable<(string Member, long ReceivedBytes)> ListOthers(IGroupDirectory directory)
-    {
-        var received = (_host.Transport?.GetTraffic() ?? [])
-            .ToDictionary(peer => peer.Store, peer => peer.ReceivedBytes);
-        return (directory.TryGet(EtcdGroup.Id, out var group) ? group.Status.Configuration.Members.ToArray() : [])
-            .Where(member => member.Incarnation.IsBound && member.Store.Value != _options.Self.Id)
-            .Select(member => (_text.NameOf(member.Store.Value), received.GetValueOrDefault(member.Store)));
     }
 
     private void StartGroupJobs(IGroupDirectory directory)

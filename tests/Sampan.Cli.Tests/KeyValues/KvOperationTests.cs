@@ -83,18 +83,6 @@ public sealed class KvOperationTests : IDisposable
         }
     }
 
-    [Theory]
-    [InlineData("etcd_server_has_leader 1\n", "")]
-    [InlineData("sampan_placement_has_leader 1\nsampan_regions_unavailable 0\n", "")]
-    [InlineData("sampan_queue_catalog_has_leader 0\n", "The catalog of the message queue has no leader")]
-    [InlineData(
-        "sampan_queue_catalog_has_leader 1\nsampan_regions_unavailable 2\n", "Keys or messages are unavailable")]
-    [InlineData("sampan_placement_has_leader 0\n", "The key-value store has no placement leader")]
-    [InlineData("sampan_regions_unavailable 2\n", "Keys of the key-value store are unavailable")]
-    [InlineData("sampan_writes_refused{reason=\"regions_disk\"} 1\n", "Less than 5 % of the disk is free")]
-    public void Status_finds_failures_in_the_metrics(string metrics, string expected) =>
-        Assert.Equal(expected, KeyValueStatus.ProblemOf(metrics).Split(':', ',')[0]);
-
     [Fact]
     [Trait("Level", "Slow")]
     public async Task Status_and_metrics_show_a_region_without_a_majority()
@@ -115,7 +103,12 @@ public sealed class KvOperationTests : IDisposable
             }
             while (holders.Length > 1);
 
+            var needed = await CommandRun.OfAsync(
+                "member", "safe-to-stop", holders[0].Options.Name, "--endpoints", EndpointOf(stores[0]));
+            Assert.Equal(1, needed.Code);
+            Assert.Contains("region 1.", needed.Error, StringComparison.Ordinal);
             stores.Remove(holders[0]);
+            await RunAsync(EndpointOf(stores[0]), "member", "safe-to-stop", stores[1].Options.Name, "--wait");
             await holders[0].DisposeAsync();
             Assert.Equal(1, (await CommandRun.OfAsync("kv", "get", "a", "--endpoints", EndpointOf(stores[0]))).Code);
             var metrics = await stores[0].Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
@@ -125,9 +118,15 @@ public sealed class KvOperationTests : IDisposable
             {
                 status = await CommandRun.OfAsync("status", "--endpoints", EndpointOf(stores[0]));
             }
-            while (!status.Error.Contains("1 of its regions has no majority", StringComparison.Ordinal));
+            while (!status.Error.Contains("key-value store fail, because region 1", StringComparison.Ordinal));
 
             Assert.Equal(1, status.Code);
+            var json = await CommandRun.OfAsync("status", "--json", "--endpoints", EndpointOf(stores[0]));
+            var problems = System.Text.Json.Nodes.JsonNode.Parse(json.Output)?["problems"]?.AsArray() ?? [];
+            Assert.Contains(
+                $"unavailable: Start {holders[0].Options.Name}.",
+                problems.Select(problem => $"{problem?["code"]}: {problem?["advice"]}"),
+                StringComparer.Ordinal);
         }
         finally
         {

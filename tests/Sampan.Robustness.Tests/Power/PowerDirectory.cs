@@ -16,6 +16,7 @@ internal sealed class PowerDirectory : IDisposable
             [ "$process" = "/proc/$$" ] || ! grep -qsF "$ROOM" "$process/cmdline" || kill -9 "${process#/proc/}"
         done
         for image in "$ROOM"/*.image; do
+            fsfreeze --unfreeze "${image%.image}"
             umount "${image%.image}" || umount -l "${image%.image}"
         done
         rm -rf "$ROOM"

@@ -11,7 +11,7 @@ namespace Sampan.Robustness.Tests.Power;
 internal sealed class PowerDisk
 {
     // The minimum size of mkfs.xfs. The file is sparse, so it uses only the space of the written data.
-    private const long SizeBytes = 320L << 20;
+    private const long SizeBytesMin = 320L << 20;
 
     // _IOR('X', 125, u32), which exists in XFS and ext4. The flag means that the journal is not written either.
     private const nuint GoingDown = 0x8004587D;
@@ -24,14 +24,14 @@ internal sealed class PowerDisk
     /// <summary>
     /// Creates and mounts an empty file system ("ext4" or "xfs") in a subdirectory of <paramref name="room"/>.
     /// </summary>
-    public PowerDisk(PowerDirectory room, string name, string kind)
+    public PowerDisk(PowerDirectory room, string name, string kind, long sizeBytes = SizeBytesMin)
     {
         Path = System.IO.Path.Combine(room.Path, name);
         _image = $"{Path}.image";
         _kind = kind;
         using (var image = File.Create(_image))
         {
-            image.SetLength(SizeBytes);
+            image.SetLength(sizeBytes);
         }
 
         Run($"mkfs.{kind}", "-q", kind == "xfs" ? "-f" : "-F", _image);
@@ -63,7 +63,7 @@ internal sealed class PowerDisk
     public void Fill(long leftBytes)
     {
         // Smaller and smaller parts, because a large one needs some blocks for its description.
-        for (var part = SizeBytes; part >= 1024; part /= 2)
+        for (var part = new FileInfo(_image).Length; part >= 1024; part /= 2)
         {
             if (leftBytes == 0 || new DriveInfo(Path).AvailableFreeSpace - part >= leftBytes)
             {
@@ -72,6 +72,12 @@ internal sealed class PowerDisk
             }
         }
     }
+
+    /// <summary>Makes all writes wait until <see cref="Thaw"/>.</summary>
+    public void Freeze() => Run("fsfreeze", "--freeze", Path);
+
+    /// <summary>Lets the writes continue.</summary>
+    public void Thaw() => Run("fsfreeze", "--unfreeze", Path);
 
     /// <summary>Frees the space that <see cref="Fill"/> used.</summary>
     public void Free() => Array.ForEach(Directory.GetFiles(Path, "filler.*"), File.Delete);

@@ -256,6 +256,9 @@ internal sealed class QueueClients : IAsyncDisposable
             AutoOffsetReset = AutoOffsetReset.Earliest,
             HeartbeatIntervalMs = 200,
             SessionTimeoutMs = 3000,
+
+            // By default, a consumer waits a minute for a paused member.
+            SocketTimeoutMs = 5000,
             FetchMinBytes = 30_000,
             FetchWaitMaxMs = 100,
         })

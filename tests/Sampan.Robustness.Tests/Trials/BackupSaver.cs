@@ -13,8 +13,8 @@ internal sealed class BackupSaver(MemberCluster cluster, BackupMarks marks)
 
     private int _saved;
 
-    /// <summary>The file of the last backup.</summary>
-    public string Path { get; } = $"{cluster.Members[0].DataPath}.backup";
+    /// <summary>The file of the last backup. It is not on a member's disk, which can hang.</summary>
+    public string Path { get; } = System.IO.Path.Combine(System.IO.Path.GetTempPath(), $"sampan-{Guid.NewGuid()}");
 
     /// <summary>The number of backups that were saved and checked.</summary>
     public int Saved => Volatile.Read(ref _saved);

@@ -107,6 +107,7 @@ internal sealed class ClusterLoad : IAsyncDisposable
         _sagas.Dispose();
         _keys.Dispose();
         _end.Dispose();
+        File.Delete(_backups.Path);
     }
 
     // Fails as soon as a member has crashed or a client has failed.

@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.Robustness.Tests.Power;
 using Sampan.Robustness.Tests.Queues;
 using Sampan.Robustness.Tests.Upgrades;
 using Sampan.TestClusters;
@@ -18,28 +19,29 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
     private readonly Prng _prng = new((ulong)RunSettings.Read("SAMPAN_SEED", 1));
 
     [Fact]
-    [Trait("Part", "cluster")]
     public async Task All_parts_survive_kills_pauses_and_partitions()
     {
         await using var network = new PeerNetwork();
         using var cluster = new MemberCluster(flags: QueueClients.FlagsOf, network: network);
         await using var load = new ClusterLoad(cluster, _prng.Next());
         var faults = new ClusterFaults(cluster, network, load).All;
-        await load.StartAsync();
-        for (var round = 0; round < RunSettings.Read("SAMPAN_ROUNDS", faults.Length); round++)
-        {
-            // Each fault first hits the leader of etcd's keys. Every member leads some regions.
-            var (fault, member) = round < faults.Length
-                ? (faults[round], await cluster.LeaderAsync())
-                : (faults[_prng.NextBelow(faults.Length)], _prng.NextBelow(3));
-            Report($"{fault.Name} m{member}", load);
-            await fault.InjectAsync(member);
-            await cluster.ReadyAsync(0, 1, 2);
-            await load.ProgressAsync(Parts.All);
-        }
+        await RunAsync(cluster, load, faults);
+    }
 
-        Report("check", load);
-        await load.CheckAsync();
+    [PowerFact("ext4")]
+    [Trait("Level", "Nightly"), Trait("Part", "cluster")]
+    public async Task All_parts_also_survive_sick_disks_and_an_impatient_administrator_with_512_MiB()
+    {
+        using var folder = new PowerDirectory();
+        await using var network = new PeerNetwork();
+        PowerDisk[] disks = [.. Enumerable.Range(0, 3).Select(i => new PowerDisk(folder, $"m{i}", "ext4", 4L << 30))];
+        string[] program = ["env", "DOTNET_GCTotalPhysicalMemory=0x20000000", TestedProgram.Path, "server"];
+        using var cluster = new MemberCluster(
+            [.. disks.Select(disk => Path.Combine(disk.Path, "data"))], program, QueueClients.FlagsOf, network);
+        cluster.Members.ForEach(member => member.Start());
+        await using var load = new ClusterLoad(cluster, _prng.Next());
+        var faults = new ClusterFaults(cluster, network, load);
+        await RunAsync(cluster, load, [.. faults.WithDisks(disks), .. faults.All]);
     }
 
     // If the changelog gets a change that cannot be undone, only the first rollback remains possible.
@@ -67,6 +69,26 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
 
         // This release restores the backup of the previous one.
         cluster.Members.ForEach(member => member.Program = [TestedProgram.Path, "server"]);
+        Report("check", load);
+        await load.CheckAsync();
+    }
+
+    private async Task RunAsync(
+        MemberCluster cluster, ClusterLoad load, (string Name, Func<int, Task> InjectAsync)[] faults)
+    {
+        await load.StartAsync();
+        for (var round = 0; round < RunSettings.Read("SAMPAN_ROUNDS", faults.Length); round++)
+        {
+            // Each fault first hits the leader of etcd's keys. Every member leads some regions.
+            var (fault, member) = round < faults.Length
+                ? (faults[round], await cluster.LeaderAsync())
+                : (faults[_prng.NextBelow(faults.Length)], _prng.NextBelow(3));
+            Report($"{fault.Name} m{member}", load);
+            await fault.InjectAsync(member);
+            await cluster.ReadyAsync(0, 1, 2);
+            await load.ProgressAsync(Parts.All);
+        }
+
         Report("check", load);
         await load.CheckAsync();
     }

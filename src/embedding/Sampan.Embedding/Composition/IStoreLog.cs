@@ -65,6 +65,12 @@ internal interface IStoreLog
     /// <summary>The certificates between stores have changed, or cannot be used because of this problem.</summary>
     void Certificates(string? problem);
 
+    /// <summary>Other stores take over the leaderships and the clients of this store.</summary>
+    void Diverted(string reason);
+
+    /// <summary>The disk has recovered, or no other stores can take over anymore.</summary>
+    void DiversionEnded();
+
     /// <summary>The store failed.</summary>
     void Failed(string reason);
 

@@ -147,6 +147,19 @@ internal sealed class StoreEvents : IStoreEvents, IPeerEvents, IWorkerAlarm
     /// <summary>This store transferred the leadership of a group.</summary>
     public void OnHandedOver(GroupId group) => _log.HandedOver(group.Value);
 
+    /// <summary>Other stores take over from this store for this reason; null when that has ended.</summary>
+    public void OnDiverted(string? reason)
+    {
+        if (reason is null)
+        {
+            _log.DiversionEnded();
+        }
+        else
+        {
+            _log.Diverted(reason);
+        }
+    }
+
     /// <inheritdoc cref="IStoreLog.DiskSpace"/>
     public void OnDiskSpace(string? warning) => _log.DiskSpace(warning);
 

@@ -1,6 +1,7 @@
 using Sampan.Backups;
 using Sampan.Base;
 using Sampan.GroupAccess;
+using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft;
@@ -37,7 +38,16 @@ internal sealed class StoreHost : IDisposable
         _time = time;
         Backups = new BackupSender(time);
         Jobs = new StoreJobs(events, time);
+        Disk = new DiskHealth(this, options.Store.ElectionTimeout);
+        Questions = new StoreQuestions(this);
+        Questions.Answer(Question.Disk, Disk.Answer);
     }
+
+    /// <summary>The state of the disk, and of the disks of other stores.</summary>
+    public DiskHealth Disk { get; }
+
+    /// <summary>Asks other stores about themselves, and answers them.</summary>
+    public StoreQuestions Questions { get; }
 
     /// <summary>The clock.</summary>
     public TimeProvider Time => _time;
@@ -74,6 +84,9 @@ internal sealed class StoreHost : IDisposable
 
     /// <summary>Why some groups refuse writes on this store; null if none do.</summary>
     public string? Refusal => _declared.Ranges.Select(range => range.Refusal).OfType<string>().FirstOrDefault();
+
+    /// <summary>Whether some groups refuse new data on this store, because its disk is nearly full.</summary>
+    public bool IsShortOfSpace => _declared.Ranges.Any(range => range.IsShortOfSpace);
 
     /// <summary>Reads the states of the groups.</summary>
     public BackupSender Backups { get; }
@@ -115,6 +128,7 @@ internal sealed class StoreHost : IDisposable
             Events = _events,
         });
         _events.Groups = Store.Groups;
+        Store.AnswerWith(Questions.AnswerAsync);
     }
 
     /// <summary>
@@ -175,6 +189,7 @@ internal sealed class StoreHost : IDisposable
     /// <summary>Starts the declared jobs, after the store.</summary>
     public void StartJobs()
     {
+        Jobs.StartPeriodic("watch the disk", Disk.Interval, Disk.CheckAsync);
         foreach (var job in _declared.Jobs)
         {
             _ = Jobs.Start(job.Name, stopping => job.Run(this, stopping));
@@ -187,7 +202,7 @@ internal sealed class StoreHost : IDisposable
     /// <summary>The same for some groups.</summary>
     public Task HandOverAsync(Func<GroupId, bool> isSelected, CancellationToken cancellation) =>
         LeaderHandOver.RunAsync(
-            [.. (Groups?.List() ?? []).Where(group => isSelected(group.Id))],
+            (Groups?.List() ?? []).Where(group => isSelected(group.Id)).Select(group => (group, ReplicaId.None)),
             _options.Store.ElectionTimeout,
             _events,
             _time,

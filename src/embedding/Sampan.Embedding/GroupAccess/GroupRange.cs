@@ -55,6 +55,9 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     /// <summary>Why these groups refuse writes on this store, for its health check; null if they do not.</summary>
     public virtual string? Refusal => null;
 
+    /// <summary>Whether the groups refuse new data on this store, so that other stores should lead them.</summary>
+    public virtual bool IsShortOfSpace => Refusal is not null;
+
     /// <summary>Adds instruments to the meter of an embedded store. Called once, before it is opened.</summary>
     public virtual void AddInstruments(Meter meter)
     {

@@ -32,6 +32,9 @@ internal sealed class LogWriter : IWorker
     private readonly List<StoreRecord> _refused = [];
     private GroupMailbox? _input;
     private int _postponed;
+
+    // Rises before and after each round, so it is odd during a round. Only the writer changes it.
+    private volatile int _progress;
     private Instant _idleAt = Instant.Never;
 
     // When to retry a batch that did not fit on the disk. Everything behind it waits.
@@ -62,6 +65,9 @@ internal sealed class LogWriter : IWorker
     /// </summary>
     public bool MustSaveSpace => _storage.MustSpareRoom;
 
+    /// <summary>Identifies the round that runs now; 0 if none does. Any thread.</summary>
+    public int OpenRound => _progress is var progress && progress % 2 != 0 ? progress : 0;
+
     /// <summary>
     /// Sets the worker handle, before the start. <paramref name="input"/> is the mailbox of the group worker if both
     /// share a thread, otherwise null.
@@ -84,6 +90,14 @@ internal sealed class LogWriter : IWorker
 
     /// <inheritdoc/>
     public Instant RunOnce()
+    {
+        _progress = unchecked(_progress + 1);
+        var due = WriteBatch();
+        _progress = unchecked(_progress + 1);
+        return due;
+    }
+
+    private Instant WriteBatch()
     {
         if (MustWaitForInput())
         {

@@ -19,6 +19,8 @@ internal sealed class OpenRequests
     // many groups stand still (I-51), and a single group can use nearly all of it.
     private const int ShareMax = 8;
 
+    private const int ReserveMax = 1024;
+
     private readonly StoreOptions _options;
     private readonly ICompletionQueue _completions;
 
@@ -79,7 +81,7 @@ internal sealed class OpenRequests
             }
 
             var bytes = request.Payload.Length;
-            if (!HasCapacity(request.Load, bytes))
+            if (!HasCapacity(request.Load, bytes) && !FitsInReserve(request))
             {
                 return new RaftException(
                     RaftErrorCode.Busy, RequestOutcome.NotApplied, "too many requests are waiting on this store");
@@ -158,6 +160,12 @@ internal sealed class OpenRequests
         return hasCapacity
             && (load is null || (load.Count < ShareMax * (long)capacity && load.Bytes <= ShareMax * budgetBytes));
     }
+
+    // Requests pile up on a store whose disk hangs, and it must still be able to hand over its groups. The caller holds
+    // the lock.
+    private bool FitsInReserve(PendingRequest request) => _count - ReserveMax < _options.RequestsMax
+        && (request.Kind == RequestKind.Transfer
+            || (request.Kind == RequestKind.ReadFromLeader && request.Group == RemoteRequests.Address));
 
     // The caller holds the lock.
     private void Note(GroupLoad? load, int requests, int bytes)

@@ -23,6 +23,7 @@ internal sealed class RemoteRequests
     private const byte Query = 0;
     private const byte Command = 1;
     private const byte ReplicaQuery = 2;
+    private const byte StoreQuery = 3;
     private const int HeaderBytes = 1 + 8;
 
     private readonly StoreWorkers _store;
@@ -47,6 +48,14 @@ internal sealed class RemoteRequests
         _pool = pool;
         _requests = requests;
     }
+
+    /// <summary>Answers questions about the store itself. The transport calls it, so it must not block.</summary>
+    public Func<ReadOnlyMemory<byte>, Task<byte[]>>? AnswerQuestionAsync { get; set; }
+
+    /// <summary>Asks another store about itself. This needs no disk and no group, on either store.</summary>
+    public ValueTask<ReadResult> AskAsync(
+        StoreId store, ReadOnlyMemory<byte> question, CancellationToken cancellation) =>
+        SendAsync(store, Address, Encode(StoreQuery, Address, question), isCommand: false, cancellation);
 
     /// <summary>Sends a request through the first store that does not refuse it.</summary>
     public async ValueTask<ReadResult> SendAsync(
@@ -256,6 +265,11 @@ internal sealed class RemoteRequests
 
     private async ValueTask<ReadResult> ExecuteAsync(ReadOnlyMemory<byte> message, CancellationToken cancellation)
     {
+        if (message.Length >= HeaderBytes && message.Span[0] == StoreQuery && AnswerQuestionAsync is { } answer)
+        {
+            return new ReadResult(default, await answer(message[HeaderBytes..]).ConfigureAwait(false), View: null);
+        }
+
         if (message.Length < HeaderBytes || message.Span[0] > ReplicaQuery)
         {
             throw new RaftException(

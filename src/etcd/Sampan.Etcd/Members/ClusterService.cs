@@ -95,18 +95,25 @@ internal sealed class ClusterService
         }
 
         var caller = _requests.Callers.Describe(call);
-        if (_requests.LeaderId == request.ID)
-        {
-            await HandOverAsync(call).ConfigureAwait(false);
-        }
-
-        await _requests.ChangeAsync(MembershipChange.Remove(new StoreId(request.ID)), call).ConfigureAwait(false);
-        _log.Changed(caller, $"removed the member {request.ID:x} ({removed.Name})");
+        await (_requests.Options.IsStrict
+            ? _requests.Options.GuardRemovalAsync(request.ID, ChangeAsync, call.Cancellation)
+            : ChangeAsync()).ConfigureAwait(false);
         return new MemberRemoveResponse
         {
             Header = _requests.BareHeader,
             Members = { before.Where(member => member.ID != request.ID) },
         };
+
+        async Task ChangeAsync()
+        {
+            if (_requests.LeaderId == request.ID)
+            {
+                await HandOverAsync(call).ConfigureAwait(false);
+            }
+
+            await _requests.ChangeAsync(MembershipChange.Remove(new StoreId(request.ID)), call).ConfigureAwait(false);
+            _log.Changed(caller, $"removed the member {request.ID:x} ({removed.Name})");
+        }
     }
 
     private async ValueTask<MemberUpdateResponse> UpdateAsync(MemberUpdateRequest request, GrpcCall call)

@@ -29,6 +29,9 @@ internal sealed class QueueRange : GroupRange
     }
 
     /// <inheritdoc/>
+    public override bool IsShortOfSpace => _disk.Objection() is not null;
+
+    /// <inheritdoc/>
     public override IReadOnlyList<StoreId> StoresOf(GroupId group) => _regions.Replicas.Of(group);
 
     /// <inheritdoc/>
@@ -49,23 +52,21 @@ internal sealed class QueueRange : GroupRange
             ? null
             : _disk.Objection() ?? _regions.Space.Objection() ?? (region is { } id ? ObjectionOfOthers(id) : null);
 
-    // A replica cannot refuse a command. Its disk would fill up, and could then store neither deletions nor etcd keys.
+    // A replica cannot refuse a command. If the disks of a majority filled up, the region could not even delete.
     private RaftException? ObjectionOfOthers(GroupId region)
     {
         var state = _regions.Replicas.State;
-        foreach (var voter in state.Regions.GetValueOrDefault(RegionNumber.Of(region))?.Report?.Voters ?? [])
-        {
-            if (state.Stores.GetValueOrDefault(voter) is { } store && DiskSpace.IsNearlyFull(store.Report)
-                && _isConnected(voter))
-            {
-                return new RaftException(
-                    RaftErrorCode.NoSpace,
-                    RequestOutcome.NotApplied,
-                    $"less than 5 % of the disk of member {store.Name} is free, and it has a replica of the partition: "
-                    + "free space on that disk, or delete topics");
-            }
-        }
+        var voters = state.Regions.GetValueOrDefault(RegionNumber.Of(region))?.Report?.Voters ?? [];
+        var full = Array.Find(voters, voter => IsNearlyFull(voter) && _isConnected(voter));
+        return full == 0 || 2 * voters.Count(voter => !IsNearlyFull(voter) && _isConnected(voter)) > voters.Length
+            ? null
+            : new RaftException(
+                RaftErrorCode.NoSpace,
+                RequestOutcome.NotApplied,
+                $"less than 5 % of the disk of member {state.NameOf(full)} is free, and the partition has no majority "
+                + "without it: free space on that disk, or delete topics");
 
-        return null;
+        bool IsNearlyFull(ulong voter) =>
+            state.Stores.GetValueOrDefault(voter) is { } store && DiskSpace.IsNearlyFull(store.Report);
     }
 }

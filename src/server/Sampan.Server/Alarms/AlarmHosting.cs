@@ -8,6 +8,7 @@ using Sampan.Queue.Hosting;
 using Sampan.Receivers;
 using Sampan.Sending;
 using Sampan.Server.Discovery;
+using Sampan.Server.Health;
 using Sampan.Server.Options;
 
 namespace Sampan.Server.Alarms;
@@ -53,8 +54,8 @@ internal sealed class AlarmHosting : IAsyncDisposable
     /// <summary>Reads the receivers. Throws a <see cref="ServerFailedException"/> if their file is wrong.</summary>
     public void Open() => _file?.Open();
 
-    /// <summary>Starts the jobs. The function creates the checks of a term in which this store leads.</summary>
-    public void Start(StoreJobs jobs, StoreHost host, QueueStore queue, Func<ClusterChecks> check)
+    /// <summary>Starts the jobs.</summary>
+    public void Start(StoreJobs jobs, StoreHost host, QueueStore queue, HealthHosting health)
     {
         _lost.Start();
         _ = jobs.Start(
@@ -63,7 +64,8 @@ internal sealed class AlarmHosting : IAsyncDisposable
                 EtcdGroup.Id,
                 term => _sender.RunAsync(
                     [
-                        check(), _services, new SagaChecks(Keys.ReadViewAsync, _time),
+                        new ProblemAlarms(health.Problems, health.IsUnreported, _time),
+                        _services, new SagaChecks(Keys.ReadViewAsync, _time),
                         new ConfigurationChecks(Keys.ReadViewAsync, _time), new DeadLetterChecks(queue),
                         new BackupChecks(Keys.ReadAsync, _time),
                     ],

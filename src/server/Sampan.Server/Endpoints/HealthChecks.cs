@@ -12,12 +12,15 @@ internal sealed class HealthChecks
     private const string Live = "/livez";
     private const string Ready = "/readyz";
 
+    // It runs only on request, because it can keep a new member unready for as long as it receives its data.
+    private const string CaughtUp = "caught_up";
+
     private readonly StoreHealth _health;
     private readonly TimeSpan _timeLimit;
     private readonly Dictionary<string, (string Name, Func<CancellationToken, Task<string>> Check)[]> _groups;
 
     /// <summary>Creates the checks. Each may take as long as a request.</summary>
-    public HealthChecks(StoreHealth health, TimeSpan timeLimit)
+    public HealthChecks(StoreHealth health, ClusterEndpoints cluster, TimeSpan timeLimit)
     {
         _health = health;
         _timeLimit = timeLimit;
@@ -31,6 +34,7 @@ internal sealed class HealthChecks
                 ("serializable_read", ended => ReadAsync(isSerializable: true, ended)),
                 ("linearizable_read", ended => ReadAsync(isSerializable: false, ended)),
                 ("non_learner", _ => Task.FromResult(_health.IsLearner ? "not supported for learner" : string.Empty)),
+                (CaughtUp, cluster.CheckCaughtUpAsync),
             ],
         };
     }
@@ -42,11 +46,18 @@ internal sealed class HealthChecks
     public async Task<(int Status, string Text)> RunAsync(
         string path, IQueryCollection query, CancellationToken cancellation)
     {
+        if (query["include"].FirstOrDefault(name => name is not CaughtUp) is { } unknown)
+        {
+            return (
+                StatusCodes.Status400BadRequest, $"include is '{PlainText.Name(unknown)}'; it must be {CaughtUp}\n");
+        }
+
         var text = new StringBuilder();
         var isFailed = false;
         foreach (var (name, check) in Find(path))
         {
-            if (!query["exclude"].Contains(name, StringComparer.Ordinal))
+            var isWanted = name is not CaughtUp || path is not Ready || query.ContainsKey("include");
+            if (isWanted && !query["exclude"].Contains(name, StringComparer.Ordinal))
             {
                 var problem = await check(cancellation).ConfigureAwait(false);
                 isFailed |= problem.Length > 0;

@@ -19,13 +19,15 @@ internal sealed class HttpEndpoints
     private readonly ServerMetrics _metrics;
     private readonly StoreHealth _health;
     private readonly HealthChecks _checks;
+    private readonly ClusterEndpoints _cluster;
 
     /// <summary>Creates the endpoints of this store.</summary>
-    public HttpEndpoints(ServerMetrics metrics, StoreHealth health, TimeSpan requestTimeout)
+    public HttpEndpoints(ServerMetrics metrics, StoreHealth health, ClusterEndpoints cluster, TimeSpan requestTimeout)
     {
         _metrics = metrics;
         _health = health;
-        _checks = new HealthChecks(health, requestTimeout);
+        _cluster = cluster;
+        _checks = new HealthChecks(health, cluster, requestTimeout);
     }
 
     /// <summary>Answers a request that is not a call of a method.</summary>
@@ -33,7 +35,7 @@ internal sealed class HttpEndpoints
     {
         var path = http.Request.Path.Value ?? string.Empty;
         var isCheck = _checks.Has(path);
-        if (!isCheck && path is not ("/health" or "/version" or "/metrics"))
+        if (!isCheck && path is not ("/health" or "/version" or "/metrics" or "/problems" or "/safe-to-stop"))
         {
             // etcd's JSON gateway has another text than the rest of its port.
             var text = path.StartsWith("/v3", StringComparison.Ordinal) ? "Not Found\n" : "404 page not found\n";
@@ -50,6 +52,8 @@ internal sealed class HttpEndpoints
         {
             "/health" => AnswerHealthAsync(http),
             "/metrics" => AnswerMetricsAsync(http),
+            "/problems" => AnswerProblemsAsync(http),
+            "/safe-to-stop" => AnswerStopAsync(http),
             "/version" => WriteAsync(http, StatusCodes.Status200OK, "application/json", _versionText),
             _ => AnswerChecksAsync(http, path),
         };
@@ -60,6 +64,19 @@ internal sealed class HttpEndpoints
         var text = await _metrics.WriteAsync(http.RequestAborted).ConfigureAwait(false);
         await WriteAsync(http, StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", text)
             .ConfigureAwait(false);
+    }
+
+    private async Task AnswerProblemsAsync(HttpContext http)
+    {
+        var json = await _cluster.ReadProblemsAsync(http.RequestAborted).ConfigureAwait(false);
+        await WriteAsync(http, StatusCodes.Status200OK, "application/json", json).ConfigureAwait(false);
+    }
+
+    private async Task AnswerStopAsync(HttpContext http)
+    {
+        var (status, text) = await _cluster.CheckStopAsync(http.Request.Query["member"], http.RequestAborted)
+            .ConfigureAwait(false);
+        await WriteAsync(http, status, PlainText, $"{text}\n").ConfigureAwait(false);
     }
 
     private async Task AnswerHealthAsync(HttpContext http)

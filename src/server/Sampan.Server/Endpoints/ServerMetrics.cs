@@ -112,6 +112,9 @@ internal sealed class ServerMetrics
     /// <summary>The topics and consumer groups. If null, they are left out.</summary>
     public QueueMetrics? Queue { get; init; }
 
+    /// <summary>The problems of the cluster. If null, they are left out.</summary>
+    public Health.ProblemList? Problems { get; init; }
+
     /// <summary>Writes all metrics with their current values.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
     {
@@ -124,6 +127,7 @@ internal sealed class ServerMetrics
         }
 
         AddStore(text);
+        Problems?.Write(text);
         AddRegions(text);
         KeyValues?.Write(text);
         Kafka?.Write(text);

@@ -7,6 +7,7 @@ using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Hosting;
 using Sampan.Regions;
+using Sampan.Server.Health;
 
 namespace Sampan.Server.KeyValues;
 
@@ -94,12 +95,23 @@ internal static class KeyValueGroups
             ? store.Problem
             : null;
 
-    /// <summary>Returns the warnings about regions; null if they are not known yet.</summary>
-    public static IReadOnlyList<string>? WarningsOf(StoreHost host) =>
-        host.Groups?.TryGet(RegionNumber.Placement, out var group) == true && group.Status.Leader == ReplicaId.None
-            ? ["the placement group has no leader: start the members that `sampan group placement status` lists, or "
-                + "use `sampan recover` if most of them are lost"]
-            : StoreOf(host)?.Replicas.State is { Stores.Count: > 0 } state ? state.Warnings : null;
+    /// <summary>Returns the problems of the regions on the member with this name.</summary>
+    public static IEnumerable<Problem> FindProblems(StoreHost host, string name)
+    {
+        if (ProblemOf(host) is { } reason)
+        {
+            yield return new(
+                "part_missing", Severity.Critical, name, $"On member {name}, {reason.TrimEnd('.')}.",
+                "Then restart the member.");
+        }
+
+        if (StoreOf(host)?.Space.Warning?.Split(": ", 2) is [var warning, var advice])
+        {
+            yield return new(
+                "disk_low", host.IsShortOfSpace ? Severity.Critical : Severity.Warning, name,
+                $"On member {name}, {warning}.", $"{char.ToUpperInvariant(advice[0])}{advice[1..]}.");
+        }
+    }
 
     /// <summary>Whether a group belongs to the key-value store.</summary>
     public static bool Has(GroupId group) =>

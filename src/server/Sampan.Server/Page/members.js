@@ -14,7 +14,6 @@ export const page = {
   answeredAt: 0,
   failure: null, // why the members could not be read
   blocked: new Set(), // addresses that the security policy of this page does not contain
-  regionProblems: [], // what the placement group reported last
   alarms: { problems: [], sentence: '' }, // the sentence says that there are none, or why they are unknown
   token: null,
   user: null,
@@ -23,7 +22,7 @@ export const page = {
 
 const natural = { numeric: true };
 
-async function get(url) {
+export async function get(url) {
   const response = await fetch(url, { cache: 'no-store', signal: AbortSignal.timeout(requestMs) });
   return response.text();
 }

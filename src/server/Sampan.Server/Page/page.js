@@ -7,6 +7,7 @@ import { pollAlarms } from './alarms.js';
 import './keys.js';
 import './leases.js';
 import './services.js';
+import { pollProblems } from './problems.js';
 import { showQueue } from './queue.js';
 import { pollRegions } from './regions.js';
 
@@ -23,7 +24,8 @@ async function poll() {
   }
 
   // A member that does not answer must not delay the others.
-  const answers = [readMembers().catch(() => {}), ...[...page.members.values()].map(readMember), pollAlarms()];
+  const answers = [
+    readMembers().catch(() => {}), ...[...page.members.values()].map(readMember), pollAlarms(), pollProblems()];
   await Promise.race([Promise.all(answers), new Promise(resolve => setTimeout(resolve, pollMs / 2))]);
   show();
   showQueue();

@@ -1,16 +1,17 @@
-// Finds what is wrong in the cluster, and says what to do.
+// Shows the cluster's list of problems, and which members this browser cannot reach.
 
-import { clock, list, number, seconds } from './text.js';
-import { growth, slowest } from './metrics.js';
-import { historyMs, isDown, isWell, lagOf, page } from './members.js';
+import { clock, list } from './text.js';
+import { get, isDown, isWell, page } from './members.js';
 import { findQueueProblems } from './queue.js';
 
-// Half of the default heartbeat interval is 50 ms. In a bucket up to 64 ms, syncs can be faster than that.
-const slowSyncSeconds = 0.1;
+const levels = { critical: 'bad', warning: 'warn', note: 'note' };
 
-const fullQuotaShare = 0.8;
-const leaderChangesMax = 3;
-const certificateDays = 14;
+// The page describes these itself, because it also knows what the browser reaches.
+const ofAbsent = ['no_majority', 'member_down', 'member_not_started'];
+
+let listed = [];
+let isBusy = false;
+
 const quorumOf = voters => Math.floor(voters / 2) + 1;
 
 // Returns the problems, the worst ones first. Each has a sentence, and what to do.
@@ -30,10 +31,8 @@ export function findProblems() {
   // Without a leader, that is the cause of all other problems.
   const absent = findAbsent(members, wells);
   const problems = [
-    ...wells.some(member => member.now.hasLeader)
-      ? [...page.regionProblems, ...absent]
-      : [...absent, ...page.regionProblems],
-    ...wells.flatMap(findOwn), ...findQueueProblems(wells), ...page.alarms.problems, ...findShared(wells)];
+    ...wells.some(member => member.now.hasLeader) ? [...listed, ...absent] : [...absent, ...listed],
+    ...findQueueProblems(wells), ...page.alarms.problems];
   const order = ['bad', 'warn', 'note'];
   return problems.sort((one, other) => order.indexOf(one.level) - order.indexOf(other.level));
 }
@@ -61,7 +60,7 @@ function findAbsent(members, wells) {
     });
   } else if (down.length > 0) {
     const spare = up - quorumOf(voters.length);
-    const subject = page.regionProblems.some(problem => problem.isOfRegions) ? 'The API of etcd' : 'The cluster';
+    const subject = listed.some(problem => problem.isOfRegions) ? 'The API of etcd' : 'The cluster';
     problems.push({
       level: spare > 0 ? 'warn' : 'bad',
       text: `${names} ${down.length > 1 ? 'do' : 'does'} not answer, and no other member reaches `
@@ -76,93 +75,22 @@ function findAbsent(members, wells) {
   return problems;
 }
 
-function adviceForSpace(now) {
-  if (now.health.includes('memory')) {
-    return 'Its process is short of memory. Delete keys and compact, or restart it with more memory.';
+// Asks one member for the list. A member with a leader sees the majority of the cluster.
+export async function pollProblems() {
+  const wells = [...page.members.values()].filter(isWell);
+  const url = (wells.find(member => member.now.hasLeader) ?? wells[0])?.url ?? location.origin;
+  if (isBusy) {
+    return;
   }
 
-  return now.isOverQuota
-    ? 'The data exceeds its quota. Delete keys and compact, or restart the members with a larger '
-      + '--quota-backend-bytes.'
-    : 'Its disk is full. Free space on it; the server then continues by itself.';
+  isBusy = true;
+  try {
+    listed = JSON.parse(await get(`${url}/problems`)).problems.filter(({ code }) => !ofAbsent.includes(code))
+      .map(({ code, severity, text, advice }) => (
+        { level: levels[severity], text, advice, isOfRegions: code === 'unavailable' }));
+  } catch {
+    listed = [{ level: 'note', text: `The list of problems cannot be read from ${url}.`, advice: '' }];
+  }
+
+  isBusy = false;
 }
-
-function findOwn(member) {
-  const { name, now } = member;
-  const problems = [];
-  const add = (level, text, advice) => problems.push({ level, text, advice });
-  if (now.hasFailed) {
-    add('bad', `${name} has stopped after an error.`, 'Its log has the reason. Restart it.');
-  }
-
-  if (now.health?.includes('NOSPACE')) {
-    add('bad', `${name} has the alarm NOSPACE: writes are refused.`, adviceForSpace(now));
-  }
-
-  const isStuck = member.history.slice(-3).filter(one => one.health?.startsWith('QGET')).length === 3;
-  if (isStuck) {
-    add('bad', `${name} does not answer reads.`, `It reports: ${now.health}.`);
-  }
-
-  const behind = lagOf(member);
-  if (behind > 0) {
-    add('warn', `${name} is ${number(behind)} entries behind the leader.`,
-      'If this number does not fall, check its disk and its network.');
-  }
-
-  if (now.damages > 0) {
-    add('warn', `${name} found damaged files when it started.`, 'Its log names them. Check the disk.');
-  }
-
-  const end = Math.min(...now.certificateEnds);
-  if (end * 1000 < Date.now() + certificateDays * 86_400_000) {
-    add('warn', `A certificate of ${name} ends on ${new Date(end * 1000).toISOString().slice(0, 10)}.`,
-      'Replace the file. No restart is needed.');
-  }
-
-  return problems;
-}
-
-function findShared(wells) {
-  const problems = [];
-  const fullest = wells.reduce((one, other) => share(other) > share(one) ? other : one);
-  if (!fullest.now.isOverQuota && share(fullest) > fullQuotaShare) {
-    problems.push({
-      level: 'warn',
-      text: `The data fills ${number(100 * share(fullest))} % of its quota. At 100 %, writes are refused.`,
-      advice: 'Delete keys and compact, or restart the members with a larger --quota-backend-bytes.',
-    });
-  }
-
-  const slow = wells.filter(member => slowest([member], 'syncs') > slowSyncSeconds);
-  if (slow.length > 0) {
-    problems.push({
-      level: 'warn',
-      text: `Slow ${slow.length > 1 ? 'disks' : 'disk'} at ${list(slow.map(member => member.name))}: syncs take up to `
-        + `${seconds(slowest(slow, 'syncs'))}.`,
-      advice: 'Writes wait for them. Find what else uses the disk, or use a faster one.',
-    });
-  }
-
-  const changes = Math.max(...wells.map(member => growth(member, 'leaderChanges', historyMs)));
-  if (changes >= leaderChangesMax) {
-    problems.push({
-      level: 'warn',
-      text: `The leader changed ${changes} times within 5 minutes.`,
-      advice: 'Slow disks, a slow network or busy processors cause this.',
-    });
-  }
-
-  const versions = new Set(wells.map(member => member.now.version));
-  if (versions.size > 1) {
-    problems.push({
-      level: 'note',
-      text: `The members run different versions: ${list([...versions].sort())}.`,
-      advice: 'During an upgrade this is normal.',
-    });
-  }
-
-  return problems;
-}
-
-const share = member => member.now.size / member.now.quota;

@@ -45,21 +45,12 @@ export function showQueue() {
     .map(({ group, topic, value }) => [group, topic, bound + number(value)]));
 }
 
-// An election takes a moment, so one sample without a leader is no problem.
 export function findQueueProblems(wells) {
-  const lacksLeader = ({ history }) => history.slice(-3).filter(one => one.hasQueue && !one.hasCatalog).length === 3;
   const [requests, failures] = ['queueRequests', 'queueFailures']
     .map(name => total(wells, member => growth(member, name, minuteMs)));
-  return [
-    ...wells.every(lacksLeader) ? [{
-      level: 'bad',
-      text: 'The catalog of the message queue has no leader: consumer groups do not work.',
-      advice: 'Start the members that are down. If all run, read their logs.',
-    }] : [],
-    ...failures >= failuresMin && failures > failedShare * requests ? [{
-      level: 'warn',
-      text: `${number(failures)} of ${number(requests)} requests of Kafka clients failed in the last minute.`,
-      advice: 'The label error of the metric sampan_queue_request_failures_total says why.',
-    }] : [],
-  ];
+  return failures >= failuresMin && failures > failedShare * requests ? [{
+    level: 'warn',
+    text: `${number(failures)} of ${number(requests)} requests of Kafka clients failed in the last minute.`,
+    advice: 'The label error of the metric sampan_queue_request_failures_total says why.',
+  }] : [];
 }

@@ -68,42 +68,9 @@ async function showRegions() {
     ...pause ? [`Only repairs until ${clock(pause)}.`] : [],
     ...warnings.map(warning => `Warning: ${warning}.`),
   ].join(' '));
-  page.regionProblems = findProblems(used, storeOf, warnings);
   showBar(used, size, members, nameOf);
   showRows(used, nameOf);
   showDecisions(decisions);
-}
-
-// A member that does not answer is a problem of its own, so only copies on removed ones count.
-function findProblems(regions, storeOf, warnings) {
-  const lost = regions.filter(region => region.Voters.some(id => storeOf(id).IsRemoved)).length;
-  const sentenceOf = warning => `${warning[0].toUpperCase()}${warning.slice(1)}.`;
-
-  // The texts are those of PlacementWarnings.cs.
-  const unavailable = warnings.filter(
-    warning => /(its keys are unavailable|gives its keys to others)$|^some keys .* unavailable/.test(warning));
-  const ofQueue = warnings.filter(warning => warning.endsWith('its messages are unavailable'));
-  const others = warnings.filter(warning => !unavailable.includes(warning) && !ofQueue.includes(warning));
-  const outageOf = (subject, found) => found.length === 0 ? [] : [{
-    level: 'bad',
-    isOfRegions: true,
-    text: `${subject} are unavailable in ${number(found.length)} ${found.length === 1 ? 'region' : 'regions'}.`,
-    advice: `${sentenceOf(found[0])} \`sampan region list\` shows all warnings.`,
-  }];
-  return [
-    ...outageOf('Keys of the key-value store', unavailable),
-    ...outageOf('Messages of the queue', ofQueue),
-    ...lost === 0 ? [] : [{
-      level: 'warn',
-      text: `${number(lost)} ${lost === 1 ? 'region has' : 'regions have'} lost a copy with a removed member.`,
-      advice: 'Other members get new copies. If this number does not fall, add a member.',
-    }],
-    ...others.length === 0 ? [] : [{
-      level: 'warn',
-      text: sentenceOf(others[0]),
-      advice: '`sampan region list` shows all warnings.',
-    }],
-  ];
 }
 
 function problemOf(store, isRemoved) {
@@ -177,17 +144,6 @@ function stateOf({ goal, MoveTarget }, nameOf) {
 
 const isAnyAboveZero = metric => [...page.members.values()].some(member => isWell(member) && member.now[metric] > 0);
 
-// Without a user, only the metrics tell that something is wrong.
-function findWarned() {
-  const isUnavailable = isAnyAboveZero('unavailableRegions');
-  return !isUnavailable && !isAnyAboveZero('regionWarnings') ? [] : [{
-    level: isUnavailable ? 'bad' : 'warn',
-    isOfRegions: true,
-    text: isUnavailable ? 'Some keys or messages are unavailable.' : 'The regions have warnings.',
-    advice: 'Sign in with "Show regions" to see why, or run `sampan region list`.',
-  }];
-}
-
 // Reads the regions again, if there are any. Without the right user, a button asks for one.
 export async function pollRegions() {
   // All copies can be on members that do not answer. Then the others have only warnings.
@@ -195,10 +151,6 @@ export async function pollRegions() {
   find('regions').hidden = !isUsed;
   find('regions-link').hidden = !isUsed;
   find('load-note').hidden = !isUsed;
-  if (needsUser || !isUsed) {
-    page.regionProblems = findWarned();
-  }
-
   if (!isUsed || isBusy || needsUser) {
     return;
   }
@@ -208,13 +160,6 @@ export async function pollRegions() {
     await showRegions();
   } catch (error) {
     needsUser = /user name is empty|invalid auth token|permission denied/.test(error.message);
-    page.regionProblems = needsUser ? findWarned() : [{
-      level: 'warn',
-      isOfRegions: true,
-      text: 'The regions cannot be read, so some keys or messages may be unavailable.',
-      advice: `${error.message.replace(/\.$/, '')}. `
-        + '`sampan group placement status` shows whether their list has a leader.',
-    }];
     find('regions-show').hidden = !needsUser;
     setText(find('regions-note'), needsUser ? 'Only users with the role root see them.' : error.message);
   }

@@ -78,14 +78,16 @@ internal sealed class StoreKafka : IDisposable
     public void Start(StoreHost host, ClientTls? clientTls)
     {
         var tls = _options.TlsClientEndpoints.Count > 0 ? clientTls : null;
-        _ = host.Jobs.Start("answer Kafka clients", stopping => AcceptAsync(host, tls, stopping));
+        var diversion = new KafkaDiversion(host);
+        host.Jobs.StartPeriodic("send Kafka clients elsewhere", host.Disk.Interval, diversion.CheckAsync);
+        _ = host.Jobs.Start("answer Kafka clients", stopping => AcceptAsync(host, diversion, tls, stopping));
         Log.ServesKafka(_logger, tls is null ? $"{_endpoint}" : $"{_endpoint} (TLS)");
     }
 
     /// <inheritdoc/>
     public void Dispose() => _sockets.Dispose();
 
-    private async Task AcceptAsync(StoreHost host, ClientTls? tls, CancellationToken stopping)
+    private async Task AcceptAsync(StoreHost host, KafkaDiversion diversion, ClientTls? tls, CancellationToken stopping)
     {
         var connectionsMax = (int)Math.Min(ConnectionsMax, ClientConnections.MaxOf(OpenFiles.GetLimit()) / 2);
         var connections = new List<Task>();
@@ -98,14 +100,17 @@ internal sealed class StoreKafka : IDisposable
                 {
                     var socket = await listener.AcceptAsync(stopping).ConfigureAwait(false);
                     connections.RemoveAll(connection => connection.IsCompleted);
-                    if (connections.Count < connectionsMax)
+                    var refusal = connections.Count < connectionsMax
+                        ? diversion.TryAdd(socket)
+                        : $"the port has its limit of {connectionsMax} connections";
+                    if (refusal is null)
                     {
-                        connections.Add(ServeAsync(socket, host, tls, stopping));
+                        connections.Add(ServeAsync(socket, host, diversion, tls, stopping));
                         continue;
                     }
 
                     socket.Dispose();
-                    Refuse("a new client", $"the port has its limit of {connectionsMax} connections");
+                    Refuse("a new client", refusal);
                 }
                 catch (SocketException exception)
                 {
@@ -122,7 +127,8 @@ internal sealed class StoreKafka : IDisposable
         }
     }
 
-    private async Task ServeAsync(Socket socket, StoreHost host, ClientTls? tls, CancellationToken stopping)
+    private async Task ServeAsync(
+        Socket socket, StoreHost host, KafkaDiversion diversion, ClientTls? tls, CancellationToken stopping)
     {
         // A client whose requests are always ready must not keep the loop from accepting others.
         await Task.Yield();
@@ -164,6 +170,10 @@ internal sealed class StoreKafka : IDisposable
         catch (InvariantViolationException exception)
         {
             host.Events.FailJob("answer Kafka clients", exception);
+        }
+        finally
+        {
+            diversion.Remove(socket);
         }
     }
 

@@ -1,4 +1,6 @@
+using System.Globalization;
 using Microsoft.Extensions.Logging;
+using Sampan.Server.Health;
 using Sampan.Transport.Tls;
 
 namespace Sampan.Server.Stores;
@@ -21,6 +23,9 @@ internal sealed class CertificateWarnings
     private readonly ILogger _logger;
     private DateTimeOffset _warnedAt;
 
+    // The result of the last check. Reading the files again could block on a disk that hangs.
+    private volatile IReadOnlyList<(string Whose, DateTimeOffset End)> _expiring = [];
+
     /// <summary>Creates a watch for the certificates of clients and of members; both can be null.</summary>
     public CertificateWarnings(
         CertificateSource? clients, CertificateSource? members, TimeProvider time, ILogger logger)
@@ -39,6 +44,7 @@ internal sealed class CertificateWarnings
     {
         var now = _time.GetUtcNow();
         var expiring = FindExpiring();
+        _expiring = expiring;
         if (expiring.Count > 0 && now - _warnedAt >= _pause)
         {
             _warnedAt = now;
@@ -50,6 +56,17 @@ internal sealed class CertificateWarnings
 
         return Task.CompletedTask;
     }
+
+    /// <summary>Returns the certificates that expire soon as problems of the member with this name.</summary>
+    public IEnumerable<Problem> FindProblems(string name) => _expiring.OrderBy(one => one.End).Select(
+        one => new Problem(
+            "certificate",
+            Severity.Warning,
+            name,
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"The certificate of {name} for {one.Whose} expires at {one.End.UtcDateTime:yyyy-MM-dd HH:mm} UTC."),
+            "Replace its files. No restart is needed."));
 
     /// <summary>Returns the certificates in use that expire soon.</summary>
     public IReadOnlyList<(string Whose, DateTimeOffset End)> FindExpiring()

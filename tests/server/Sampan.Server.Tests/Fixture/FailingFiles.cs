@@ -9,6 +9,14 @@ namespace Sampan.Server.Tests.Fixture;
 internal sealed class FailingFiles : IFileSystem
 {
     private readonly OsFileSystem _files = new();
+    private TaskCompletionSource? _hang;
+
+    /// <summary>Whether data syncs wait until this is false again.</summary>
+    public bool IsHung
+    {
+        get => _hang is not null;
+        set => Interlocked.Exchange(ref _hang, value ? new TaskCompletionSource() : null)?.SetResult();
+    }
 
     public bool IsBroken { get; set; }
 
@@ -74,6 +82,7 @@ internal sealed class FailingFiles : IFileSystem
                 throw new FileSystemException(FileFailure.Device, "fdatasync", path, "Input/output error");
             }
 
+            Volatile.Read(ref owner._hang)?.Task.Wait();
             file.SyncData();
         }
 

@@ -1,7 +1,6 @@
 using System.Net;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Storage;
-using Sampan.Server.Alarms;
 using Sampan.Server.KeyValues;
 using Sampan.TestClusters;
 
@@ -23,7 +22,6 @@ public sealed class KeyValueDiskTests : IDisposable
         var (host, limit, free) = (store.Server.Host, TimeSpan.FromMinutes(2), 0.5);
         var regions = KeyValueGroups.StoreOf(host)!;
         regions.Space = new DiskSpace(_ => free);
-        var alarm = new DiskAlarm(regions, new StoreAlarms(() => host.Groups, limit, host.Time), "store0");
         var keys = SampanKeyValueExtensions.KeyValues(host, limit);
         await keys.PutAsync("a", "1");
 
@@ -45,12 +43,12 @@ public sealed class KeyValueDiskTests : IDisposable
         using var health = await store.Http.GetAsync(new Uri("/health", UriKind.Relative));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, health.StatusCode);
         Assert.Equal("ok\n", await store.Http.GetStringAsync(new Uri("/readyz", UriKind.Relative)));
-        await alarm.CheckAsync(CancellationToken.None);
+        await store.Lines.WhenAsync("Alarm cluster.disk");
+        await Health.HealthCalls.UntilAsync(store, "/metrics", "problems{code=\"disk_low\",severity=\"critical\"} 1");
         Assert.StartsWith("On member store0, less than 5 %", await store.GetAsync(AlarmKey), StringComparison.Ordinal);
 
         free = 0.5;
         await store.Lines.WhenAsync("the disk has enough free space");
-        await alarm.CheckAsync(CancellationToken.None);
-        Assert.Null(await store.GetAsync(AlarmKey));
+        Assert.DoesNotContain(await store.Server.Cluster.ReadProblemsAsync(default), one => one.Code is "disk_low");
     }
 }

@@ -119,7 +119,7 @@ public sealed class PageTests
             isRemoved = answer.IsSuccessStatusCode;
         }
 
-        browser.Expect("#problems li:first-child", "1 region has lost a copy with a removed member.");
+        browser.Expect("#problems", "Copies are missing: region 1.");
     }
 
     [ClientFact("chromium", "chromedriver", "kcat")]
@@ -290,7 +290,7 @@ public sealed class PageTests
             """);
         await cluster.StopAsync(2);
         browser.Expect("#problems", "The API of etcd works with 2 of 3 members");
-        browser.Expect("#problems .bad:first-child", "Keys of the key-value store are unavailable in 1 region.");
+        browser.Expect("#problems .bad:first-child", "Requests to the key-value store fail, because region");
     }
 
     [ClientFact("chromium", "chromedriver")]

@@ -228,7 +228,9 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
     {
         var (response, all) = (call.Response, GetMembers());
         var connected = all.Where(member => store.IsConnected(member.Store)).ToList();
-        WriteAddresses(response, connected, hasRacks: call.Version >= 1);
+
+        // A client forgets the members that are not listed. If this member is cut off, those are the ones that work.
+        WriteAddresses(response, 2 * connected.Count > all.Count ? connected : [.. all], hasRacks: call.Version >= 1);
         if (call.Version >= 2)
         {
             response.WriteString(ClusterId);

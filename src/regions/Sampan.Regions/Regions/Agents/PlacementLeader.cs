@@ -1,5 +1,6 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -182,7 +183,8 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
                 || host.Transport?.IsConnected(new StoreId(store)) == true;
 
             // A store whose replicas are stopped is of no more use than one that does not answer.
-            var isWorking = isConnected && (!needsLibrary || state.Stores[store].Report.Problem is null);
+            var isWorking = isConnected && host.Disk.StateOf(store) < DiskState.Stopped
+                && (!needsLibrary || state.Stores[store].Report.Problem is null);
             if (isWorking || !heard.TryGetValue(store, out var since))
             {
                 since = host.Time.GetTimestamp();

@@ -265,6 +265,11 @@ internal sealed class RegionAgent
                 && _host.Transport?.IsConnected(next.Store) == false:
                 // The region would refuse writes until the attempt ends.
                 return false;
+            case StepKind.TransferLeadership when present.Members.TryGetMember(step.NextLeader, out var sick)
+                && _host.Disk.StateOf(sick.Store.Value) > _host.Disk.State:
+                var reason = $"the disk of {state.NameOf(sick.Store.Value)} is nearly full or does not respond";
+                await EndAsync(region, state, reason, stopping).ConfigureAwait(false);
+                return false;
             case StepKind.TransferLeadership:
                 await found.TransferLeadershipAsync(step.NextLeader, stopping).ConfigureAwait(false);
                 return false;

@@ -1,0 +1,153 @@
+using Sampan.Base;
+using Sampan.Composition;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+
+namespace Sampan.Health;
+
+/// <summary>
+/// Keeps a store with a hung or full disk from doing more harm than a stopped store. It transfers its leaderships and
+/// sends its clients away, but only where a majority of the voters has better disks. Otherwise it serves what it can.
+/// Healthy stores exchange no messages for this. Any thread.
+/// </summary>
+internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
+{
+    private const int TransfersMax = 256;
+
+    // A sick store repeats its report at each check, which can wait for answers and transfers.
+    private const int ReportChecks = 12;
+
+    private readonly LogStall _stall = new();
+
+    // Guards the stall and the reports of other stores.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<ulong, (DiskState State, long Timestamp)> _reported = [];
+
+    // Only the job changes these fields. Each request reads the first one.
+    private volatile Diversion? _diversion;
+    private ulong _attempts;
+
+    /// <summary>The interval between two checks: half an election timeout, and at least 500 ms.</summary>
+    public TimeSpan Interval { get; } = TimeSpan.FromSeconds(Math.Max(electionTimeout.TotalSeconds, 1) / 2);
+
+    /// <summary>Whether a write of the log has not returned for six checks.</summary>
+    public bool IsStalled
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _stall.IsStalled;
+            }
+        }
+    }
+
+    /// <summary>The state of this store's disk.</summary>
+    public DiskState State => host.Store?.Disk switch
+    {
+        _ when IsStalled => DiskState.Stopped,
+        { IsLogFull: true } => DiskState.Stopped,
+        { IsOutOfSpace: true } => DiskState.Full,
+        _ => host.IsShortOfSpace ? DiskState.Low : DiskState.Healthy,
+    };
+
+    /// <summary>
+    /// Returns the voters that can take over a group. There are none unless a majority is on the better stores: a new
+    /// leader that cannot commit would not even answer reads.
+    /// </summary>
+    public static ReplicaId[] FindSuccessors(Configuration members, IReadOnlySet<ulong> better)
+    {
+        var able = members.Members.ToArray().Where(member => better.Contains(member.Store.Value)).ToArray();
+        var voters = members.Voters.ToArray();
+        return IsMajority(voters) && (!members.IsJoint || IsMajority(members.VotersOutgoing.ToArray()))
+            ? [.. able.Where(member => member.Priority > 0).Select(member => member.Replica).Intersect(voters)]
+            : [];
+
+        bool IsMajority(ReplicaId[] all) => 2 * able.Count(member => all.Contains(member.Replica)) > all.Length;
+    }
+
+    /// <summary>Returns what another store has recently reported about its disk.</summary>
+    public DiskState StateOf(ulong store)
+    {
+        lock (_gate)
+        {
+            return _reported.TryGetValue(store, out var report)
+                && host.Time.GetElapsedTime(report.Timestamp) < ReportChecks * Interval
+                ? report.State
+                : DiskState.Healthy;
+        }
+    }
+
+    /// <summary>
+    /// Returns why a client should use another store for a request that fails in this state or a worse one; null if
+    /// this store can serve it, or if no other store can.
+    /// </summary>
+    public string? FindDiversion(DiskState failing) =>
+        _diversion is { } diversion && diversion.State >= failing ? diversion.Reason : null;
+
+    /// <summary>Answers <see cref="Question.Disk"/>.</summary>
+    public byte[] Answer(BinaryReader question)
+    {
+        var (store, state, own) = (question.ReadUInt64(), (DiskState)question.ReadByte(), State);
+        lock (_gate)
+        {
+            _reported[store] = (state, host.Time.GetTimestamp());
+            return [(byte)(_stall.IsSlow ? DiskState.Stopped : own)];
+        }
+    }
+
+    /// <summary>Checks the disk once, and lets other stores take over if it is sick.</summary>
+    public async Task CheckAsync(CancellationToken stopping)
+    {
+        Invariant.Holds(host.Store is not null);
+        var openRound = host.Store.Disk.OpenRound;
+        lock (_gate)
+        {
+            _stall.Check(openRound);
+        }
+
+        var (state, self) = (State, host.Store.Identity.Store.Value);
+        if (state == DiskState.Healthy)
+        {
+            Divert(null);
+            return;
+        }
+
+        var peers = (host.Transport?.GetTraffic() ?? []).Select(peer => peer.Store.Value).Except([self]);
+        byte[] report = [.. StoreQuestions.Encode(writer => writer.Write(self)), (byte)state];
+        var answers = await host.Questions.AskAsync(peers, Question.Disk, report, stopping).ConfigureAwait(false);
+
+        // An earlier release counts as healthy. It never transfers the leadership back.
+        var better = answers.Where(one => one.Value.FirstOrDefault() < (byte)state).Select(one => one.Key).ToHashSet();
+        var groups = host.Store.Groups.List();
+        var isReplaceable = groups.Any(group => FindSuccessors(group.Status.Configuration, better).Length > 0);
+        var cause = IsStalled ? "does not respond" : state == DiskState.Low ? "is nearly full" : "is full";
+        Divert(isReplaceable ? new(state, $"the disk of this member {cause}, so other members take over") : null);
+        await HandOverAsync(groups, better, stopping).ConfigureAwait(false);
+    }
+
+    private void Divert(Diversion? diversion)
+    {
+        if (diversion != _diversion)
+        {
+            _diversion = diversion;
+            host.Events.OnDiverted(diversion?.Reason);
+        }
+    }
+
+    private async Task HandOverAsync(IEnumerable<IRaftGroup> groups, HashSet<ulong> better, CancellationToken stopping)
+    {
+        // The groups are spread over the successors. If a successor lags, the next attempt chooses another one.
+        _attempts++;
+        var transfers =
+            from led in groups
+            where led.Status.IsLeader
+            let successors = FindSuccessors(led.Status.Configuration, better)
+            where successors.Length > 0
+            select (led, successors[unchecked(led.Id.Value + _attempts) % (ulong)successors.Length]);
+        await LeaderHandOver.RunAsync(transfers.Take(TransfersMax), electionTimeout, host.Events, host.Time, stopping)
+            .ConfigureAwait(false);
+    }
+
+    private sealed record Diversion(DiskState State, string Reason);
+}

@@ -1,0 +1,14 @@
+namespace Sampan.Health;
+
+/// <summary>What a store asks another store. The values are part of the wire format.</summary>
+internal enum Question : byte
+{
+    /// <summary>Both stores report the state of their disks.</summary>
+    Disk = 1,
+
+    /// <summary>The receiver reports its replicas and its problems.</summary>
+    Report = 2,
+
+    /// <summary>The sender begins or cancels the removal of a member.</summary>
+    Removal = 3,
+}

@@ -1,0 +1,83 @@
+using Sampan.Sending;
+using Sampan.Server.Health;
+
+namespace Sampan.Server.Alarms;
+
+/// <summary>Raises and ends the alarms for the list of problems, in one term of the leader.</summary>
+/// <param name="problems">The list.</param>
+/// <param name="isUnreported">Whether the list lacks the own problems of the member with a name.</param>
+/// <param name="time">The clock.</param>
+internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isUnreported, TimeProvider time)
+    : IAlarmChecks
+{
+    // A restart or the removal of a member must not raise an alarm.
+    private static readonly TimeSpan _delay = TimeSpan.FromMinutes(1);
+
+    // A member that has just started needs a few surveys to find a problem again.
+    private static readonly TimeSpan _endDelay = TimeSpan.FromSeconds(15);
+
+    private static readonly Rule[] _rules =
+    [
+        new("cluster.members", ["member_down"]) { Delay = _delay },
+        new("cluster.regions", ["unavailable", "placement"]) { Item = "placement", Delay = _delay },
+        new("cluster.space", ["quota"]) { Item = "quota" },
+        new("cluster.limits", ["limit"]),
+        new("cluster.memory", ["memory"]) { IsOwn = true },
+        new("cluster.disk", ["disk_stalled", "disk_full", "disk_low"]) { IsOwn = true },
+        new("cluster.certificates", ["certificate"]) { IsOwn = true },
+    ];
+
+    // For each alarm: when its problem was last listed, and how severe it was.
+    private Dictionary<string, (long Timestamp, Severity? Severity)> _seen = new(StringComparer.Ordinal);
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<KeyValuePair<string, string>>> FindChangesAsync(
+        IReadOnlySet<string> stored, CancellationToken cancellation)
+    {
+        var (changes, before) = (new List<KeyValuePair<string, string>>(), _seen);
+        _seen = new(StringComparer.Ordinal);
+        foreach (var rule in _rules)
+        {
+            var prefix = StoreAlarms.Keys.ItemsOf(rule.Alarm);
+            foreach (var problem in problems.Current.Where(one => rule.Codes.Contains(one.Code, StringComparer.Ordinal)))
+            {
+                // The numbers in a text change often, so only another severity replaces it.
+                var key = prefix + (rule.Item ?? problem.Subject);
+                var isDue = stored.Contains(key)
+                    ? before.GetValueOrDefault(key).Severity is { } known && known != problem.Severity
+                    : rule.Delay is not { } delay || (time.GetUtcNow() - problem.Since).Duration() >= delay;
+                if (_seen.TryAdd(key, (time.GetTimestamp(), problem.Severity)) && isDue)
+                {
+                    changes.Add(KeyValuePair.Create(key, $"{problem.Text} {problem.Advice}"));
+                }
+            }
+
+            foreach (var key in stored.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)))
+            {
+                var last = before.GetValueOrDefault(key, (Timestamp: time.GetTimestamp(), Severity: null));
+                if (!(rule.IsOwn && isUnreported(key[prefix.Length..])) && _seen.TryAdd(key, last)
+                    && time.GetElapsedTime(last.Timestamp) >= _endDelay)
+                {
+                    changes.Add(KeyValuePair.Create(key, string.Empty));
+                }
+            }
+        }
+
+        return Task.FromResult<IReadOnlyList<KeyValuePair<string, string>>>(changes);
+    }
+
+    private sealed class Rule(string alarm, string[] codes)
+    {
+        public string Alarm => alarm;
+
+        public string[] Codes => codes;
+
+        // The last part of the key; null for the subject of the problem.
+        public string? Item { get; init; }
+
+        public TimeSpan? Delay { get; init; }
+
+        // Whether only the member itself finds the problem.
+        public bool IsOwn { get; init; }
+    }
+}

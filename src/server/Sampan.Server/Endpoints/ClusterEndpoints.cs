@@ -1,0 +1,89 @@
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using Sampan.Server.Health;
+
+namespace Sampan.Server.Endpoints;
+
+/// <summary>The answers of the HTTP endpoints that concern all groups of the cluster. Any thread.</summary>
+internal sealed class ClusterEndpoints(HealthHosting cluster, ulong self)
+{
+    private volatile bool _hasCaughtUp;
+
+    /// <summary>Returns the list of problems as JSON.</summary>
+    public async Task<string> ReadProblemsAsync(CancellationToken cancellation)
+    {
+        var problems = await cluster.ReadProblemsAsync(cancellation).ConfigureAwait(false);
+        var items = problems.Select(problem => new JsonObject
+        {
+            ["code"] = problem.Code,
+            ["severity"] = problem.SeverityName,
+            ["subject"] = problem.Subject,
+            ["since"] = $"{problem.Since.UtcDateTime:s}Z",
+            ["text"] = problem.Text,
+            ["advice"] = problem.Advice,
+        });
+        return new JsonObject { ["problems"] = new JsonArray([.. items]) }.ToJsonString();
+    }
+
+    /// <summary>Answers whether the member with this name or ID may stop; this member if there is no name.</summary>
+    public async Task<(int Status, string Text)> CheckStopAsync(string? given, CancellationToken cancellation)
+    {
+        var health = await cluster.Survey.ReadAsync(cancellation).ConfigureAwait(false);
+        if (!health.HasMajority)
+        {
+            return (StatusCodes.Status503ServiceUnavailable, "No member is safe to stop: no majority answers.");
+        }
+
+        var member = given is null ? self : health.Members.FirstOrDefault(
+            id => given.Equals(cluster.NameOf(id), StringComparison.Ordinal)
+                || given.Equals($"{id:x}", StringComparison.OrdinalIgnoreCase));
+        if (member == 0)
+        {
+            return (
+                StatusCodes.Status400BadRequest,
+                $"member is '{PlainText.Name(given)}'; it must be the name or the ID of one member: "
+                + $"{string.Join(", ", health.Members.Select(cluster.NameOf))}.");
+        }
+
+        var (name, groups) = (cluster.NameOf(member), health.FindStopObstacles(member));
+        return groups.Length == 0
+            ? (StatusCodes.Status200OK, $"{name} is safe to stop.")
+            : (StatusCodes.Status503ServiceUnavailable,
+                $"{name} is not safe to stop. Without it, these groups have no majority of up-to-date voters: "
+                + $"{GroupHealth.NamesOf(groups)}.{DescribeWork(health, groups)}");
+    }
+
+    /// <summary>
+    /// Returns what this member still has to receive, or an empty string. After its first success, the check always
+    /// passes: later copies must not take a working member out of its load balancer.
+    /// </summary>
+    public async Task<string> CheckCaughtUpAsync(CancellationToken cancellation)
+    {
+        if (_hasCaughtUp)
+        {
+            return string.Empty;
+        }
+
+        var health = await cluster.Survey.ReadAsync(cancellation).ConfigureAwait(false);
+        if (!health.HasMajority || !health.Groups[0].Commits || !health.Voters.Contains(self))
+        {
+            return "this member does not vote in a working cluster yet";
+        }
+
+        if (health.FindUnfinished(self) is [_, ..] groups)
+        {
+            return $"this member still receives {GroupHealth.NamesOf(groups)}";
+        }
+
+        _hasCaughtUp = true;
+        return string.Empty;
+    }
+
+    private string DescribeWork(ClusterHealth health, GroupHealth[] groups)
+    {
+        var silent = string.Join(", ", health.Members.Except(health.Reports.Keys).Select(cluster.NameOf));
+        var bytes = groups.Where(group => health.LacksCopies(group) || group.Behind.Any()).Sum(one => one.Plan.Bytes);
+        return (silent.Length > 0 ? $" No answer from {silent}." : string.Empty)
+            + (bytes > 0 ? $" Up to {(bytes >> 20) + 1} MiB remain to be copied." : string.Empty);
+    }
+}

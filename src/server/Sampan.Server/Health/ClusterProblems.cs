@@ -1,0 +1,107 @@
+using Sampan.Model;
+
+namespace Sampan.Server.Health;
+
+/// <summary>Finds the problems in the result of a survey.</summary>
+internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> nameOf)
+{
+    /// <summary>Returns the problems of the cluster, followed by those that the members have reported.</summary>
+    public IEnumerable<Problem> Find(IEnumerable<Member> members, Func<StoreId, bool> isConnected) =>
+    [
+        // Without a majority, this member knows too little about the groups.
+        .. health.HasMajority ? FindOfGroups() : [DescribeMinority()],
+        .. members.Where(member => !health.Reports.ContainsKey(member.Store.Value))
+            .Select(member => DescribeAbsent(member) with { MayPass = isConnected(member.Store) }),
+        .. health.Reports.Values.SelectMany(report => report.Problems),
+        .. FindOfVersions(),
+    ];
+
+    private Problem DescribeMinority() => new(
+        "no_majority",
+        Severity.Critical,
+        "cluster",
+        "This member reaches no majority of the cluster, so it accepts no writes.",
+        "Start the other members, or repair the network. If most members are lost for good, see `sampan recover`.")
+    {
+        // On an overloaded machine, the answers may only be late.
+        MayPass = health.Groups.Any(group => group.Commits),
+    };
+
+    private Problem DescribeAbsent(Member member)
+    {
+        var name = nameOf(member.Store.Value);
+        return member.Incarnation.IsBound
+            ? new("member_down", Severity.Warning, name, $"Member {name} does not answer.",
+                $"Start it, or if its data is lost, run `sampan member replace {name}`.")
+            : new("member_not_started", Severity.Warning, name, $"Member {name} was added, but has not started.",
+                $"Start it, or run `sampan member remove {name}`.");
+    }
+
+    private IEnumerable<Problem> FindOfGroups()
+    {
+        var used = health.Groups.Where(group => !group.Plan.IsUnused).ToArray();
+        foreach (var part in used.GroupBy(group => group.Plan.Part, StringComparer.Ordinal))
+        {
+            if (part.Where(group => !group.Commits).ToArray() is [_, ..] failed)
+            {
+                yield return DescribeUnavailable(part.Key, failed);
+            }
+
+            if (part.Where(group => group.Commits && health.LacksCopies(group)).ToArray() is [_, ..] few)
+            {
+                yield return new(
+                    "copies_missing", Severity.Warning, part.Key, $"Copies are missing: {GroupHealth.NamesOf(few)}.",
+                    "Before you stop a member, run `sampan member safe-to-stop NAME --wait`. If the problem stays, "
+                    + "see `sampan region list`, or add a member.");
+            }
+        }
+
+        foreach (var behind in used.Where(group => group.Commits)
+            .SelectMany(group => group.Voters.Except(group.UpToDate), (group, member) => (group, member))
+            .Where(one => health.Reports.ContainsKey(one.member))
+            .GroupBy(one => nameOf(one.member), one => one.group, StringComparer.Ordinal))
+        {
+            yield return new(
+                "member_behind", Severity.Warning, behind.Key,
+                $"Member {behind.Key} lacks recent writes of {GroupHealth.NamesOf([.. behind])}.",
+                "It catches up automatically. If the problem stays, check its disk and its network.")
+            { MayPass = true };
+        }
+
+        if (health.Placement.Warnings is [var warning, ..])
+        {
+            // The reason why a region cannot be split contains a key.
+            var text = warning.Contains("cannot be split", StringComparison.Ordinal) ? warning.Split(':')[0] : warning;
+            yield return new(
+                "placement", Severity.Warning, "regions", $"{char.ToUpperInvariant(text[0])}{text[1..]}.",
+                "`sampan region list` shows all warnings.")
+            { MayPass = true };
+        }
+    }
+
+    private Problem DescribeUnavailable(string part, GroupHealth[] groups)
+    {
+        var missing = groups.Where(group => !group.IsMajority(group.Running))
+            .SelectMany(group => group.Voters.Except(group.Running)).Distinct().ToArray();
+        var stopped = missing.Where(member => health.Members.Contains(member) && !health.Reports.ContainsKey(member));
+        var advice = string.Join(", ", stopped.Select(nameOf).Order(StringComparer.Ordinal)) switch
+        {
+            { Length: > 0 } names => $"Start {names}.",
+            _ when missing.Except(health.Members).Any() => "Voters were removed: see `sampan region rescue --help`.",
+            _ => "Look for problems of the members in `sampan status`, and read their logs.",
+        };
+        var text = $"Requests to the {part} fail, because {GroupHealth.NamesOf(groups)} cannot commit.";
+        return new("unavailable", Severity.Critical, part, text, advice) { MayPass = missing.Length == 0 };
+    }
+
+    private IEnumerable<Problem> FindOfVersions()
+    {
+        var versions = new SortedSet<string>(health.Reports.Values.Select(one => one.Version), StringComparer.Ordinal);
+        if (versions.Count > 1)
+        {
+            yield return new(
+                "versions", Severity.Note, "cluster",
+                $"The members run different versions: {string.Join(", ", versions)}.", "Complete the upgrade.");
+        }
+    }
+}

@@ -1,0 +1,130 @@
+using Sampan.Etcd.Machine;
+using Sampan.Health;
+using Sampan.Model;
+using Sampan.Placement;
+using Sampan.Server.Health;
+
+namespace Sampan.Server.Tests.Health;
+
+/// <summary>
+/// Purpose: the answers about a cluster follow from its reports. A cluster is a string with one letter for each of the
+/// members 1, 2 and so on: up to date (u), behind in the region (b), without its replica (n), down (d), removed (r),
+/// leaving (l), with a hung disk (h), or of an earlier release (e).
+/// </summary>
+public sealed class ClusterHealthTests
+{
+    [Theory]
+    [InlineData("uuu", "123", true, true)]
+    [InlineData("uue", "123", true, true)]
+    [InlineData("huu", "123", true, true)]
+    [InlineData("uub", "123", false, false)]
+    [InlineData("uun", "123", false, false)]
+    [InlineData("uud", "123", false, false)]
+    [InlineData("uuh", "123", false, false)]
+    [InlineData("uulnn", "123", false, false)]
+    [InlineData("uurn", "123", false, false)] // The replacement has no copy yet.
+    [InlineData("uurn", "12", false, false)]
+    [InlineData("uuru", "124/123", false, false)]
+    [InlineData("uuru", "124", true, true)]
+    [InlineData("uur", "123", false, false)]
+    [InlineData("uu", "12", false, true)] // The cluster shrinks to one member.
+    [InlineData("uuud", "123", false, true)]
+    [InlineData("unn", "1", false, false)]
+    [InlineData("nunrr", "245", true, true)] // The region is lost with or without member 1.
+    public void Member_1_may_stop_or_leave_only_if_each_group_keeps_a_majority(
+        string cluster, string voters, bool mayStop, bool mayLeave)
+    {
+        var health = HealthOf(cluster, voters);
+        Assert.Equal((mayStop, mayLeave), (health.FindStopObstacles(1) is [], health.FindRemovalObstacles(1) is []));
+    }
+
+    [Theory]
+    [InlineData("uuu", "123", true, "", true)]
+    [InlineData("nuuu", "234", true, "", true)]
+    [InlineData("uue", "123", true, "versions", true)]
+    [InlineData("uud", "123", true, "member_down", true)]
+    [InlineData("buu", "123", true, "member_behind", false)]
+    [InlineData("nuu", "123", true, "member_behind", false)]
+    [InlineData("nuur", "234", true, "copies_missing", false)]
+    [InlineData("nuu", "23", true, "copies_missing", false)]
+    [InlineData("nuur", "234", false, "unavailable", true)] // A broken group keeps no member unready.
+    [InlineData("uuu", "123", false, "unavailable", true)]
+    [InlineData("udd", "123", false, "no_majority member_down member_down", true)]
+    public void Problems_and_the_readiness_of_member_1_follow_from_the_replicas(
+        string cluster, string voters, bool hasLeader, string codes, bool hasCaughtUp)
+    {
+        var health = HealthOf(cluster, voters, hasLeader);
+        var members = health.Members.Select(id => new Member(new(id), new(id)) { Incarnation = new(1, id) });
+        var problems = new ClusterProblems(health, id => $"m{id}").Find(members, _ => false);
+        Assert.Equal(codes, string.Join(' ', problems.Select(problem => problem.Code)));
+        Assert.Equal(hasCaughtUp, health.FindUnfinished(1) is []);
+    }
+
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(20, true)]
+    public void A_busy_group_must_commit_and_its_voters_need_only_the_entries_of_the_first_round(
+        ulong commitIndex, bool commits)
+    {
+        var group = new ClusterHealth(Round(10, 5), Round(commitIndex, 10), new()) { Members = [1] }.Groups[0];
+        Assert.Equal((commits, 1UL), (group.Commits, Assert.Single(group.UpToDate)));
+
+        static Dictionary<ulong, MemberReport> Round(ulong commit, ulong applied) => new()
+        {
+            [1] = new() { Replicas = [Replica(EtcdGroup.Id, "1", applied, commit, isCommitting: true)] },
+        };
+    }
+
+    [Fact]
+    public void A_report_has_the_documented_bytes_and_a_cut_one_is_ignored()
+    {
+        // The seven high bytes of a number.
+        const string Z = "00000000000000";
+        var report = new MemberReport
+        {
+            Version = "v",
+            Disk = DiskState.Full,
+            Leaving = [7],
+            Problems = [new("a", Severity.Warning, "b", "c", "d")],
+            Replicas = [Replica(EtcdGroup.Id, "2/3", applied: 9)],
+        };
+        var bytes = Convert.FromHexString(
+            $"017602 0107{Z} 01016101016201630164 0101{Z} 00{Z} 0A{Z} 09{Z} 0100 0102{Z} 0103{Z}"
+                .Replace(" ", string.Empty, StringComparison.Ordinal));
+        Assert.Equal(bytes, report.Encode());
+        Assert.Equal(bytes, MemberReport.Decode([.. bytes, 42])?.Encode());
+        Assert.All(Enumerable.Range(1, bytes.Length - 1), length => Assert.Null(MemberReport.Decode(bytes[..length])));
+    }
+
+    private static ulong[] IdsOf(string digits) => [.. digits.Select(digit => (ulong)(digit - '0'))];
+
+    private static ReplicaReport Replica(
+        GroupId group, string voters, ulong applied, ulong commit = 10, bool isLed = true, bool isCommitting = false) =>
+        new()
+        {
+            Group = group,
+            CommitIndex = commit,
+            AppliedIndex = applied,
+            HasLeader = isLed,
+            IsCommitting = isCommitting,
+            Voters = IdsOf(voters.Split('/')[0]),
+            OutgoingVoters = IdsOf(voters.Split('/').ElementAtOrDefault(1) ?? string.Empty),
+        };
+
+    private static ClusterHealth HealthOf(string cluster, string voters, bool hasLeader = true)
+    {
+        var members = cluster.Select((state, i) => (Id: (ulong)i + 1, state)).Where(one => one.state != 'r').ToArray();
+        var etcd = Replica(EtcdGroup.Id, string.Concat(members.Select(one => one.Id)), applied: 10);
+        var reports = members.Where(one => one.state != 'd').ToDictionary(
+            one => one.Id,
+            one => one.state == 'e' ? MemberReport.OfEarlierRelease : new MemberReport
+            {
+                Disk = one.state == 'h' ? DiskState.Stopped : DiskState.Healthy,
+                Leaving = one.state == 'l' ? [one.Id] : [],
+                Replicas = one.state == 'n'
+                    ? [etcd]
+                    : [etcd, Replica(RegionNumber.ToGroup(1), voters, one.state == 'b' ? 9UL : 10, isLed: hasLeader)],
+            });
+        return new ClusterHealth(reports, reports, new PlacementState()) { Members = etcd.Voters };
+    }
+}

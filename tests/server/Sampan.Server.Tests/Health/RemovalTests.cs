@@ -1,0 +1,68 @@
+using System.Net;
+using Grpc.Core;
+using Sampan.Grpc;
+using Sampan.Server.Tests.Fixture;
+using Sampan.Server.Tests.Queue;
+using Sampan.TestClusters;
+
+namespace Sampan.Server.Tests.Health;
+
+/// <summary>Purpose: an impatient administrator cannot take the majority from any group.</summary>
+public sealed class RemovalTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-removal-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_running_member_cannot_leave_until_the_replacement_of_a_lost_one_has_its_regions()
+    {
+        var options = QueueMembers.OptionsOf(3, _folder);
+        await using var cluster = await TestCluster.StartAsync(options);
+        var (first, second) = (cluster.Stores[0], cluster.Stores[1]);
+        await HealthCalls.UseAllPartsAsync(first);
+        await HealthCalls.UntilAsync(first, "/safe-to-stop?member=store2", "store2 is safe to stop");
+        await cluster.Stores[2].Server.StopAsync();
+        await first.PutAsync("has", "a leader");
+        await HostedStores.RemoveAsync(first, options[2]);
+        await HealthCalls.UntilAsync(first, "/problems", "Copies are missing: region q");
+
+        // The rules of etcd allow this removal.
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => HostedStores.RemoveAsync(first, options[1]));
+        Assert.Matches("unhealthy cluster: without store1, .*region 1, region q", refusal.Message);
+
+        var empty = options[2] with { DataPath = Path.Combine(_folder, "new") };
+        await using var third = await HostedStores.JoinAsync(first, empty, counter: null, other: second);
+        await HealthCalls.UntilAsync(third, "/readyz?include=caught_up&verbose", "[+]caught_up ok");
+        Assert.Equal(
+            first.Server.Host.Groups!.List().Select(group => group.Id),
+            third.Server.Host.Groups!.List().Where(group => group.Status.AppliedIndex > 0).Select(group => group.Id));
+        await HealthCalls.UntilAsync(second, "/safe-to-stop", "store1 is safe to stop");
+        await HostedStores.RemoveAsync(first, options[1]);
+    }
+
+    [Fact]
+    public async Task A_removal_in_progress_counts_on_other_members_and_a_refused_one_does_not()
+    {
+        var options = TestStore.OptionsOf(3, _folder);
+        await using var cluster = await TestCluster.StartAsync(options);
+        var (one, other) = (cluster.Stores[0].Server.Cluster.Removals, cluster.Stores[1].Server.Cluster.Removals);
+        await Task.WhenAll(cluster.Stores.Select(store => store.Server.Published));
+        await one.RunAsync(
+            options[2].Self.Id,
+            () => Assert.ThrowsAsync<GrpcException>(
+                () => other.RunAsync(options[0].Self.Id, () => Task.CompletedTask, CancellationToken.None)),
+            CancellationToken.None);
+        await QueueMembers.UntilAsync(() => one.GetLeaving().SequenceEqual([options[2].Self.Id]));
+    }
+
+    [Theory]
+    [InlineData("/safe-to-stop?member=x", "member is 'x'; it must be the name or the ID of one member: store0.\n")]
+    [InlineData("/readyz?include=caughtup", "include is 'caughtup'; it must be caught_up\n")]
+    public async Task A_typing_error_does_not_count_as_safe(string path, string error)
+    {
+        await using var member = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        await member.Server.Published;
+        Assert.Equal((HttpStatusCode.BadRequest, error), await HealthCalls.GetAsync(member, path));
+    }
+}
