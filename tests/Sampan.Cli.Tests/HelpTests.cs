@@ -149,7 +149,8 @@ public sealed class HelpTests
 
     [Theory]
     [InlineData(
-        "sampan: Unrecognized command or argument '--nmae'. See `sampan server --help`.", "server", "--nmae", "x")]
+        "sampan: there is no option '--nmae'; did you mean --name? See `sampan server --help`.",
+        "server", "--nmae", "x")]
     [InlineData("sampan: there is no command 'serve'; did you mean server? See `sampan --help`.", "serve")]
     [InlineData("sampan: there is no command 'get'. See `sampan --help`.", "get", "key")]
     [InlineData("sampan: there is no command 'stor'; did you mean store?", "inspect", "stor", "/nowhere")]
@@ -169,7 +170,7 @@ public sealed class HelpTests
     [InlineData("Argument 'x' not recognized.", "bench", "get", "--consistency", "x")]
     [InlineData("sampan: --clients is 0; it must be from 1 to 100000.", "bench", "put", "--clients", "0")]
     [InlineData("sampan: --clients is 'x'; it must be a number.", "bench", "put", "--clients", "x")]
-    [InlineData("argument '--consistency'", "bench", "put", "--consistency", "s")]
+    [InlineData("no option '--consistency'", "bench", "put", "--consistency", "s")]
     [InlineData("sampan: --connections is 0; it must be from 1", "bench", "put", "--connections", "0")]
     [InlineData("sampan: --total is -1; it must be 0 or more.", "bench", "put", "--total", "-1")]
     [InlineData("sampan: --seconds is 0; it must be above 0 and at most", "bench", "put", "--seconds", "0")]

@@ -87,6 +87,56 @@ public sealed class ValuesTests
         Assert.Equal(1, run.Error.Count(letter => letter == '\n'));
     }
 
+    [Theory]
+    [InlineData("--unknown")]
+    [InlineData("--unknown=secret")]
+    [InlineData("-z")]
+    public void Each_command_refuses_an_unknown_option(string word)
+    {
+        foreach (var (path, _) in Commands(SampanCommand.Create(), []))
+        {
+            var mistake = MistakeOf([.. path, word]);
+            Assert.StartsWith($"there is no option '{word.Split('=')[0]}'", mistake, StringComparison.Ordinal);
+            Assert.DoesNotContain("secret", mistake, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void Each_command_knows_its_options()
+    {
+        var root = SampanCommand.Create();
+        foreach (var (path, command) in Commands(root, []))
+        {
+            var names = command.Options.SelectMany(option => option.Aliases.Append(option.Name));
+            Assert.Null(OptionValues.FindUnknown(root, [.. path, .. names.Select(name => $"{name}=1")]));
+        }
+    }
+
+    [Theory]
+    [InlineData("config set shop Limit=5 --percentage=10", "there is no option '--percentage'; did you mean --percent")]
+    [InlineData("config set shop Limit=5 -percent=10", "there is no option '-percent'; did you mean --percent?")]
+    [InlineData("kv put --tll 5m a b", "there is no option '--tll'; did you mean --ttl?")]
+    [InlineData("backup save --force", "there is no option '--force'. If it is an argument, put it after `--`.")]
+    [InlineData("kv pt a b --ttl 5m", "there is no command 'pt'")]
+    [InlineData("kv put a -- --tll", null)]
+    [InlineData("kv add a -5", null)]
+    [InlineData("kv put -Xq3 -----BEGIN", null)]
+    [InlineData("kv get a --user --b:c", null)]
+    [InlineData("kv put --tll --help", null)]
+    [InlineData("server -name a -auto-tls", null)]
+    public void Only_unknown_options_are_refused(string line, string? mistake) =>
+        Assert.StartsWith(mistake ?? "none", MistakeOf(line.Split(' ')) ?? "none", StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("http://root:secret@a:2379")]
+    [InlineData("a:2379,root:secret,@secret@b:2379")]
+    public void The_error_for_an_endpoint_omits_its_password(string endpoints) => Assert.Equal(
+        "--endpoints contains '@'; use host:port, and give the user with --user. See `sampan kv get --help`.",
+        MistakeOf(["kv", "get", "a", "--endpoints", endpoints]));
+
+    private static string? MistakeOf(string[] arguments) =>
+        SampanCommand.FindMistake(SampanCommand.Parse(arguments), arguments);
+
     private static void AssertGets(string value, string[] arguments, string option)
     {
         var parsed = SampanCommand.Parse(arguments);

@@ -74,7 +74,7 @@ internal static class SampanCommand
         IReadOnlyList<string> arguments, InvocationConfiguration configuration, CancellationToken cancellation)
     {
         var parsed = Parse(arguments);
-        var complaint = parsed.Action is ParseErrorAction ? ComplaintOf(parsed) : EmptyValueOf(parsed);
+        var complaint = FindMistake(parsed, arguments);
         return complaint is not null
             ? await Running.FailAsync(configuration, complaint).ConfigureAwait(false)
             : await parsed.InvokeAsync(configuration, cancellation).ConfigureAwait(false);
@@ -90,13 +90,24 @@ internal static class SampanCommand
             new ParserConfiguration { ResponseFileTokenReplacer = null });
     }
 
+    /// <summary>Returns why a parsed command line must not run, or null.</summary>
+    public static string? FindMistake(ParseResult parsed, IReadOnlyList<string> arguments)
+    {
+        var unknown = parsed.Action is ExplainedHelp
+            ? null
+            : OptionValues.FindUnknown(parsed.RootCommandResult.Command, arguments);
+        return unknown is not null || parsed.Action is ParseErrorAction
+            ? ComplaintOf(parsed, unknown)
+            : EmptyValueOf(parsed);
+    }
+
     // An unset variable of a script must not name a file or select everything.
     private static string? EmptyValueOf(ParseResult parsed) => parsed.CommandResult.Children
         .Where(given => given.Tokens is [.., { Value: "" }] && given is not ArgumentResult { Argument: MayBeEmpty })
         .Select(given => given is OptionResult option ? option.Option.Name : (given as ArgumentResult)?.Argument.Name)
         .Select(name => $"{name} is empty; give it a value, or leave it out.").FirstOrDefault();
 
-    private static string ComplaintOf(ParseResult parsed)
+    private static string ComplaintOf(ParseResult parsed, string? unknownOption)
     {
         var command = parsed.CommandResult.Command;
         var path = command is RootCommand ? Name : $"{Name} {string.Join(' ', PathOf(command))}";
@@ -109,7 +120,7 @@ internal static class SampanCommand
             return $"there is no command '{word}'" + (meant is null ? ". " : $"; did you mean {meant}? ") + pointer;
         }
 
-        return $"{parsed.Errors[0].Message} {pointer}";
+        return $"{unknownOption ?? parsed.Errors[0].Message} {pointer}";
     }
 
     // The word can be the name of a service or a document. Then this is the command that shows it.

@@ -11,6 +11,10 @@ internal static class Spelling
     public static bool IsNear(string known, string typed) =>
         Distance(known, typed) <= typed.Length / LettersForAMistake;
 
+    /// <summary>Returns the known word that is most similar to the typed one; null if none is similar.</summary>
+    public static string? FindNearest(IEnumerable<string> known, string typed) =>
+        known.Where(word => IsNear(word, typed)).MinBy(word => Distance(word, typed));
+
     // The Levenshtein distance, computed row by row.
     private static int Distance(string one, string other)
     {

@@ -34,6 +34,13 @@ internal static class EndpointsOption
 
     private static List<Uri> Parse(ArgumentResult parsed, TlsArguments tls, bool urlNeedsPort)
     {
+        // A password can contain commas, so no part of such a list may be quoted.
+        if (parsed.Tokens.Any(token => token.Value.Contains('@', StringComparison.Ordinal)))
+        {
+            parsed.AddError("--endpoints contains '@'; use host:port, and give the user with --user.");
+            return [];
+        }
+
         var scheme = tls.AreGiven(parsed) ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
         var found = new List<Uri>();
         foreach (var part in parsed.Tokens.SelectMany(

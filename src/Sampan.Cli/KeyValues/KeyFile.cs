@@ -141,7 +141,7 @@ internal sealed class KeyFile : IDisposable
     {
         if (line.StartsWith(FormatStart, StringComparison.Ordinal))
         {
-            _hasFirstLine = line is FirstLine or ExpiryFormatLine
+            _hasFirstLine = line.TrimEnd() is FirstLine or ExpiryFormatLine
                 ? true
                 : throw Refuse("names a format that this version of Sampan cannot read: update it");
         }

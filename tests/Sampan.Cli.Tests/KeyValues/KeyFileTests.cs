@@ -25,6 +25,7 @@ public sealed class KeyFileTests : IDisposable
     [InlineData("a\t1\r\n\r\nü\t2\r\n# 2 keys\r\n\r\n", true)]
     [InlineData("a\t1\rü\t2\r# 2 keys", true)]
     [InlineData("a\t1\nü\t2\n", false)]
+    [InlineData("# sampan kv export, format 2 \na\t1\nü\t2\n# 2 keys\n", true)]
     public void Files_of_format_1_and_scans_are_read_in_each_marked_encoding(string text, bool isComplete)
     {
         Encoding[] encodings =
