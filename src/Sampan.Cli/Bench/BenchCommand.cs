@@ -43,8 +43,8 @@ internal static class BenchCommand
         var total = Numbers.Option("--total", "Number of requests. With 0, the test runs for --seconds.", 0);
         var seconds = Numbers.Option("--seconds", "Duration in seconds.", 10);
         var keys = Numbers.Option("--keys", "Number of different keys.", 100_000);
-        var keySize = Numbers.Option("--key-size", "Size of a key in bytes, at least 8.", 16);
-        var valueSize = Numbers.Option("--value-size", "Size of a value in bytes.", 256);
+        var keySize = Numbers.Size("--key-size", "Size of a key in bytes, at least 8.", 16);
+        var valueSize = Numbers.Size("--value-size", "Size of a value in bytes.", 256);
         var consistency = new Option<string>("--consistency")
         {
             Description = "Consistency of gets: l (linearizable) or s (serializable).",

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Globalization;
+using Sampan.Base;
 using Sampan.Io;
 
 namespace Sampan.Cli.Commands;
@@ -12,18 +12,13 @@ internal static class Durations
     /// <summary>The present time.</summary>
     public static DateTimeOffset Now => _time.GetUtcNow();
 
-    /// <summary>Parses a number with the unit s, m, h or d; null if it is something else.</summary>
+    /// <summary>
+    /// Parses a duration that can be added to or subtracted from the present time; null if it is something else.
+    /// </summary>
+    /// <remarks>These durations decide when data is deleted, so <c>6M</c> is refused: it can mean months.</remarks>
     public static TimeSpan? TryParse(string text) =>
-        text.Length > 1 && uint.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        && number <= (text[^1] == 's' ? uint.MaxValue : ushort.MaxValue)
-            ? text[^1] switch
-            {
-                's' => TimeSpan.FromSeconds(number),
-                'm' => TimeSpan.FromMinutes(number),
-                'h' => TimeSpan.FromHours(number),
-                'd' => TimeSpan.FromDays(number),
-                _ => null,
-            }
+        !text.TrimEnd().EndsWith('M') && Quantities.ParseDuration(text) is { TotalDays: >= 0 and <= 100_000 } time
+            ? time
             : null;
 
     /// <summary>Creates an option for a time of up to 36,500 days, or also for <c>never</c>, which is 0.</summary>
@@ -34,12 +29,12 @@ internal static class Durations
         CustomParser = parsed =>
         {
             var text = parsed.Tokens[^1].Value;
-            var time = allowsNever && text is "never" ? TimeSpan.Zero
-                : TryParse(text) is { TotalDays: > 0 and <= 36_500 } given ? given
+            var time = allowsNever && text.Equals("never", StringComparison.OrdinalIgnoreCase) ? TimeSpan.Zero
+                : TryParse(text) is { TotalMilliseconds: >= 1, TotalDays: <= 36_500 } given ? given
                 : default(TimeSpan?);
             if (time is null)
             {
-                parsed.AddError($"{name} is '{text}'; it must be a time such as 90s, 30m or 26h, from 1s to 36500d.");
+                parsed.AddError($"{name} is '{text}'; it must be a time such as 90s, 30m or 26h, from 1ms to 36500d.");
             }
 
             return time;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Numerics;
+using Sampan.Base;
 
 namespace Sampan.Cli.Commands;
 
@@ -17,6 +18,18 @@ internal static class Numbers
             DefaultValueFactory = _ => value,
             CustomParser = parsed => Parse(parsed, name, bounds),
         };
+
+    /// <summary>Creates an option for a number of bytes, which can have a unit.</summary>
+    public static Option<int> Size(string name, string description, int value, (int First, int Last)? bounds = null)
+    {
+        var (option, (first, last)) = (Option(name, description, value), bounds ?? (0, int.MaxValue));
+        option.HelpName = "size";
+        option.CustomParser = parsed =>
+            Quantities.ParseBytes(parsed.Tokens[^1].Value) is { } bytes && bytes >= first && bytes <= last
+                ? (int)bytes
+                : Parse(parsed, name, bounds);
+        return option;
+    }
 
     /// <summary>Parses the IDs of groups.</summary>
     public static ulong[] ParseGroups(ArgumentResult parsed) =>

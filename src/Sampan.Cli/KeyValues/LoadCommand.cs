@@ -20,7 +20,7 @@ internal static class LoadCommand
     public static ExplainedCommand Create(ConnectionOptions connection)
     {
         var keys = Numbers.Option("--keys", "Number of keys.", 100_000, (1, int.MaxValue));
-        var size = Numbers.Option("--value-size", "Size of a value in bytes.", 256, (0, ValueBytesMax));
+        var size = Numbers.Size("--value-size", "Size of a value in bytes.", 256, (0, ValueBytesMax));
         var clients = Numbers.Option("--clients", "Number of concurrent writes.", 64, (1, 10_000));
         var prefix = new Option<string>("--prefix")
         {

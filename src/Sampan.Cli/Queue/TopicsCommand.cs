@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -32,7 +33,7 @@ internal static class TopicsCommand
             Examples:
               sampan topics
               sampan topics create orders --partitions 12
-              sampan topics set orders retention.ms=86400000
+              sampan topics set orders retention.ms=7d retention.bytes=10GB
               sampan topics read orders --partition 0 --offset 100
             """)
         {
@@ -204,9 +205,21 @@ internal static class TopicsCommand
                 return [];
             }
 
-            return [.. parts.Select(part => new TopicSetting(part[0], part[1]))];
+            return [.. parts.Select(part => SettingOf(part[0], part[1]))];
         },
     };
+
+    // The cluster stores plain numbers, because Kafka's clients parse the settings. It refuses any other value.
+    private static TopicSetting SettingOf(string name, string value)
+    {
+        var number = name.Split('.')[^1] switch
+        {
+            "ms" when Durations.TryParse(value) is { } time => (long)Math.Ceiling(time.TotalMilliseconds),
+            "bytes" => Quantities.ParseBytes(value),
+            _ => null,
+        };
+        return new TopicSetting(name, number?.ToString(CultureInfo.InvariantCulture) ?? value);
+    }
 
     private static SettingChange ChangeOf(TopicSetting setting) =>
         new(setting.Name, setting.Value.Length == 0 ? SettingOperation.Delete : SettingOperation.Set, setting.Value);

@@ -95,7 +95,7 @@ internal sealed class FollowCommand
     private static TimeSpan? ParseTimeout(ArgumentResult parsed)
     {
         var time = Durations.TryParse(parsed.Tokens[^1].Value);
-        if (!(time > TimeSpan.Zero && time <= TimeSpan.FromHours(1)))
+        if (!(time >= TimeSpan.FromSeconds(1) && time <= TimeSpan.FromHours(1)))
         {
             parsed.AddError($"--pause-timeout is '{parsed.Tokens[^1].Value}'; it must be a time from 1s to 1h.");
         }

@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
+using Sampan.Base;
 
 namespace Sampan;
 
@@ -82,11 +83,7 @@ public sealed record QuotaOptions : IValidatableObject
         {
             PerSecond = Number(section, nameof(PerSecond)),
             Permits = Number(section, nameof(Permits)),
-            Window = Value<TimeSpan>(
-                section,
-                nameof(Window),
-                text => TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var value) ? value : null,
-                "a time like 00:01:00"),
+            Window = Value(section, nameof(Window), ParseWindow, "a time like 1m or 00:01:00"),
             WhenDisconnected = Value<DisconnectedMode>(
                 section,
                 nameof(WhenDisconnected),
@@ -98,6 +95,10 @@ public sealed record QuotaOptions : IValidatableObject
             ? throw Wrong(section, mistake.Setting, mistake.Problem)
             : options;
     }
+
+    // As in .NET, a number without a unit means days.
+    private static TimeSpan? ParseWindow(string text) =>
+        Quantities.ParseDuration(int.TryParse(text, CultureInfo.InvariantCulture, out _) ? $"{text}d" : text);
 
     private static int? Number(IConfigurationSection section, string setting) => Value<int>(
         section,

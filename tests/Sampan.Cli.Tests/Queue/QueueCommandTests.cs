@@ -27,7 +27,7 @@ public sealed partial class QueueCommandTests : IDisposable
 
         Assert.Equal(
             "Created the topic orders with 2 partitions and retention.ms=1000.",
-            await RunAsync("topics create orders retention.ms=1000 --partitions 2"));
+            await RunAsync("topics create orders retention.ms=1s --partitions 2"));
         Assert.Contains("already exists", await FailAsync("topics create orders"));
         Assert.Contains("retention.ms", await FailAsync("topics set orders retention.ms=soon --partitions 9"));
         Assert.Contains("can only rise", await FailAsync("topics set orders --partitions 1"));

@@ -165,7 +165,7 @@ internal static class ProjectTable
         new(
             "Hosting",
             ProjectKind.Async,
-            ["Embedding", "Commands", "MultiRaft.Abstractions", "Model", "Io"],
+            ["Base", "Embedding", "Commands", "MultiRaft.Abstractions", "Model", "Io"],
             FirstEventId: 11000)
         {
             Namespace = Embedded,
@@ -243,7 +243,7 @@ internal static class ProjectTable
             Friends =
                 ["Cli", "Kubernetes", "Kubernetes.Tests", "Load", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Services"],
         },
-        new("Npgsql", ProjectKind.Async, ["Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
+        new("Npgsql", ProjectKind.Async, ["Base", "Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
         {
             Namespace = Embedded,
             Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions", "Npgsql", "System.IO.Hashing"],
@@ -290,7 +290,7 @@ internal static class ProjectTable
             MayInject = true,
             Friends = ["Cli"],
         },
-        new("RateLimiting", ProjectKind.Async, ["EtcdClient", "Locks"], FirstEventId: 18000)
+        new("RateLimiting", ProjectKind.Async, ["Base", "EtcdClient", "Locks"], FirstEventId: 18000)
         {
             Namespace = Embedded,
             Packages = ["DistributedLock.Core"],
@@ -321,7 +321,7 @@ internal static class ProjectTable
         {
             Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
         },
-        new("Services", ProjectKind.Async, ["Configuration", "Discovery", "EtcdClient", "Locks"])
+        new("Services", ProjectKind.Async, ["Base", "Configuration", "Discovery", "EtcdClient", "Locks"])
         {
             Namespace = Embedded,
             Packages =
@@ -335,7 +335,7 @@ internal static class ProjectTable
         new(
             "Kubernetes",
             ProjectKind.Async,
-            ["Alarms", "Configuration", "EtcdClient", "Grpc", "Io", "Locks", "Protocol"],
+            ["Alarms", "Base", "Configuration", "EtcdClient", "Grpc", "Io", "Locks", "Protocol"],
             FirstEventId: 23000)
         {
             Packages = [Protobuf, "Grpc.Tools"], IsWeb = true, MayLock = true, Friends = ["Cli"],

@@ -26,7 +26,7 @@ public sealed class QuotaOptionsTests
     [InlineData("Window=00:01:00", "Permits: It is missing; Window needs it.")]
     [InlineData("Permits=1001 Window=00:01:00", "Permits: 1001 is not from 1 to 1000.")]
     [InlineData("Permits=5 Window=00:00:09", "Window: 00:00:09 is not from 00:00:10 to 1.00:00:00.")]
-    [InlineData("Permits=5 Window=soon", "Window: \"soon\" is not a time like 00:01:00.")]
+    [InlineData("Permits=5 Window=soon", "Window: \"soon\" is not a time like 1m or 00:01:00.")]
     [InlineData("PerSecond=5 WhenDisconnected=2", "WhenDisconnected: \"2\" is not KeepShare or Reject.")]
     [InlineData(
         "Permits=5 Window=00:01:00 WhenDisconnected=KeepShare",

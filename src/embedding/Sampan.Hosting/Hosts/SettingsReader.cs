@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using Sampan.Base;
 
 namespace Sampan.Hosts;
 
@@ -20,13 +21,6 @@ internal static class SettingsReader
     private static readonly string[] _certificateNames =
     [
         nameof(SampanCertificates.Certificate), nameof(SampanCertificates.Key), nameof(SampanCertificates.Authority),
-    ];
-
-    // The longer suffixes come first.
-    private static readonly (string Suffix, TimeSpan Unit)[] _units =
-    [
-        ("ms", TimeSpan.FromMilliseconds(1)), ("s", TimeSpan.FromSeconds(1)), ("m", TimeSpan.FromMinutes(1)),
-        ("h", TimeSpan.FromHours(1)),
     ];
 
     /// <summary>
@@ -146,24 +140,8 @@ internal static class SettingsReader
             ? number
             : throw Wrong(setting, text, "the number of a store");
 
-    // "00:00:05" as .NET writes it, or "5s", "500ms". A number alone would be days, which is never meant.
-    private static TimeSpan DurationOf(IConfigurationSection setting)
-    {
-        var text = TextOf(setting);
-        foreach (var (suffix, unit) in _units)
-        {
-            if (text.EndsWith(suffix, StringComparison.OrdinalIgnoreCase) && double.TryParse(
-                text[..^suffix.Length], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var count))
-            {
-                return count * unit;
-            }
-        }
-
-        return text.Contains(':', StringComparison.Ordinal)
-            && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var duration)
-            ? duration
-            : throw Wrong(setting, text, "a duration like 500ms, 5s or 00:00:05");
-    }
+    private static TimeSpan DurationOf(IConfigurationSection setting) => Quantities.ParseDuration(TextOf(setting))
+        ?? throw Wrong(setting, TextOf(setting), "a duration like 500ms, 5s or 00:00:05");
 
     private static ArgumentException Wrong(IConfigurationSection setting, string? value, string allowed) =>
         new($"{setting.Path} is \"{value}\"; it must be {allowed}.", setting.Path);

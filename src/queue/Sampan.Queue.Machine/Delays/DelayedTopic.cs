@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Base;
 using Sampan.Queue.Machine.Records;
 
 namespace Sampan.Queue.Machine.Delays;
@@ -81,49 +82,33 @@ internal static class DelayedTopic
             && number < partitions ? number
         : null;
 
-    private static long? ParseDelay(ReadOnlySpan<char> rest)
-    {
-        long sum = 0;
-        do
-        {
-            // With at most 11 digits, and a check after each part, the sum cannot overflow.
-            var digits = rest.IndexOfAnyExceptInRange('0', '9');
-            if (digits is < 1 or > 11)
-            {
-                return null;
-            }
+    /// <summary>
+    /// Whether the header <c>at</c> is too short for Unix milliseconds of this century. It is probably in seconds, or a
+    /// date such as 203001310900, and the message would be due at once.
+    /// </summary>
+    public static bool HasShortTime(BatchMessage message) => message.FindText(AtHeader) is { Length: < 13 };
 
-            var (unit, length) = rest[digits..] switch
-            {
-                ['m', 's', ..] => (1L, 2),
-                ['s', ..] => (1000L, 1),
-                ['m', ..] => (60_000L, 1),
-                ['h', ..] => (3_600_000L, 1),
-                ['d', ..] => (DayMilliseconds, 1),
-                _ => (0L, 0),
-            };
-            sum += unit * long.Parse(rest[..digits], CultureInfo.InvariantCulture);
-            if (length == 0 || sum > DelayMillisecondsMax)
-            {
-                return null;
-            }
+    private static long? ParseDelay(string text) =>
+        Quantities.ParseDuration(text) is { Ticks: >= 0 } delay ? (long)Math.Ceiling(delay.TotalMilliseconds) : null;
 
-            rest = rest[(digits + length)..];
-        }
-        while (!rest.IsEmpty);
-        return sum;
-    }
-
-    // A time without a zone is refused, because the producer's zone is unknown. So is a number with fewer than 12
-    // digits: it is probably in seconds, and the message would be due at once.
+    // A time without a zone is refused, because the producer's zone is unknown. Stored messages can have 12 digits.
     private static long? ParseTime(string text)
     {
-        const string Pattern = "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF";
+        const string Minutes = "yyyy-MM-dd'T'HH:mm";
+        const string Seconds = Minutes + ":ss.FFFFFFF";
         var culture = CultureInfo.InvariantCulture;
-        return text.Length >= 12 && long.TryParse(text, NumberStyles.None, culture, out var milliseconds) ? milliseconds
-            : DateTimeOffset.TryParseExact(
-                text, [Pattern + "'Z'", Pattern + "zzz"], culture, DateTimeStyles.AssumeUniversal, out var time)
-                ? time.ToUnixTimeMilliseconds() + Math.Sign(time.Ticks % TimeSpan.TicksPerMillisecond)
+        if (text.Length >= 12 && long.TryParse(text, NumberStyles.None, culture, out var milliseconds))
+        {
+            return milliseconds;
+        }
+
+        // .NET reads 7 digits of a fraction, but Go and Java write 9.
+        var fraction = text.IndexOf('.', StringComparison.Ordinal) + 1;
+        var digits = text.AsSpan(fraction).IndexOfAnyExceptInRange('0', '9');
+        text = fraction > 0 && digits > 7 ? text.Remove(fraction + 7, digits - 7) : text;
+        string[] patterns = [Seconds + "'Z'", Seconds + "zzz", Minutes + "'Z'", Minutes + "zzz"];
+        return DateTimeOffset.TryParseExact(text, patterns, culture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time.ToUnixTimeMilliseconds() + Math.Sign(time.Ticks % TimeSpan.TicksPerMillisecond)
             : null;
     }
 }

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Sampan.Base;
 using Sampan.Discovery.Server;
 
 namespace Sampan.Server.Options;
@@ -40,7 +41,7 @@ public static class KafkaSettings
             Listen, "an IP address of this machine or localhost, and a port, as in 127.0.0.1:9092")
         : others.Any(other => SettingReader.AreSame(other, endpoint)) ? throw settings.Wrong(
             Listen, "an address with a different port than the client, peer and metrics URLs")
-        : long.TryParse(settings[RequestLimit], CultureInfo.InvariantCulture, out var limit) && limit < RequestBytesMin
+        : Quantities.ParseBytes(settings[RequestLimit]) < RequestBytesMin
             ? throw settings.Wrong(RequestLimit, $"at least {RequestBytesMin} on a member with --{Listen}")
         : endpoint;
 

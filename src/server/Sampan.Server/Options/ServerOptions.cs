@@ -195,7 +195,7 @@ public sealed record ServerOptions
         var name = NameOf(settings);
         var members = MembersOf(settings, reader, name);
         var (heartbeat, election, roundTrip) = TimesOf(settings, reader);
-        var quota = reader.Number("quota-backend-bytes", -1, long.MaxValue);
+        var quota = reader.Bytes("quota-backend-bytes", -1, long.MaxValue);
         var snapshotEntries = reader.Number("snapshot-count", 0, long.MaxValue);
         var (clients, peers) = EndpointsOf(settings, reader);
         var (clientUrls, self) = (reader.Urls("listen-client-urls"), SelfOf(members, name));
@@ -215,7 +215,8 @@ public sealed record ServerOptions
             KafkaEndpoint = KafkaSettings.ReadEndpoint(settings, [.. peers, .. clients, .. metrics.All]),
             KafkaAdvertised = KafkaSettings.ReadAdvertised(settings),
             KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
-            KafkaRebalanceDelay = TimeSpan.FromMilliseconds(reader.Number(KafkaSettings.RebalanceDelay, 0, 60_000)),
+            KafkaRebalanceDelay =
+                TimeSpan.FromMilliseconds(reader.Milliseconds(KafkaSettings.RebalanceDelay, 0, 60_000)),
             ClientTls = tls.Clients(clientUrls),
             AreCertificatesUsers = reader.Switch("client-cert-auth"),
             PeerTls = tls.Peers(reader.Urls("listen-peer-urls"), members, self),
@@ -231,7 +232,7 @@ public sealed record ServerOptions
             ElectionRoundTrip = TimeSpan.FromMilliseconds(roundTrip),
             SnapshotEntries = snapshotEntries == 0 ? DefaultSnapshotEntries : (ulong)snapshotEntries,
             SnapshotGrowthPercent = (int)reader.Number("snapshot-growth", 0, SnapshotGrowthPercentMax),
-            RequestBytesMax = (int)reader.Number("max-request-bytes", 1, RequestBytesLimit),
+            RequestBytesMax = (int)reader.Bytes("max-request-bytes", 1, RequestBytesLimit),
             // etcd's default is the largest number of 32 bits.
             StreamsPerConnectionMax = (int)Math.Min(
                 reader.Number("max-concurrent-streams", 1, uint.MaxValue), StreamsMax),
@@ -242,7 +243,7 @@ public sealed record ServerOptions
             AlarmFilePath = settings["alarm-file"],
             ClusterName = ClusterNameOf(settings),
             WatchProgressInterval = WatchProgressOf(settings, reader),
-            TokenLifetime = reader.Number("auth-token-ttl", 0, int.MaxValue) is > 0 and var seconds
+            TokenLifetime = reader.Seconds("auth-token-ttl", 0, int.MaxValue) is > 0 and var seconds
                 ? TimeSpan.FromSeconds(seconds)
                 : null,
             HashInterval = reader.Duration(CurrentName(settings, "corrupt-check-time"), TimeSpan.FromSeconds(10))
@@ -322,9 +323,9 @@ public sealed record ServerOptions
     {
         const string Election = "election-timeout";
         const string RoundTrip = "election-round-trip";
-        var heartbeat = reader.Number("heartbeat-interval", 1, HeartbeatMillisecondsMax);
-        var election = reader.Number(Election, ElectionMillisecondsMin, ElectionMillisecondsMax);
-        var roundTrip = reader.Number(RoundTrip, 1, RoundTripMillisecondsMax);
+        var heartbeat = reader.Milliseconds("heartbeat-interval", 1, HeartbeatMillisecondsMax);
+        var election = reader.Milliseconds(Election, ElectionMillisecondsMin, ElectionMillisecondsMax);
+        var roundTrip = reader.Milliseconds(RoundTrip, 1, RoundTripMillisecondsMax);
         if (!settings.IsGiven(RoundTrip))
         {
             // A short election timeout, such as users of etcd choose, is meant for a fast network and fast disks.

@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Globalization;
 using System.Net;
+using Sampan.Base;
 using Sampan.Grpc;
 using Sampan.Transport.Tls;
 
@@ -11,7 +11,6 @@ namespace Sampan.Server.Options;
 /// </summary>
 internal sealed class SettingReader
 {
-    private static readonly SearchValues<char> _ofNumbers = SearchValues.Create("0123456789.");
     private static readonly TimeSpan _longest = TimeSpan.FromDays(30);
 
     private readonly Settings _settings;
@@ -20,12 +19,30 @@ internal sealed class SettingReader
     public SettingReader(Settings settings) => _settings = settings;
 
     /// <summary>Parses an integer.</summary>
-    public long Number(string name, long least, long most) =>
-        long.TryParse(_settings[name], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-            && number >= least && number <= most
-            ? number
-            : throw _settings.Wrong(
-                name, most == long.MaxValue ? $"a number from {least}" : $"a number from {least} to {most}");
+    public long Number(string name, long least, long most)
+    {
+        var isNumber = long.TryParse(
+            _settings[name], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number);
+        return InRange(name, isNumber ? number : null, least, most, string.Empty);
+    }
+
+    /// <summary>Parses a number of bytes, or a size with a unit.</summary>
+    public long Bytes(string name, long least, long most) =>
+        InRange(name, Quantities.ParseBytes(_settings[name]), least, most, " (bytes), or a size such as 8MiB");
+
+    /// <summary>Parses a number of milliseconds, or a duration with a unit.</summary>
+    public long Milliseconds(string name, long least, long most)
+    {
+        var count = Quantities.ParseCount(_settings[name], TimeSpan.FromMilliseconds(1));
+        return InRange(name, count, least, most, " (milliseconds), or a time such as 2s");
+    }
+
+    /// <summary>Parses a number of seconds, or a duration with a unit.</summary>
+    public long Seconds(string name, long least, long most)
+    {
+        var count = Quantities.ParseCount(_settings[name], TimeSpan.FromSeconds(1));
+        return InRange(name, count, least, most, " (seconds), or a time such as 5m");
+    }
 
     /// <summary>Parses a switch, with the values that etcd accepts.</summary>
     public bool Switch(string name) => _settings[name].ToUpperInvariant() switch
@@ -144,42 +161,19 @@ internal sealed class SettingReader
             : null;
     }
 
+    /// <summary>Parses a duration. As in etcd's files, a number without a unit means nanoseconds.</summary>
     internal static bool TryParseDuration(string text, out TimeSpan duration)
     {
-        var nanoseconds = 0m;
-        var rest = text.AsSpan();
-        while (!rest.IsEmpty)
-        {
-            var digits = rest.IndexOfAnyExcept(_ofNumbers);
-            digits = digits < 0 ? rest.Length : digits;
-            var letters = rest[digits..].IndexOfAny(_ofNumbers);
-            var unit = letters < 0 ? rest[digits..] : rest.Slice(digits, letters);
-            var factor = unit switch
-            {
-                "" or "ns" => 1m,
-                "us" or "µs" => 1e3m,
-                "ms" => 1e6m,
-                "s" => 1e9m,
-                "m" => 60e9m,
-                "h" => 3600e9m,
-                _ => 0m,
-            };
-            // A longer number is no duration, and would overflow.
-            if (factor == 0 || digits > 18
-                || !decimal.TryParse(
-                    rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
-            {
-                duration = default;
-                return false;
-            }
-
-            nanoseconds += number * factor;
-            rest = rest[(digits + unit.Length)..];
-        }
-
-        duration = TimeSpan.FromTicks((long)Math.Min(Math.Ceiling(nanoseconds / 100), long.MaxValue));
-        return text.Length > 0;
+        var parsed = Quantities.ParseDuration(text) ?? Quantities.ParseDuration($"{text}ns");
+        duration = parsed.GetValueOrDefault();
+        return parsed >= TimeSpan.Zero;
     }
+
+    private long InRange(string name, long? parsed, long least, long most, string unit) =>
+        parsed is { } number && number >= least && number <= most
+            ? number
+            : throw _settings.Wrong(
+                name, $"a number from {least}{(most == long.MaxValue ? null : $" to {most}")}{unit}");
 
     private static string[] Split(string list) =>
         list.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Npgsql;
+using Sampan.Base;
 using Sampan.Documents;
 
 namespace Sampan.Sharding;
@@ -262,14 +263,9 @@ internal static class ShardMapReader
         }
     }
 
-    // .NET would read a number without a unit as days.
     private static TimeSpan ReadTimeout(IConfigurationSection setting)
     {
-        var text = setting.Value?.Trim() ?? "10s";
-        var time = text.EndsWith('s') && ushort.TryParse(text[..^1], CultureInfo.InvariantCulture, out var seconds)
-            ? TimeSpan.FromSeconds(seconds)
-            : text.Contains(':', StringComparison.Ordinal)
-                && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var parsed) ? parsed : TimeSpan.Zero;
+        var time = Quantities.ParseDuration(setting.Value ?? "10s") ?? TimeSpan.Zero;
         return time > TimeSpan.Zero && time <= _moveTimeoutMax
             ? time
             : throw Wrong(setting, "a time like 30s or 00:00:30, above 0 and at most an hour");

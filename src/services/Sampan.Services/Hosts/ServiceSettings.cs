@@ -1,5 +1,5 @@
-using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using Sampan.Base;
 
 namespace Sampan.Hosts;
 
@@ -8,12 +8,6 @@ internal sealed class ServiceSettings
 {
     /// <summary>The section with the settings.</summary>
     public const string Section = "SampanServices";
-
-    private static readonly (string Suffix, TimeSpan Unit)[] _units =
-    [
-        ("ms", TimeSpan.FromMilliseconds(1)), ("s", TimeSpan.FromSeconds(1)), ("m", TimeSpan.FromMinutes(1)),
-        ("h", TimeSpan.FromHours(1)),
-    ];
 
     private readonly string _service;
     private readonly IConfigurationSection _section;
@@ -85,20 +79,7 @@ internal sealed class ServiceSettings
             return otherwise;
         }
 
-        foreach (var (suffix, unit) in _units)
-        {
-            if (text.EndsWith(suffix, StringComparison.OrdinalIgnoreCase) && double.TryParse(
-                text[..^suffix.Length], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var count))
-            {
-                return count * unit;
-            }
-        }
-
-        // .NET reads a number without a unit as days.
-        return TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time)
-            && (time == TimeSpan.Zero || text.Contains(':', StringComparison.Ordinal))
-            ? time
-            : throw new ArgumentException(
-                $"{Section}:{name} is \"{text}\"; it must be a time like 5s or 00:00:05.", name);
+        return Quantities.ParseDuration(text) ?? throw new ArgumentException(
+            $"{Section}:{name} is \"{text}\"; it must be a time like 5s or 00:00:05.", name);
     }
 }

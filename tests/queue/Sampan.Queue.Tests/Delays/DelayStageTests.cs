@@ -40,6 +40,11 @@ public sealed class DelayStageTests : IDisposable
     [InlineData("at=2027-01-15T08:00:01Z", 1000L)]
     [InlineData("at=2027-01-15T09:00:00.0001+01:00", 1L)]
     [InlineData("at=2001-01-01T00:00:00Z", 0L)]
+    [InlineData("at=2027-01-15T08:00:00.123456789Z", 124L)]
+    [InlineData("at=2027-01-15T08:01Z", 60_000L)]
+    [InlineData("at=2027-01-15T09:01+01:00", 60_000L)]
+    [InlineData("delay=1.5s", 1501L)]
+    [InlineData("delay=-00:00:01", null)]
     [InlineData("delay=soon", null)]
     [InlineData("delay=", null)]
     [InlineData("delay=10", null)]
@@ -56,6 +61,14 @@ public sealed class DelayStageTests : IDisposable
         var message = MessageOf("a", headers);
         Assert.Equal(Start + milliseconds, DelayedTopic.FindDueTime(message));
         Assert.Equal(milliseconds is null, DelayAdmission.FindProblem(message, Orders) is not null);
+    }
+
+    [Fact]
+    public void A_time_with_twelve_digits_is_refused_but_delivered_if_it_is_already_stored()
+    {
+        var message = MessageOf("a", "at=203001310900");
+        Assert.NotNull(DelayAdmission.FindProblem(message, Orders));
+        Assert.Equal(Start, DelayedTopic.FindDueTime(message));
     }
 
     [Fact]

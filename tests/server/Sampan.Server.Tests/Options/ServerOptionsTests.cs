@@ -165,6 +165,7 @@ public sealed class ServerOptionsTests
     [InlineData("heartbeat-interval=20", "election-timeout=200")]
     [InlineData("heartbeat-interval=60000", "election-timeout=600000")]
     [InlineData("max-request-bytes=15728640", "max-txn-ops=1000000")]
+    [InlineData("heartbeat-interval=1m", "election-timeout=10m", "max-request-bytes=15MiB", "auth-token-ttl=1d")]
     [InlineData("quota-backend-bytes=1", "snapshot-count=9223372036854775807")]
     public void Extremes_that_are_allowed_are_valid(params string[] flags) => From(flags).Validate();
 

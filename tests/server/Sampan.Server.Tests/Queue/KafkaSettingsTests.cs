@@ -31,6 +31,7 @@ public sealed class KafkaSettingsTests
     [InlineData("127.0.0.1:9092", KafkaSettings.Advertise, "0.0.0.0:9092", KafkaSettings.Advertise)]
     [InlineData("127.0.0.1:9092", KafkaSettings.Advertise, "PLAINTEXT://kafka:9092", KafkaSettings.Advertise)]
     [InlineData("127.0.0.1:9092", KafkaSettings.Partitions, "-1", KafkaSettings.Partitions)]
+    [InlineData("127.0.0.1:9092", "max-request-bytes", "1MiB", "max-request-bytes")]
     [InlineData("127.0.0.1:9092", "max-request-bytes", "1048576", "max-request-bytes")]
     public void A_wrong_setting_is_named(string listen, string setting, string value, string named)
     {
