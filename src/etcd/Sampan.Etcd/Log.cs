@@ -11,4 +11,13 @@ internal static partial class Log
 
     [LoggerMessage(6001, LogLevel.Warning, "refused the password of user {User} from {Address}")]
     public static partial void PasswordRefused(ILogger logger, string user, string address);
+
+    [LoggerMessage(6010, LogLevel.Information, "{Caller} requested {Request}")]
+    public static partial void Requested(ILogger logger, string caller, string request);
+
+    [LoggerMessage(6011, LogLevel.Warning, "{Caller} was denied {Request}")]
+    public static partial void Denied(ILogger logger, string caller, string request);
+
+    [LoggerMessage(6012, LogLevel.Warning, "further {Kind} requests are not logged for up to a minute")]
+    public static partial void RequestsOmitted(ILogger logger, string kind);
 }

@@ -58,6 +58,11 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
             };
     }
 
+    /// <summary>Returns the ranges of keys that a command for a region deletes.</summary>
+    public static IEnumerable<KeyRange> DeletedRangesOf(ReadOnlyMemory<byte> command) =>
+        RegionFormat.OperationsOf(command)?.Where(write => write.Kind == OperationKind.DeleteRange)
+            .Select(write => write.Keys) ?? [];
+
     private static KeyRange RangeOf(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end) =>
         end.IsEmpty ? KeyRange.From(start) : KeyRange.Between(start, end);
 

@@ -36,7 +36,7 @@ internal sealed class EtcdHosting : IRecordObserver
                 : null,
             Watches = new EtcdWatches(new WatchOptions { Seed = RandomBits.Next() }),
         };
-        var audit = new AuditLog(logs.CreateLogger("Sampan.Audit"));
+        var audit = new AuditLog(logs.CreateLogger("Sampan.Audit"), time);
         (Observers, Audit) = (observers, audit);
         Expiry = new LeaseExpiry(observers.Leases, options.RequestTimeout, time);
         Group = new HostedGroup

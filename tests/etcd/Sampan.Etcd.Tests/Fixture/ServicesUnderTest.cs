@@ -54,7 +54,7 @@ internal sealed class ServicesUnderTest
         var app = new ApplicationBuilder(services.BuildServiceProvider());
         app.UseGrpc(
             EtcdServices.Build(
-                change?.Invoke(options) ?? options, Groups, observers, new AuditLog(NullLogger.Instance), Time),
+                change?.Invoke(options) ?? options, Groups, observers, new(NullLogger.Instance, Time), Time),
             new GrpcServerOptions { ReceiveBytesMax = 4 * 1024 * 1024 },
             Time);
         _pipeline = app.Build();

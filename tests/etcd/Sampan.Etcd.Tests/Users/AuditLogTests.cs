@@ -10,7 +10,7 @@ public sealed class AuditLogTests
     public void Names_are_cleaned_and_cut()
     {
         var lines = new Lines();
-        var log = new AuditLog(lines);
+        var log = new AuditLog(lines, TimeProvider.System);
         log.Refused("\e[2J" + new string('x', 1_400_000), "10.0.0.7");
         log.Changed("ann\n", "added the user \u202ebob");
         Assert.Equal(
