@@ -142,6 +142,11 @@ internal sealed class EtcdRequests
             _answers.Count(applied.Result, call);
             return Response(applied.Result);
         }
+        catch (GrpcException exception) when (exception.Code == GrpcStatusCode.PermissionDenied)
+        {
+            Callers.AuditDenial(call);
+            throw;
+        }
         catch (RaftException exception)
         {
             throw EtcdErrors.Of(exception);
@@ -209,6 +214,11 @@ internal sealed class EtcdRequests
             return Response(read.View is null && read.Answer.Length < LargeAnswers.LeastBytes
                 ? read.Answer
                 : await MakeAsync(read, query, consistency, call).ConfigureAwait(false));
+        }
+        catch (GrpcException exception) when (exception.Code == GrpcStatusCode.PermissionDenied)
+        {
+            Callers.AuditDenial(call);
+            throw;
         }
         catch (RaftException exception)
         {

@@ -38,7 +38,7 @@ public static class EtcdServices
         options.Validate();
         var tokens = TokensOf(options, time);
         var requests = new EtcdRequests(
-            options, groups, new Callers(observers.Users, tokens), observers.Alarms, time);
+            options, groups, new Callers(observers.Users, tokens, audit), observers.Alarms, time);
         var quota = new EtcdQuota(requests, observers, time);
         var leases = new LeaseRequests(requests.Group, observers.Leases);
         var leader = new LeaderLoss(requests, time);

@@ -3,6 +3,7 @@ using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Keys;
 using Sampan.Etcd.Machine.Messages;
 using Sampan.Etcd.Maintenance;
+using Sampan.Etcd.Users;
 using Sampan.Grpc;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
@@ -51,7 +52,14 @@ internal sealed class KvService
     private ValueTask<ReadOnlyMemory<byte>> DeleteRangeAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
         _requests.RequireLeader(call);
-        Require(RequestChecks.Check(EtcdRequests.Parse(RequestParsers.DeleteRange, bytes)));
+        var request = EtcdRequests.Parse(RequestParsers.DeleteRange, bytes);
+        Require(RequestChecks.Check(request));
+        if (!request.RangeEnd.IsEmpty)
+        {
+            var keys = AuditLog.DescribeRange(request.Key.Span, request.RangeEnd.Span);
+            _requests.Callers.Audit(call, "delete-etcd-keys", keys, isFrequent: true);
+        }
+
         return ProposeAsync(EtcdCommandKind.DeleteRange, bytes, costBytes: 0, call);
     }
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Sampan.Etcd.Users;
@@ -28,7 +29,7 @@ public sealed class AuditLog
         (_logger, _time, _windowBegan) = (logger, time, time.GetTimestamp());
 
     /// <summary>
-    /// Logs a permitted request before it is executed, because a request that times out can still take effect.
+    /// Logs a request before it is executed, because a request that times out can still take effect.
     /// </summary>
     /// <param name="user">The user; null or empty if the cluster has no users.</param>
     /// <param name="address">The address of the client.</param>
@@ -53,6 +54,19 @@ public sealed class AuditLog
         {
             Log.Denied(_logger, Describe(user, address), text);
         }
+    }
+
+    /// <summary>Describes a range of keys. An end that is empty or one zero byte stands for no end.</summary>
+    public static string DescribeRange(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+        return end switch
+        {
+            [] or [0] => $"from {Quote(start)} to the end",
+            [.. var last, 0] => $"from {Quote(start)} through {Quote(last)}",
+            _ => $"from {Quote(start)} to before {Quote(end)}",
+        };
+
+        static string Quote(ReadOnlySpan<byte> key) => $"'{PlainText.Name(Encoding.UTF8.GetString(key))}'";
     }
 
     /// <summary>Returns the name of a caller for the log.</summary>

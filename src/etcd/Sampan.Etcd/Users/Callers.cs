@@ -14,12 +14,14 @@ internal sealed class Callers
 
     private readonly UserDirectory _users;
     private readonly ITokens _tokens;
+    private readonly AuditLog _audit;
 
     /// <summary>Creates it for the users of this store.</summary>
-    public Callers(UserDirectory users, ITokens tokens)
+    public Callers(UserDirectory users, ITokens tokens, AuditLog audit)
     {
         _users = users;
         _tokens = tokens;
+        _audit = audit;
     }
 
     /// <summary>
@@ -44,15 +46,27 @@ internal sealed class Callers
     }
 
     /// <summary>Returns the name of the caller for the log.</summary>
-    public string Describe(GrpcCall call) => Of(call) is not { Name.Length: > 0 } caller
-        ? $"a client at {call.Peer}"
-        : $"user {caller.Name} at {call.Peer}";
+    public string Describe(GrpcCall call) => AuditLog.Describe(Of(call)?.Name, call.Peer);
+
+    /// <summary>Writes a request to the audit log.</summary>
+    public void Audit(GrpcCall call, string kind, string subject, bool isFrequent = false)
+    {
+        // A request without the required user fails, and must not use up the lines of other callers.
+        if (Of(call)?.Name is var user and not "")
+        {
+            _audit.Requested(user, call.Peer, kind, subject, isFrequent);
+        }
+    }
+
+    /// <summary>Writes to the audit log that the caller lacks a permission.</summary>
+    public void AuditDenial(GrpcCall call) => _audit.Denied(Of(call)?.Name, call.Peer, call.Method);
 
     /// <summary>Refuses a call that only the role <c>root</c> may send.</summary>
     public void RequireRoot(GrpcCall call)
     {
         if (FindUser(call) is { IsRoot: false })
         {
+            AuditDenial(call);
             throw EtcdErrors.Of(EtcdError.PermissionDenied);
         }
     }

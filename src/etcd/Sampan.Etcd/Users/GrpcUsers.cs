@@ -23,9 +23,13 @@ public sealed class GrpcUsers : IDisposable
     public GrpcUsers(EtcdServiceOptions options, UserDirectory users, AuditLog audit, TimeProvider time)
     {
         _users = users;
-        _callers = new Callers(users, EtcdServices.TokensOf(options, time));
+        _callers = new Callers(users, EtcdServices.TokensOf(options, time), audit);
         _logins = new BasicLogins(audit);
+        Audit = audit;
     }
+
+    /// <summary>The log for the requests of these users.</summary>
+    public AuditLog Audit { get; }
 
     /// <summary>
     /// Returns the user who sends a call; null while requests need no user. Throws a <see cref="GrpcException"/> with

@@ -125,7 +125,9 @@ internal sealed class GroupHandlers(CoordinatorHost host)
             var error = call.CheckUse(name, term);
             if (error == ConsumerError.None && term is not null)
             {
-                error = await term.DeleteAsync(new DeleteConsumerGroup(name), cancellation).ConfigureAwait(false);
+                var command = new DeleteConsumerGroup(name);
+                call.Audit("delete-consumer-group", command);
+                error = await term.DeleteAsync(command, cancellation).ConfigureAwait(false);
 
                 // After one timeout, the other groups are refused at once instead of waiting one after the other.
                 term = error == ConsumerError.CoordinatorNotAvailable ? null : term;

@@ -85,6 +85,7 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
         {
             if (error == ConsumerError.None && term is not null)
             {
+                call.Audit("delete-offsets", command);
                 (error, outcomes) = await term.ProposeAsync(command, cancellation).ConfigureAwait(false);
             }
         }
@@ -156,6 +157,12 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
         if (error != ConsumerError.None || topics.Length == 0)
         {
             return (error, []);
+        }
+
+        // Tools reset offsets in this way, but so do consumers that choose their partitions themselves.
+        if (member.Generation < 0)
+        {
+            call.AuditFrequent("commit-offsets", $"for the group {member.Group}, of which it is not a member");
         }
 
         try

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Sampan.Queue.Catalog;
 using Sampan.Queue.Machine;
 
 namespace Sampan.Queue.Kafka;
@@ -38,6 +40,9 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
     /// <summary>Completed by Produce when it has proposed its batches. The next Produce can then begin.</summary>
     public TaskCompletionSource? Proposed { get; init; }
 
+    /// <summary>Writes to the audit log: the kind of a request, its subject, and whether it can be frequent.</summary>
+    public Action<string, string, bool>? OnAudit { get; set; }
+
     /// <summary>Whether the client expects no response.</summary>
     public bool IsOneWay { get; set; }
 
@@ -46,4 +51,11 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
 
     /// <summary>Memory to which the response refers. The connection disposes it after the response.</summary>
     public IDisposable? Lease { get; set; }
+
+    /// <summary>Writes a command for the catalog to the audit log, in the form that the CLI sends.</summary>
+    public void Audit<T>(string name, T command) =>
+        OnAudit?.Invoke(name, JsonSerializer.Serialize(command, typeof(T), CatalogJson.Default), false);
+
+    /// <summary>Writes a request that applications can send all the time to the audit log.</summary>
+    public void AuditFrequent(string kind, string subject) => OnAudit?.Invoke(kind, subject, true);
 }

@@ -12,27 +12,38 @@ internal sealed class KafkaRights(Func<string, bool, bool>? permits)
     public static KafkaRights All { get; } = new(null);
 
     /// <summary>The rights of a caller that has not logged in.</summary>
-    public static KafkaRights None { get; } = new((_, _) => false);
+    public static KafkaRights None => new((_, _) => false);
 
     /// <summary>Whether the caller may do everything.</summary>
     public bool IsRoot => permits is null;
 
+    /// <summary>The topic or group that was last denied. A limited user gets new rights for each request.</summary>
+    public string? Denied { get; private set; }
+
     /// <summary>Whether the caller may send messages to a topic.</summary>
-    public bool MaySend(string topic) => permits is null || permits(Messages + topic, true);
+    public bool MaySend(string topic) => permits is null || permits(Messages + topic, true) || Deny(topic);
 
     /// <summary>Whether the caller may receive the messages of a topic, and commit offsets for it.</summary>
-    public bool MayReceive(string topic) => permits is null || permits(Messages + topic, false);
+    public bool MayReceive(string topic) => permits is null || permits(Messages + topic, false) || Deny(topic);
 
     /// <summary>Whether the caller may create, change and delete a topic.</summary>
-    public bool MayChange(string topic) => permits is null || permits(Topics + topic, true);
+    public bool MayChange(string topic) => permits is null || permits(Topics + topic, true) || Deny(topic);
 
     /// <summary>Whether the caller may see a topic, its settings and its offsets.</summary>
     public bool MaySee(string topic) =>
-        permits is null || MayReceive(topic) || MaySend(topic) || MayChange(topic) || permits(Topics + topic, false);
+        permits is null || HasAny(Messages + topic) || HasAny(Topics + topic) || Deny(topic);
 
     /// <summary>Whether the caller may join and delete a consumer group, and change its offsets.</summary>
-    public bool MayUseGroup(string group) => permits is null || permits(Consumers + group, true);
+    public bool MayUseGroup(string group) => permits is null || permits(Consumers + group, true) || Deny(group);
 
     /// <summary>Whether the caller may see a consumer group, its members and its offsets.</summary>
-    public bool MaySeeGroup(string group) => permits is null || MayUseGroup(group) || permits(Consumers + group, false);
+    public bool MaySeeGroup(string group) => permits is null || HasAny(Consumers + group) || Deny(group);
+
+    private bool HasAny(string key) => permits is null || permits(key, false) || permits(key, true);
+
+    private bool Deny(string name)
+    {
+        Denied = name;
+        return false;
+    }
 }

@@ -1,5 +1,6 @@
 using Sampan.Answers;
 using Sampan.Etcd.Machine;
+using Sampan.Etcd.Machine.Users;
 using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -56,6 +57,8 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
                     await rights.RequireRootAsync(call).ConfigureAwait(false);
                     RequireOther(group, "sampan snapshot save");
                     RefuseQueue(group);
+                    var subject = request.Group == 0 ? "of the cluster" : $"of group {group}";
+                    await rights.AuditAsync(call, "backup", subject).ConfigureAwait(false);
                     await requests.SaveAsync(
                         request, part => responses.WriteAsync(part).AsTask(), call.Cancellation).ConfigureAwait(false);
                     return true;
@@ -123,10 +126,17 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
         var user = await rights.CheckAsync(call, group, request.Command.Memory, isCommand: true).ConfigureAwait(false);
         var cipher = await sessions.FindCipherAsync(user, call.Cancellation).ConfigureAwait(false);
         request.Command = cipher?.Decrypt(request.Group, request.Command) ?? request.Command;
+        await AuditAsync(call, user, group, request.Command.Memory).ConfigureAwait(false);
         var response = await requests.ProposeAsync(request, call.Cancellation).ConfigureAwait(false);
         response.Result = cipher?.Encrypt(request.Group, response.Result) ?? response.Result;
         return response;
     }
+
+    private ValueTask AuditAsync(GrpcCall call, AuthUser? user, GroupId group, ReadOnlyMemory<byte> command) =>
+        AuditedCommand.Of(group, command, parts.Catalog) is { } audited
+        && KeyRights.ObjectionTo(user, group, command, isCommand: true) is null
+            ? rights.AuditAsync(call, audited.Kind, audited.Subject, audited.IsFrequent)
+            : ValueTask.CompletedTask;
 
     private async Task BatchAsync(
         GrpcStreamReader<BatchRequest> messages, GrpcStreamWriter<BatchResponse> responses, GrpcCall call)
@@ -141,11 +151,13 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
             foreach (var item in commands)
             {
                 item.Request = cipher?.Decrypt(item.Group, item.Request) ?? item.Request;
+                await AuditAsync(call, user, new GroupId(item.Group), item.Request.Memory).ConfigureAwait(false);
             }
 
             await requests.BatchAsync(
                 request,
-                item => KeyRights.ObjectionTo(user, new GroupId(item.Group), item.Request.Memory, !item.IsQuery),
+                item => rights.AuditDenial(
+                    call, user, KeyRights.ObjectionTo(user, new(item.Group), item.Request.Memory, !item.IsQuery)),
                 (response, isLast) => SendAsync(responses, Encrypt(response, request, cipher), isLast),
                 call.Cancellation).ConfigureAwait(false);
         }

@@ -31,27 +31,51 @@ internal sealed class KeyRights(GrpcUsers users)
         await users.FindAsync(call).ConfigureAwait(false) is { IsRoot: false } user ? user : null;
 
     /// <summary>Refuses a user without the role <c>root</c>.</summary>
-    public async ValueTask RequireRootAsync(GrpcCall call) =>
-        Refuse(await FindLimitedAsync(call).ConfigureAwait(false) is null ? null : NeedsRoot);
+    public async ValueTask RequireRootAsync(GrpcCall call)
+    {
+        var user = await FindLimitedAsync(call).ConfigureAwait(false);
+        Refuse(call, user, user is null ? null : NeedsRoot);
+    }
 
     /// <summary>Checks a request to a group, and returns the user of <see cref="FindLimitedAsync"/>.</summary>
     public async ValueTask<AuthUser?> CheckAsync(
         GrpcCall call, GroupId group, ReadOnlyMemory<byte> request, bool isCommand)
     {
         var user = await FindLimitedAsync(call).ConfigureAwait(false);
-        Refuse(ObjectionTo(user, group, request, isCommand));
+        Refuse(call, user, ObjectionTo(user, group, request, isCommand));
         return user;
     }
 
     /// <summary>Refuses a user who may not use all these keys.</summary>
-    public async ValueTask CheckAsync(GrpcCall call, IEnumerable<RequestedKeys> keys) =>
-        Refuse(await FindLimitedAsync(call).ConfigureAwait(false) is { } user ? ObjectionTo(user, keys) : null);
+    public async ValueTask CheckAsync(GrpcCall call, IEnumerable<RequestedKeys> keys)
+    {
+        var user = await FindLimitedAsync(call).ConfigureAwait(false);
+        Refuse(call, user, user is null ? null : ObjectionTo(user, keys));
+    }
 
-    private static void Refuse(string? objection)
+    /// <summary>Writes a request to the audit log.</summary>
+    public async ValueTask AuditAsync(GrpcCall call, string kind, string subject, bool isFrequent = false)
+    {
+        var user = await users.FindAsync(call).ConfigureAwait(false);
+        users.Audit.Requested(user?.Name, call.Peer, kind, subject, isFrequent);
+    }
+
+    /// <summary>Writes a denial to the audit log if there is an objection, and returns the objection.</summary>
+    public string? AuditDenial(GrpcCall call, AuthUser? user, string? objection)
     {
         if (objection is not null)
         {
-            throw new GrpcException(GrpcStatusCode.PermissionDenied, objection);
+            users.Audit.Denied(user?.Name, call.Peer, call.Method);
+        }
+
+        return objection;
+    }
+
+    private void Refuse(GrpcCall call, AuthUser? user, string? objection)
+    {
+        if (AuditDenial(call, user, objection) is { } message)
+        {
+            throw new GrpcException(GrpcStatusCode.PermissionDenied, message);
         }
     }
 

@@ -17,6 +17,9 @@ internal sealed class ServerParts(StoreHost host, IGroupDirectory groups, QueueS
     private readonly LocalChannel _etcd = new(EtcdGroup.Id, host);
     private readonly GroupClient _client = new(EtcdGroup.Id, groups, queue.Options.RequestTimeout, host.Time);
 
+    /// <summary>The catalog of the message queue.</summary>
+    public CatalogAccess Catalog => queue.Catalog;
+
     /// <summary>Returns the client URLs of the present members.</summary>
     public async Task<IEnumerable<string>> ReadClientUrlsAsync(CancellationToken cancellation)
     {

@@ -90,7 +90,8 @@ internal sealed class KafkaMetrics(TimeProvider time)
 
     private static string LabelOf(string request) => $"request=\"{request}\"";
 
-    private static string NameOf(short key) => key switch
+    /// <summary>Returns the name of a kind of request.</summary>
+    public static string NameOf(short key) => key switch
     {
         0 => "Produce",
         1 => "Fetch",

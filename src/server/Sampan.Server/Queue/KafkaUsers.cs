@@ -22,6 +22,38 @@ internal sealed class KafkaUsers(UserDirectory users, GrpcUsers logins, Func<Can
     public IKafkaCaller CreateCaller(string address, string? certificateName) =>
         new ConnectionUser(this, address, certificateName);
 
+    /// <summary>Returns the same kind of request, with its deletions and denials in the audit log.</summary>
+    public KafkaApi Audit(KafkaApi api) =>
+        api with { AnswerAsync = (call, cancellation) => AnswerAsync(api, call, cancellation) };
+
+    // The metrics have one name for all requests of administrators.
+    private static string NameOf(short key) => key switch
+    {
+        19 => "CreateTopics",
+        20 => "DeleteTopics",
+        21 => "DeleteRecords",
+        33 or 44 => "AlterConfigs",
+        37 => "CreatePartitions",
+        42 => "DeleteGroups",
+        47 => "OffsetDelete",
+        _ => KafkaMetrics.NameOf(key),
+    };
+
+    private async Task AnswerAsync(KafkaApi api, KafkaCall call, CancellationToken cancellation)
+    {
+        // Without users, a client can log in with any name.
+        var user = users.Current.IsEnabled ? call.User : null;
+        call.OnAudit = (kind, subject, isFrequent) =>
+            logins.Audit.Requested(user, call.ClientHost, kind, subject, isFrequent);
+        await api.AnswerAsync(call, cancellation).ConfigureAwait(false);
+        if (call.Response.FirstError is KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed
+            or KafkaError.ClusterAuthorizationFailed)
+        {
+            var subject = PlainText.Name(call.Rights.Denied ?? "the cluster");
+            logins.Audit.Denied(user, call.ClientHost, $"{NameOf(api.Key)} for {subject}");
+        }
+    }
+
     private async Task CatchUpAsync(CancellationToken cancellation)
     {
         await catchUp(cancellation).ConfigureAwait(false);

@@ -65,7 +65,7 @@ internal sealed class StoreKafka : IDisposable
             _failures.Happened();
         });
         Metrics = new KafkaMetrics(queue.Time);
-        _service = new KafkaService([.. requests.Select(Metrics.Measure)], queue.Time, budgetBytes);
+        _service = new KafkaService([.. requests.Select(users.Audit).Select(Metrics.Measure)], queue.Time, budgetBytes);
     }
 
     /// <summary>The counts of the requests.</summary>

@@ -56,6 +56,8 @@ public sealed class KafkaUsersTests : IDisposable
             Assert.True((await ann.CallAsync(request)).Rest.Span.IndexOf((byte[])[0, 29]) >= 0, request);
         }
 
+        Assert.Contains("user ann at 127.0.0.1 was denied DeleteTopics for orders", member.Lines.All);
+        Assert.DoesNotContain(member.Lines.All, line => line.Contains(" requested ", StringComparison.Ordinal));
         await member.CallAsync<AuthUserDeleteRequest, AuthUserDeleteResponse>(new() { Name = "ann" }, root);
         await AssertClosesAsync(ann, "3 1 #0");
     }

@@ -144,11 +144,15 @@ internal sealed class ConfigRequests(QueueStore store)
             var command = new ChangeSettings(name, [.. settings], resetsOthers, isDryRun);
             var outcome = type == MemberResource ? CheckMemberChanges(call.Rights, settings)
                 : type != TopicResource ? new(KafkaError.InvalidRequest, "only topics and members have settings")
-                : await changes.MakeAsync(
-                    name, () => store.Catalog.ProposeAsync(command, term: null, cancellation).AsTask(), cancellation)
-                    .ConfigureAwait(false);
+                : await changes.MakeAsync(name, ChangeOneAsync, cancellation).ConfigureAwait(false);
             WriteResource(response, outcome, type, name);
             response.WriteTags();
+
+            Task<TopicResult> ChangeOneAsync()
+            {
+                call.Audit("change-settings", command);
+                return store.Catalog.ProposeAsync(command, term: null, cancellation).AsTask();
+            }
         }
     }
 

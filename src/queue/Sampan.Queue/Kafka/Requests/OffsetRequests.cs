@@ -61,6 +61,12 @@ internal sealed class OffsetRequests(QueueStore store)
         var led = await Partitions.FindLedAsync(store, topics, call.Rights.MayChange, cancellation)
             .ConfigureAwait(false);
         led.FindAll(partition => partition.Offset < -1).ForEach(wrong => wrong.Error = KafkaError.OffsetOutOfRange);
+        foreach (var partition in led.Where(partition => partition.Error == KafkaError.None))
+        {
+            var end = partition.Offset < 0 ? "the end" : $"offset {partition.Offset}";
+            call.AuditFrequent("delete-messages", $"of {partition.Topic?.Name}/{partition.Number} before {end}");
+        }
+
         await Task.WhenAll(led.Where(partition => partition.Error == KafkaError.None)
             .GroupBy(partition => partition.Region)
             .Select(region => TrimAsync([.. region], cancellation))).ConfigureAwait(false);

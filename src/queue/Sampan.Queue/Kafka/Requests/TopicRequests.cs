@@ -99,8 +99,12 @@ internal sealed class TopicRequests(QueueStore store)
 
             response.WriteTags();
 
-            Task<TopicResult> DeleteOneAsync() =>
-                store.Catalog.ProposeAsync(new DeleteTopic(name, found?.Id ?? 0), term: null, cancellation).AsTask();
+            Task<TopicResult> DeleteOneAsync()
+            {
+                var command = new DeleteTopic(name, found?.Id ?? 0);
+                call.Audit("delete-topic", command);
+                return store.Catalog.ProposeAsync(command, term: null, cancellation).AsTask();
+            }
         }
     }
 
