@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net.Security;
+using Sampan.Connections;
 using Sampan.Io;
 using Sampan.Server;
 
@@ -37,9 +38,12 @@ internal sealed class TlsArguments
     public bool AreGiven(SymbolResult parsed) => new Option[] { _authority, _certificate, _key, _isUnchecked }
         .Any(option => parsed.GetResult(option) is { Implicit: false });
 
-    /// <summary>Reads the files, which have been checked before.</summary>
-    public SslClientAuthenticationOptions Open(ParseResult parsed) =>
-        Open(parsed.GetValue, parsed.GetValue(_isUnchecked));
+    /// <summary>Reads the files, which have been checked before. They are read again after a change.</summary>
+    public SslClientAuthenticationOptions Open(ParseResult parsed) => new RenewedTls(
+        () => Open(parsed.GetValue, parsed.GetValue(_isUnchecked)),
+        parsed.GetValue(_authority),
+        parsed.GetValue(_certificate),
+        parsed.GetValue(_key));
 
     private static Option<string?> File(string name, string description) => new(name)
     {

@@ -48,6 +48,7 @@ public sealed class EtcdConnection : IDisposable
         (_options, Time, Logger) = (options, time, logger);
         Limits = CallLimits.Once with { Total = options.RequestTimeout };
         (Addresses, Tls) = (EndpointAddress.AllOf(options), ClientTls.Of(options));
+        (Tls as RenewedTls)?.OnProblem = problem => Log.CertificatesRefused(Logger, problem);
         _endpoints = new EndpointList(Addresses, Tls);
         _login = new Login(options.UserName, options.Password);
         Warnings = new RecordWarnings(time, warning => Log.RecordIgnored(Logger, warning));

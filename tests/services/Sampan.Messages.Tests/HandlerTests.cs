@@ -3,6 +3,7 @@ using Confluent.Kafka;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
 using static Sampan.Messages.Tests.MessageApp;
 
 namespace Sampan.Messages.Tests;
@@ -97,9 +98,11 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     {
         // The cluster refuses transactions, which is fatal for the first producer.
         var ids = new Queue<string?>(["transfer", null]);
-        using var producer = new Messaging.SharedProducer(() => new ProducerBuilder<byte[]?, byte[]?>(
-            new ProducerConfig { BootstrapServers = queue.Server.KafkaAddress, TransactionalId = ids.Dequeue() })
-            .SetLogHandler((_, _) => { }));
+        using var producer = new Messaging.SharedProducer(
+            () => new ProducerBuilder<byte[]?, byte[]?>(
+                new ProducerConfig { BootstrapServers = queue.Server.KafkaAddress, TransactionalId = ids.Dequeue() })
+                .SetLogHandler((_, _) => { }),
+            new(tls: null, TimeProvider.System, NullLogger.Instance));
         var refusal = producer.Use(first => Assert.Throws<KafkaException>(() => first.InitTransactions(Limit)));
         Assert.True(refusal.Error.IsFatal);
 

@@ -7,15 +7,13 @@ namespace Sampan.Connections;
 /// <summary>Reads the certificates that a client presents and trusts.</summary>
 internal static class ClientTls
 {
-    /// <summary>The settings of TLS. The files are read once, now.</summary>
+    /// <summary>The settings of TLS. The files are read now, and again after they have changed.</summary>
     /// <exception cref="ArgumentException">A file cannot be used.</exception>
-    public static SslClientAuthenticationOptions Of(EtcdClientOptions options)
-    {
-        if (options.Tls is { } given)
-        {
-            return given;
-        }
+    public static SslClientAuthenticationOptions Of(EtcdClientOptions options) => options.Tls
+        ?? new RenewedTls(() => Read(options), options.TrustedCaFile, options.CertificateFile, options.KeyFile);
 
+    private static SslClientAuthenticationOptions Read(EtcdClientOptions options)
+    {
         var tls = new SslClientAuthenticationOptions();
         if (options.TrustedCaFile is { } authorities)
         {

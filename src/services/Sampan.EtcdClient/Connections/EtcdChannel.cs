@@ -40,7 +40,7 @@ internal static class EtcdChannel
         };
         if (tls is not null)
         {
-            handler.SslOptions = tls;
+            RenewedTls.Apply(tls, handler);
         }
 
         // With an HttpClient instead of the handler, the channel has no load balancer. The load balancer would refuse

@@ -22,4 +22,7 @@ internal static partial class Log
 
     [LoggerMessage(12005, LogLevel.Warning, "{Warning}")]
     public static partial void RecordIgnored(ILogger logger, string warning);
+
+    [LoggerMessage(12006, LogLevel.Warning, "the previous certificates remain in use: {Problem}")]
+    public static partial void CertificatesRefused(ILogger logger, string problem);
 }

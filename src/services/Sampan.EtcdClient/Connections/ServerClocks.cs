@@ -23,8 +23,8 @@ internal static class ServerClocks
             UseCookies = false,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
-            SslOptions = connection.Tls,
         };
+        RenewedTls.Apply(connection.Tls, handler);
         using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         var differences = await Task.WhenAll(connection.Addresses.Select(
             address => CompareAsync(client, new Uri(address, "/health"), clock, cancellation))).ConfigureAwait(false);

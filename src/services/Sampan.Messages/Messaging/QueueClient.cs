@@ -10,13 +10,15 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Sampan.Connections;
 
 namespace Sampan.Messaging;
 
 /// <summary>The settings and the producer that the sender and all handlers of an application share.</summary>
 internal sealed class QueueClient : IDisposable
 {
-    private readonly Dictionary<string, string> _settings;
+    private readonly EtcdConnection _cluster;
+    private readonly string[] _addresses;
     private readonly SharedProducer _producer;
 
     // Sends each message in a batch of its own.
@@ -27,8 +29,7 @@ internal sealed class QueueClient : IDisposable
         var cluster = provider.GetService<EtcdSharedSession>()?.Connection ?? throw new InvalidOperationException(
             "Messages need the connection to a cluster: call AddSampanServices or AddEtcdClient too.");
         var addresses = provider.GetService<IConfiguration>()?.GetSection(KafkaSettings.Addresses).AsEnumerable() ?? [];
-        _settings = KafkaSettings.Of(
-            addresses.Select(setting => setting.Value).OfType<string>(), cluster.Options, cluster.Addresses);
+        (_cluster, _addresses) = (cluster, [.. addresses.Select(setting => setting.Value).OfType<string>()]);
         (Time, Activities) = (cluster.Time, cluster.Activities);
         Logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Messages");
         Durations = cluster.Meter.CreateHistogram(
@@ -46,8 +47,8 @@ internal sealed class QueueClient : IDisposable
             RespectNullableAnnotations = true,
             TypeInfoResolver = json.TypeInfoResolver?.WithAddedModifier(RequireProperties),
         };
-        _producer = new(() => DescribeProducer(batchMessagesMax: 10_000));
-        _singleProducer = new(() => DescribeProducer(batchMessagesMax: 1));
+        _producer = new(() => DescribeProducer(batchMessagesMax: 10_000), CreateRenewal());
+        _singleProducer = new(() => DescribeProducer(batchMessagesMax: 1), CreateRenewal());
 
         // A wrong setting fails the start of the application, and not its first message.
         _ = _producer.Use(producer => producer.Name);
@@ -64,7 +65,11 @@ internal sealed class QueueClient : IDisposable
     public JsonSerializerOptions Json { get; }
 
     /// <summary>Returns the settings for another Kafka client.</summary>
-    public Dictionary<string, string> CopySettings() => new(_settings, StringComparer.Ordinal);
+    public Dictionary<string, string> CopySettings() =>
+        KafkaSettings.Of(_addresses, _cluster.Options, _cluster.Addresses);
+
+    /// <summary>Begins to check the certificates for another Kafka client.</summary>
+    public ClientRenewal CreateRenewal() => new(_cluster.Tls as RenewedTls, Time, Logger);
 
     /// <summary>Logs a line of a Kafka client, which would otherwise write it to the console.</summary>
     public void Write(LogMessage line)

@@ -5,9 +5,10 @@ namespace Sampan.Messaging;
 
 /// <summary>
 /// A producer that is built at its first use, and again after a fatal error, because librdkafka then refuses all
-/// further messages. Any thread.
+/// further messages. It is also replaced after its certificates were renewed. Any thread.
 /// </summary>
-internal sealed class SharedProducer(Func<ProducerBuilder<byte[]?, byte[]?>> describe) : IDisposable
+internal sealed class SharedProducer(Func<ProducerBuilder<byte[]?, byte[]?>> describe, ClientRenewal renewal)
+    : IDisposable
 {
     // Guards all fields.
     private readonly Lock _gate = new();
@@ -62,11 +63,14 @@ internal sealed class SharedProducer(Func<ProducerBuilder<byte[]?, byte[]?>> des
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            _current ??= describe().SetErrorHandler(OnError).Build();
+            var isBusy = _current is not null && _calls[_current] > 0;
+            _current = renewal.TryRenew(Build, isBusy) ?? _current ?? Build();
             _calls[_current] = _calls.GetValueOrDefault(_current) + 1;
             return _current;
         }
     }
+
+    private Producer Build() => describe().SetErrorHandler(OnError).Build();
 
     // The exception of a call does not tell whether its error is fatal. This runs on the producer's own thread, which
     // cannot dispose it. The client logs its errors itself.

@@ -62,10 +62,22 @@ internal sealed class TopicConsumer(
             stopping.WaitHandle.WaitOne(TimeSpan.FromSeconds(1));
         }
 
-        using var consumer = Build();
+        var renewal = client.CreateRenewal();
+        for (var next = Build(); next is not null;)
+        {
+            using var consumer = next;
+            next = Consume(consumer, renewal, stopping);
+        }
+    }
+
+    // Returns the consumer that continues with renewed certificates, or null when the application stops.
+    private IConsumer<byte[]?, byte[]?>? Consume(
+        IConsumer<byte[]?, byte[]?> consumer, ClientRenewal renewal, CancellationToken stopping)
+    {
+        IConsumer<byte[]?, byte[]?>? next = null;
         consumer.Subscribe([settings.Topic, settings.RetryTopic]);
         var stored = client.Time.GetTimestamp();
-        while (!stopping.IsCancellationRequested)
+        while (!stopping.IsCancellationRequested && next is null)
         {
             Receive(consumer);
             if (client.Time.GetElapsedTime(stored) >= _interval)
@@ -73,11 +85,22 @@ internal sealed class TopicConsumer(
                 stored = client.Time.GetTimestamp();
                 StoreOffsets(consumer);
                 Resume(consumer, [.. _paused.Where(partition => _partitions[partition].HasSpace(TimeSpan.Zero))]);
+                next = renewal.TryRenew(Build);
             }
         }
 
         Leave(consumer);
-        consumer.Close();
+        try
+        {
+            consumer.Close();
+        }
+        catch (KafkaException failure) when (next is not null)
+        {
+            // The cluster may refuse the previous certificate. It expels this consumer after its session timeout.
+            Log.NotReceived(client.Logger, settings.Topic, failure.Message);
+        }
+
+        return next;
     }
 
     private bool TryEnsureTopics()
