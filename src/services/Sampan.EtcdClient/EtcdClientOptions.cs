@@ -18,6 +18,12 @@ public sealed record EtcdClientOptions
     public IList<string> Endpoints { get; set; } = [];
 
     /// <summary>
+    /// Whether the connection asks for the client URLs of all members, and also uses these when its member fails. It
+    /// does so only if it reaches a member at a URL that the cluster advertises. The default is true.
+    /// </summary>
+    public bool LearnsMembers { get; set; } = true;
+
+    /// <summary>
     /// The beginning of all keys that Sampan's packages use in the cluster. The default is <c>/sampan</c>.
     /// </summary>
     public string Root { get; set; } = "/sampan";

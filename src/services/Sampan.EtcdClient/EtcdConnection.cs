@@ -51,6 +51,7 @@ public sealed class EtcdConnection : IDisposable
         (Tls as RenewedTls)?.OnProblem = problem => Log.CertificatesRefused(Logger, problem);
         _endpoints = new EndpointList(Addresses, Tls);
         _login = new Login(options.UserName, options.Password);
+        Members = options.LearnsMembers ? new MemberLearning(this, _login) : null;
         Warnings = new RecordWarnings(time, warning => Log.RecordIgnored(Logger, warning));
         LostSessions = Meter.CreateCounter<long>(
             "sampan.session.lost", "{session}", "Sessions that ended although the program did not end them.");
@@ -83,7 +84,7 @@ public sealed class EtcdConnection : IDisposable
     /// <summary>How long a request may take, by the options.</summary>
     internal CallLimits Limits { get; }
 
-    /// <summary>The addresses of the cluster's members.</summary>
+    /// <summary>The configured addresses of the cluster's members.</summary>
     internal IReadOnlyList<Uri> Addresses { get; }
 
     /// <summary>The certificates for members with https.</summary>
@@ -91,6 +92,9 @@ public sealed class EtcdConnection : IDisposable
 
     /// <summary>The endpoints of the cluster.</summary>
     internal EndpointList Endpoints => _endpoints;
+
+    /// <summary>Learns further endpoints; null if the options forbid that.</summary>
+    internal MemberLearning? Members { get; }
 
     /// <summary>Reads keys with a linearizable read.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
@@ -289,8 +293,10 @@ public sealed class EtcdConnection : IDisposable
         try
         {
             var headers = await _login.HeadersAsync(endpoint, either.Token).ConfigureAwait(false);
-            return await call(endpoint, new CallOptions(headers, cancellationToken: either.Token))
+            var answer = await call(endpoint, new CallOptions(headers, cancellationToken: either.Token))
                 .ConfigureAwait(false);
+            Members?.OnAnswer(endpoint);
+            return answer;
         }
         catch (RpcException exception) when (exception.StatusCode == StatusCode.Cancelled)
         {

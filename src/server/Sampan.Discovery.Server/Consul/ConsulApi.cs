@@ -69,7 +69,7 @@ public sealed class ConsulApi : IAsyncDisposable
             : store.Address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
             : store.Address;
         var options = new EtcdClientOptions { Endpoints = [$"http://{new IPEndPoint(host, store.Port)}"] };
-        var connection = new EtcdConnection(options, time, logger);
+        var connection = new EtcdConnection(options with { LearnsMembers = false }, time, logger);
         return new ConsulApi(connection, time, logger) { _own = connection };
     }
 

@@ -6,9 +6,12 @@ namespace Sampan.Connections;
 /// <summary>The members of the cluster, of which one is in use.</summary>
 internal sealed class EndpointList : IDisposable
 {
-    // Guards the fields below.
+    private readonly SslClientAuthenticationOptions _tls;
+    private readonly int _configured;
+
+    // Guards the fields below. The configured endpoints come first, and are never removed.
     private readonly Lock _gate = new();
-    private readonly Endpoint[] _endpoints;
+    private Endpoint[] _endpoints;
     private int _current;
     private bool _isDisposed;
 
@@ -16,11 +19,15 @@ internal sealed class EndpointList : IDisposable
     public EndpointList(IEnumerable<Uri> addresses, SslClientAuthenticationOptions tls)
     {
         _endpoints = [.. addresses.Select(address => new Endpoint(address, tls))];
+        (_tls, _configured) = (tls, _endpoints.Length);
         _current = RandomNumberGenerator.GetInt32(_endpoints.Length);
     }
 
     /// <summary>The number of endpoints.</summary>
     public int Count => _endpoints.Length;
+
+    /// <summary>The configured and the learned addresses.</summary>
+    public IReadOnlyList<Uri> Addresses => Array.ConvertAll(_endpoints, endpoint => endpoint.Address);
 
     /// <summary>The endpoint in use.</summary>
     /// <exception cref="ObjectDisposedException">The connection was closed by the program.</exception>
@@ -64,6 +71,27 @@ internal sealed class EndpointList : IDisposable
         }
 
         silent.Dispose();
+    }
+
+    /// <summary>Replaces the endpoints that were not configured. Those that remain keep their connections.</summary>
+    public void SetLearned(IEnumerable<Uri> addresses)
+    {
+        Endpoint[] removed;
+        lock (_gate)
+        {
+            if (_isDisposed)
+            {
+                return;
+            }
+
+            var before = _endpoints;
+            var learned = addresses.Select(url => Array.Find(before, one => one.Address == url) ?? new(url, _tls));
+            _endpoints = [.. before[.._configured], .. learned];
+            _current = Math.Max(0, Array.IndexOf(_endpoints, before[_current]));
+            removed = [.. before.Except(_endpoints)];
+        }
+
+        Array.ForEach(removed, endpoint => endpoint.Dispose());
     }
 
     /// <inheritdoc/>

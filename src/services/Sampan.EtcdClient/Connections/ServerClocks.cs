@@ -26,7 +26,7 @@ internal static class ServerClocks
         };
         RenewedTls.Apply(connection.Tls, handler);
         using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        var differences = await Task.WhenAll(connection.Addresses.Select(
+        var differences = await Task.WhenAll(connection.Endpoints.Addresses.Select(
             address => CompareAsync(client, new Uri(address, "/health"), clock, cancellation))).ConfigureAwait(false);
         var known = differences.OfType<TimeSpan>().Order().ToList();
         return known.Count > 0 ? known[known.Count / 2] : null;

@@ -73,7 +73,9 @@ internal sealed class WatchStream : IAsyncDisposable
         }
 
         _unstarted = null;
-        return await AnswerAsync(next).ConfigureAwait(false);
+        var response = await AnswerAsync(next).ConfigureAwait(false);
+        _connection.Members?.OnAnswer(_endpoint);
+        return response;
     }
 
     /// <inheritdoc/>

@@ -66,7 +66,7 @@ internal sealed class QueueClient : IDisposable
 
     /// <summary>Returns the settings for another Kafka client.</summary>
     public Dictionary<string, string> CopySettings() =>
-        KafkaSettings.Of(_addresses, _cluster.Options, _cluster.Addresses);
+        KafkaSettings.Of(_addresses, _cluster.Options, _cluster.Endpoints.Addresses);
 
     /// <summary>Begins to check the certificates for another Kafka client.</summary>
     public ClientRenewal CreateRenewal() => new(_cluster.Tls as RenewedTls, Time, Logger);

@@ -24,7 +24,7 @@ internal sealed class ServiceSettings
             nameof(EtcdClientOptions.SessionTtl), nameof(SampanDiscoveryOptions.Advertise),
             nameof(SampanDiscoveryOptions.Zone), nameof(SampanDiscoveryOptions.DrainTime),
             nameof(SampanConfigurationOptions.StartTimeout), nameof(SampanConfigurationOptions.LastGoodFile),
-            nameof(SampanConfigurationOptions.SecretKeyFile),
+            nameof(SampanConfigurationOptions.SecretKeyFile), nameof(EtcdClientOptions.LearnsMembers),
             "Kafka", // Sampan.Messages reads it.
         ];
         if (section.GetChildren().FirstOrDefault(
@@ -48,6 +48,7 @@ internal sealed class ServiceSettings
         options.CertificateFile = _section[nameof(options.CertificateFile)];
         options.KeyFile = _section[nameof(options.KeyFile)];
         options.SessionTtl = ReadTime(nameof(options.SessionTtl), options.SessionTtl);
+        options.LearnsMembers = ReadSwitch(nameof(options.LearnsMembers), options.LearnsMembers);
     }
 
     /// <summary>Changes the settings of the registry.</summary>
@@ -71,6 +72,13 @@ internal sealed class ServiceSettings
             options.Labels["zone"] = zone;
         }
     }
+
+    private bool ReadSwitch(string name, bool otherwise) => _section[name] switch
+    {
+        null => otherwise,
+        var text when bool.TryParse(text, out var isOn) => isOn,
+        var text => throw new ArgumentException($"{Section}:{name} is \"{text}\"; it must be true or false.", name),
+    };
 
     private TimeSpan ReadTime(string name, TimeSpan otherwise)
     {
