@@ -47,6 +47,13 @@ public sealed record SampanConfigurationOptions
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
+    /// Whether the start fails instead of using the last-good file if no member answers and a TLS handshake has failed.
+    /// This stops a deployment with a wrong certificate, but also any start while the members' own certificates are
+    /// expired. The default is false.
+    /// </summary>
+    public bool FailsOnTlsError { get; set; }
+
+    /// <summary>
     /// The file with the values of the last run. By default it is in the state directory of the systemd unit, or in the
     /// user's application data; if it is missing there, the newest file of another instance of the service is used.
     /// With an empty path, there is none, and each start needs the cluster.

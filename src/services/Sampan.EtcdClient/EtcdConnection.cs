@@ -93,6 +93,9 @@ public sealed class EtcdConnection : IDisposable
     /// <summary>The endpoints of the cluster.</summary>
     internal EndpointList Endpoints => _endpoints;
 
+    /// <summary>Why a TLS handshake has failed; null if none has since the last answer of a member.</summary>
+    internal string? TlsFailure { get; private set; }
+
     /// <summary>Learns further endpoints; null if the options forbid that.</summary>
     internal MemberLearning? Members { get; }
 
@@ -245,6 +248,7 @@ public sealed class EtcdConnection : IDisposable
             catch (RpcException exception) when (CallFailure.IsTemporary(exception))
             {
                 failures[endpoint.Address.GetLeftPart(UriPartial.Authority)] = CallFailure.ReasonOf(exception);
+                TlsFailure = FindTlsFailure(endpoint, exception) ?? TlsFailure;
                 isTimeout &= exception.StatusCode == StatusCode.DeadlineExceeded;
                 if (exception.StatusCode == StatusCode.DeadlineExceeded
                     && (limits.IsHeartbeat || _endpoints.Count == 1))
@@ -295,6 +299,7 @@ public sealed class EtcdConnection : IDisposable
             var headers = await _login.HeadersAsync(endpoint, either.Token).ConfigureAwait(false);
             var answer = await call(endpoint, new CallOptions(headers, cancellationToken: either.Token))
                 .ConfigureAwait(false);
+            TlsFailure = null;
             Members?.OnAnswer(endpoint);
             return answer;
         }
@@ -307,6 +312,11 @@ public sealed class EtcdConnection : IDisposable
                 : exception;
         }
     }
+
+    private static string? FindTlsFailure(Endpoint endpoint, RpcException failure) =>
+        endpoint.Address.Scheme is "https" && CallFailure.IsOfTls(failure.Status.DebugException)
+            ? $"{endpoint.Address.Authority}: {CallFailure.ReasonOf(failure)}"
+            : null;
 
     private EtcdKeys KeysOf(long revision, IEnumerable<KeyValue> read) => new(
         revision,

@@ -154,6 +154,12 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
             }
         }
 
+        if (_options.FailsOnTlsError && _session.Connection.TlsFailure is { } failure)
+        {
+            throw new EtcdException(
+                $"The TLS handshake fails ({failure}); check TrustedCaFile, CertificateFile and KeyFile.");
+        }
+
         _restored = _file.ReadInstead(LayerNames, problem, isAnswered: _selection.IsComplete);
         _selection.Restore(_restored);
 

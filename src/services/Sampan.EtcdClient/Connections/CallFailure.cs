@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using Grpc.Core;
 
 namespace Sampan.Connections;
@@ -27,6 +28,11 @@ internal static class CallFailure
     public static bool IsFailedHandshake(Exception cause) =>
         // The library has no common type or code for this case, only the text.
         cause.Message.Contains("HTTP/2 handshake", StringComparison.Ordinal);
+
+    /// <summary>Whether this side refused the server's certificate, or the server ended the handshake.</summary>
+    public static bool IsOfTls(Exception? cause) => cause is not null
+        && (cause is AuthenticationException or CryptographicException || IsFailedHandshake(cause)
+            || IsOfTls(cause.InnerException));
 
     /// <summary>Why the call failed, without a period at the end.</summary>
     public static string ReasonOf(RpcException failure)

@@ -25,6 +25,7 @@ internal sealed class ServiceSettings
             nameof(SampanDiscoveryOptions.Zone), nameof(SampanDiscoveryOptions.DrainTime),
             nameof(SampanConfigurationOptions.StartTimeout), nameof(SampanConfigurationOptions.LastGoodFile),
             nameof(SampanConfigurationOptions.SecretKeyFile), nameof(EtcdClientOptions.LearnsMembers),
+            nameof(SampanConfigurationOptions.FailsOnTlsError),
             "Kafka", // Sampan.Messages reads it.
         ];
         if (section.GetChildren().FirstOrDefault(
@@ -65,6 +66,7 @@ internal sealed class ServiceSettings
     {
         Apply(options.Cluster);
         options.StartTimeout = ReadTime(nameof(options.StartTimeout), options.StartTimeout);
+        options.FailsOnTlsError = ReadSwitch(nameof(options.FailsOnTlsError), options.FailsOnTlsError);
         options.LastGoodFile = _section[nameof(options.LastGoodFile)];
         options.SecretKeyFile = _section[nameof(options.SecretKeyFile)];
         if (_section[nameof(SampanDiscoveryOptions.Zone)] is { } zone)
