@@ -21,18 +21,20 @@ public sealed class SnapshotCommandTests : IDisposable
         await using (var cluster = await TestCluster.StartAsync(old))
         {
             await cluster.Stores[1].PutAsync("/sampan/sagas/transfer/open/1", "{}");
+            await cluster.Stores[1].PutAsync("/eu/shop/sagas/transfer/open/1", "{}");
+            await cluster.Stores[1].PutAsync("/registry/pods/sagas/web", "{}");
             await cluster.Stores[1].PutAsync("key", "2");
             // Another member may not know the leader yet.
             var saved = await CommandRun.OfAsync(
                 "snapshot", "save", Backup, "--endpoints", $"127.0.0.1:1,{old[1].ClientEndpoints[0]}");
             Assert.Equal((0, string.Empty), (saved.Code, saved.Error));
-            Assert.Equal($"Saved {Backup}, revision 3.", saved.Output.Trim());
+            Assert.Equal($"Saved {Backup}, revision 5.", saved.Output.Trim());
         }
 
         var status = await CommandRun.OfAsync("snapshot", "status", Backup);
         Assert.Equal((0, string.Empty), (status.Code, status.Error));
         Assert.Matches("│ checksum +│ correct +│", status.Output);
-        Assert.Matches("│ revision +│ 3 +│", status.Output);
+        Assert.Matches("│ revision +│ 5 +│", status.Output);
 
         // The URLs and the token are those of the old cluster.
         var restored = new List<ServerOptions>();
@@ -41,7 +43,7 @@ public sealed class SnapshotCommandTests : IDisposable
             var path = Path.Combine(_folder, "new", member.Name);
             var run = await RestoreAsync(member, path);
             Assert.Equal((0, string.Empty), (run.Code, run.Error));
-            Assert.Contains("Keys: 2; revision: 1000000003.", run.Output, StringComparison.Ordinal);
+            Assert.Contains("Keys: 4; revision: 1000000005.", run.Output, StringComparison.Ordinal);
             restored.Add(InitialMember.Fit(member with { DataPath = path }, "sampan-cluster", new Io.OsFileSystem()));
         }
 
@@ -53,7 +55,9 @@ public sealed class SnapshotCommandTests : IDisposable
         {
             Assert.Equal("2", await cluster.Stores[1].GetAsync("key"));
             Assert.Equal($"{restored[0].ClusterId:x}", await cluster.Stores[1].GetAsync("/sampan/restored"));
-            Assert.Equal(1_000_000_004, await cluster.Stores[2].PutAsync("key", "3"));
+            Assert.Equal($"{restored[0].ClusterId:x}", await cluster.Stores[1].GetAsync("/eu/shop/restored"));
+            Assert.Null(await cluster.Stores[1].GetAsync("/registry/pods/restored"));
+            Assert.Equal(1_000_000_006, await cluster.Stores[2].PutAsync("key", "3"));
         }
 
         // It also starts again from its own log.

@@ -81,18 +81,19 @@ public sealed class MemberRestore
             throw new SampanException($"group {EtcdGroup.Id} has etcd's data, so no other backup can replace it");
         }
 
-        // Members that an earlier release has restored lack the key below, so they get other IDs.
+        // Members that an earlier release has restored lack the keys below, so they get other IDs.
         var hasSagas = state.Contains($"{StoreRegistry.Root}/sagas/");
-        var mark = hasSagas ? " marked" : string.Empty;
+        var others = FindOtherRestoredKeys(state);
+        var mark = (hasSagas ? " marked" : string.Empty) + (others.Length > 0 ? " roots" : string.Empty);
         var origin = string.Create(
             CultureInfo.InvariantCulture, $"{Convert.ToHexStringLower(hash)} {raisedBy}{mark}{Describe(groups)}\n");
         var members = Member.WithOrigin(origin);
         var cluster = ClusterMember.ClusterIdOf(members.Members);
 
         // All members write the same value. It depends on the file, so no record in the file can contain it.
-        if (hasSagas)
+        foreach (var key in hasSagas ? [RestoredKey, .. others] : others)
         {
-            state.Put(RestoredKey, $"{cluster:x}");
+            state.Put(key, $"{cluster:x}");
         }
 
         if (raisedBy > 0)
@@ -133,6 +134,14 @@ public sealed class MemberRestore
 
         bool IsOwn(Configuration group) => group.IsVoter(new ReplicaId(members.Self.Id));
     }
+
+    // Applications can set another root than the default. The keys of their open sagas tell which.
+    private static string[] FindOtherRestoredKeys(RestoredState state) =>
+    [
+        .. state.FindKeys("/sagas/").Select(key => key.Split('/'))
+            .Where(parts => parts is ["", _, .., "sagas", _, "open", _])
+            .Select(parts => $"{string.Join('/', parts[..^4])}/restored").Except([RestoredKey], StringComparer.Ordinal),
+    ];
 
     private static (FirstGroup[] Groups, KeyValuePair<GroupId, Configuration>[] Queue) Plan(
         BackupArchive backup, InitialMember members, ulong raise)

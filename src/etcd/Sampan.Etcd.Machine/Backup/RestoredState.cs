@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Text;
+using System.Text.Unicode;
 using Google.Protobuf;
 using Sampan.Base;
 using Sampan.Etcd.Machine.Leases;
@@ -109,6 +110,19 @@ public sealed class RestoredState
         using var view = _state.Keys.Freeze();
         view.Count(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)), view.Revision, out var count);
         return count > 0;
+    }
+
+    /// <summary>Returns the keys that contain a text and are valid UTF-8, in their order.</summary>
+    public IReadOnlyList<string> FindKeys(string part)
+    {
+        var bytes = Encoding.UTF8.GetBytes(part);
+        using var view = _state.Keys.Freeze();
+        return
+        [
+            .. view.Pairs().TakeWhile(pair => !pair.IsHistory)
+                .Where(pair => pair.Key.Span.IndexOf(bytes) >= 0 && Utf8.IsValid(pair.Key.Span))
+                .Select(pair => Encoding.UTF8.GetString(pair.Key.Span)),
+        ];
     }
 
     /// <summary>
