@@ -20,7 +20,14 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
 {
     private const int PartBytes = 512 << 10;
 
+    // A scan steps over each deletion until a compaction removes it. So many cost it a few milliseconds.
+    private const int AdjacentEntries = 10_000, AdjacentDeletionsMax = 9_000;
+
+    // RocksDB's default for the input of one compaction: 25 files, each as large as two buffers.
+    private const int CompactionBuffers = 50;
+
     private readonly string _folder;
+    private readonly long _bufferBytes;
 
     // The options below keep the database in use during a call, so that another thread can dispose this storage.
     private readonly NativeObject _database;
@@ -30,9 +37,10 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
     private readonly NativeObject _flushes;
     private readonly NativeObject _estimates;
 
-    private RocksDbStorage(string folder, nint database)
+    private RocksDbStorage(string folder, nint database, long bufferBytes)
     {
         _folder = folder;
+        _bufferBytes = bufferBytes;
         _address = database;
         _database = new NativeObject(database, Database.Close);
         _reads = new NativeObject(Options.CreateForReads(), Options.DestroyForReads, _database);
@@ -66,9 +74,10 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         Options.Parse(initial, TextOf(options), settings, ref error);
         Failures.ThrowIfAny(error, "configuration", folder);
         FileDeletions.Limit(settings);
+        Compactions.AfterDeletions(settings, AdjacentEntries, AdjacentDeletionsMax);
         var database = Database.Open(settings, folder, ref error);
         Failures.ThrowIfAny(error, "open", folder);
-        return new RocksDbStorage(folder, database);
+        return new RocksDbStorage(folder, database, options.BufferBytes);
     }
 
     /// <inheritdoc/>
@@ -153,6 +162,42 @@ public sealed class RocksDbStorage : IRegionStorage, IDisposable
         _flushes.Dispose();
         _estimates.Dispose();
         _database.Dispose();
+    }
+
+    /// <summary>
+    /// Returns the disk space of deleted and overwritten values, unless a view still has them. It can write the whole
+    /// database again, and returns early if it is canceled or the disk is full. One caller at a time.
+    /// </summary>
+    internal void Compact(CancellationToken cancellation)
+    {
+        // The files of a step are deleted only after their replacements are written.
+        LimitCompactions(buffers: 4);
+        var isCanceled = false;
+        using (cancellation.Register(Cancel))
+        {
+            Compactions.Run(_database, 0, 0, 0, 0);
+        }
+
+        if (isCanceled)
+        {
+            Compactions.Allow(_database);
+        }
+
+        LimitCompactions(CompactionBuffers);
+
+        void Cancel()
+        {
+            isCanceled = true;
+            Compactions.Cancel(_database);
+        }
+    }
+
+    // The limit also applies if RocksDB cannot write its file of options, so an error is of no interest.
+    private void LimitCompactions(int buffers)
+    {
+        nint error = 0;
+        Compactions.SetOptions(_database, 1, ["max_compaction_bytes"], [$"{_bufferBytes * buffers}"], ref error);
+        Database.Free(error);
     }
 
     // CURRENT names the MANIFEST, which lists the tables. Without the first, RocksDB would begin a new database and

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Engine;
+using Sampan.RocksDb;
 
 namespace Sampan.Regions.Storage;
 
@@ -71,6 +72,9 @@ internal sealed class CachedStorage(IRegionStorage storage, long capacityBytes) 
 
     /// <inheritdoc/>
     public void Flush() => storage.Flush();
+
+    /// <inheritdoc cref="RocksDbStorage.Compact"/>
+    public void Compact(CancellationToken cancellation) => (storage as RocksDbStorage)?.Compact(cancellation);
 
     /// <inheritdoc/>
     public void Dispose() => (storage as IDisposable)?.Dispose();

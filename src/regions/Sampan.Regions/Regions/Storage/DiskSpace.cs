@@ -13,6 +13,9 @@ internal sealed class DiskSpace
     /// <summary>The part of the disk that stays free.</summary>
     public const double FreePartMin = 0.05;
 
+    /// <summary>The part that messages leave free, so that a growing topic does not stop the key-value store.</summary>
+    public const double MessagesFreePartMin = 0.07;
+
     // The warning ends later than it begins, so that it does not come and go.
     private const double LowBeginPart = 0.10, LowEndPart = 0.12;
 
@@ -25,8 +28,11 @@ internal sealed class DiskSpace
     private const string RefusingMessages = "less than 5 % of the disk is free, so the message queue and the key-value "
         + "store only accept deletions: free space on the disk, or delete topics or keys";
 
-    private const string LowForMessages = "the disk is nearly full, and below 5 % of free space the message queue and "
-        + "the key-value store only accept deletions: free space on the disk, or delete topics or keys";
+    private const string LowForMessages = "the disk is nearly full, and messages are refused below 7 % of free space, "
+        + "keys of the key-value store below 5 %: free space on the disk, or delete topics or keys";
+
+    private const string RefusingOnlyMessages = "less than 7 % of the disk is free, so the message queue refuses new "
+        + "messages: free space on the disk, or delete topics or keys";
 
     private readonly Func<string, double> _readFreePart;
 
@@ -68,12 +74,20 @@ internal sealed class DiskSpace
     /// <summary>Why writes are refused; null if they are accepted.</summary>
     public string? Refusal => FreePart < FreePartMin ? (HasMessages ? RefusingMessages : Refusing) : null;
 
+    /// <summary>Whether the queue refuses messages, which begins before keys are refused.</summary>
+    public bool RefusesMessages => HasMessages && FreePart < MessagesFreePartMin;
+
+    private string? MessageRefusal => Refusal ?? (RefusesMessages ? RefusingOnlyMessages : null);
+
     /// <summary>Returns the free part of the disk with this folder.</summary>
     public static double ReadFreePart(string folder) =>
         DiskUsage.Read(folder) is { TotalBytes: > 0 } disk ? (double)disk.FreeBytes / disk.TotalBytes : 1;
 
-    /// <summary>Whether a store has reported so little space that it refuses writes.</summary>
-    public static bool IsNearlyFull(ReportedStore store) => store.FreeBytes < store.TotalBytes * FreePartMin;
+    /// <summary>Whether a store has reported so little space that it refuses messages.</summary>
+    public static bool IsNearlyFull(ReportedStore store) => store.FreeBytes < store.TotalBytes * MessagesFreePartMin;
+
+    /// <summary>Reads the free part of the disk, without changing what is refused.</summary>
+    public double Measure(string folder) => _readFreePart(folder);
 
     /// <summary>Reads how much space there is. Returns whether <see cref="Warning"/> has changed.</summary>
     public bool Check(string folder)
@@ -84,12 +98,17 @@ internal sealed class DiskSpace
             var before = _warning;
             _freePart = part;
             var low = HasMessages ? LowForMessages : Low;
-            _warning = Refusal ?? (part < (before is null ? LowBeginPart : LowEndPart) ? low : null);
+            _warning = MessageRefusal ?? (part < (before is null ? LowBeginPart : LowEndPart) ? low : null);
             return !string.Equals(before, _warning, StringComparison.Ordinal);
         }
     }
 
     /// <summary>Returns why a write that needs space must be refused; null if there is enough.</summary>
-    public RaftException? Objection() =>
-        Refusal is { } reason ? new RaftException(RaftErrorCode.NoSpace, RequestOutcome.NotApplied, reason) : null;
+    public RaftException? Objection() => ObjectionOf(Refusal);
+
+    /// <summary>Like <see cref="Objection"/>, for new messages.</summary>
+    public RaftException? ObjectionToMessages() => ObjectionOf(MessageRefusal);
+
+    private static RaftException? ObjectionOf(string? reason) =>
+        reason is null ? null : new RaftException(RaftErrorCode.NoSpace, RequestOutcome.NotApplied, reason);
 }

@@ -31,6 +31,9 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     private volatile bool _isStopping;
     private long _writtenBytes;
 
+    // An earlier process may have deleted keys.
+    private volatile bool _hasDeletions = true;
+
     /// <summary>A database that <paramref name="open"/> opens in a folder.</summary>
     public RegionDatabase(Func<string, IRegionStorage> open) => _open = open;
 
@@ -39,6 +42,9 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
 
     /// <summary>How many bytes were written since the start.</summary>
     public long WrittenBytes => Interlocked.Read(ref _writtenBytes);
+
+    /// <summary>Whether keys may have been deleted since the last call of <see cref="MaybeCompact"/>.</summary>
+    public bool HasDeletions => _hasDeletions && _opened is not null;
 
     /// <summary>The data directory of the store.</summary>
     public string DataPath => Path.GetDirectoryName(_place?.Folder) ?? string.Empty;
@@ -110,6 +116,14 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
             {
                 Open().Write(batch);
                 Interlocked.Add(ref _writtenBytes, batch.SizeBytes);
+                for (var i = 0; i < batch.Count && !_hasDeletions; i++)
+                {
+                    if (batch[i].Kind != StorageChangeKind.Put)
+                    {
+                        _hasDeletions = true;
+                    }
+                }
+
                 return;
             }
             catch (FileSystemException failure) when (failure.Failure == FileFailure.NoSpace && !_isStopping)
@@ -141,6 +155,14 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
         {
             throw Report(failure);
         }
+    }
+
+    /// <summary>Frees the disk space of deleted keys, and returns false if it was canceled. It can take long.</summary>
+    public bool MaybeCompact(CancellationToken cancellation)
+    {
+        _hasDeletions = false;
+        (_opened as CachedStorage)?.Compact(cancellation);
+        return !cancellation.IsCancellationRequested;
     }
 
     /// <inheritdoc/>
