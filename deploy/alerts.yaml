@@ -104,7 +104,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Only {{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} is free"
-          description: "Below 5 %, the key-value store only accepts deletions, and the queue refuses messages. Free space on the disk, or delete keys or topics."
+          description: "Below 7 %, the queue refuses messages. Below 5 %, the key-value store only accepts deletions. Free space on the disk, or delete keys or topics."
       - alert: SampanCertificateExpires
         expr: sampan_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}

@@ -29,7 +29,7 @@ internal sealed class QueueRange : GroupRange
     }
 
     /// <inheritdoc/>
-    public override bool IsShortOfSpace => _disk.Objection() is not null;
+    public override bool IsShortOfSpace => (_disk.Objection() ?? _regions.Space.ObjectionToMessages()) is not null;
 
     /// <inheritdoc/>
     public override IReadOnlyList<StoreId> StoresOf(GroupId group) => _regions.Replicas.Of(group);
@@ -50,7 +50,8 @@ internal sealed class QueueRange : GroupRange
     public RaftException? ObjectionOfDisk(ReadOnlySpan<byte> command, GroupId? region = null) =>
         QueueCommands.KindOf(command) is QueueCommandKind.Trim or QueueCommandKind.Drop
             ? null
-            : _disk.Objection() ?? _regions.Space.Objection() ?? (region is { } id ? ObjectionOfOthers(id) : null);
+            : _disk.Objection() ?? _regions.Space.ObjectionToMessages()
+                ?? (region is { } id ? ObjectionOfOthers(id) : null);
 
     // A replica cannot refuse a command. If the disks of a majority filled up, the region could not even delete.
     private RaftException? ObjectionOfOthers(GroupId region)
@@ -63,7 +64,7 @@ internal sealed class QueueRange : GroupRange
             : new RaftException(
                 RaftErrorCode.NoSpace,
                 RequestOutcome.NotApplied,
-                $"less than 5 % of the disk of member {state.NameOf(full)} is free, and the partition has no majority "
+                $"less than 7 % of the disk of member {state.NameOf(full)} is free, and the partition has no majority "
                 + "without it: free space on that disk, or delete topics");
 
         bool IsNearlyFull(ulong voter) =>

@@ -114,7 +114,11 @@ internal sealed class RegionStore : IDisposable
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var agent = new RegionAgent(host, this, new RegionReporter(host, this, _options), _requestTimeout);
         var timers = new RegionTimers(host, this, _requestTimeout);
-        Task[] parts = [FlushAsync(host, ended.Token), agent.RunAsync(ended.Token), timers.RunAsync(ended.Token)];
+        Task[] parts =
+        [
+            FlushAsync(host, ended.Token), agent.RunAsync(ended.Token), timers.RunAsync(ended.Token),
+            SpaceRecovery.RunAsync(this, host.Time, ended.Token),
+        ];
         var first = await Task.WhenAny(parts).ConfigureAwait(false);
         await ended.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

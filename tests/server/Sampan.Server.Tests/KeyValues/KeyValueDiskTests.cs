@@ -1,7 +1,9 @@
 using System.Net;
+using System.Security.Cryptography;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Storage;
 using Sampan.Server.KeyValues;
+using Sampan.Server.Tests.Queue;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.KeyValues;
@@ -12,6 +14,26 @@ public sealed class KeyValueDiskTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-disk-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Deleting_keys_ends_the_refusal_of_writes()
+    {
+        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        await store.PutAsync("a", "b");
+        var regions = store.Server.Queue.Regions;
+        var keys = SampanKeyValueExtensions.KeyValues(store.Server.Host, TimeSpan.FromMinutes(2));
+        await keys.PutAsync("big/1", RandomNumberGenerator.GetBytes(1_000_000));
+        regions.Database.Flush();
+        var folder = new DirectoryInfo(Path.Combine(store.Options.DataPath, "regions"));
+        regions.Space = new DiskSpace(
+            _ => folder.GetFiles("*.sst").Any(file => file is { Exists: true, Length: > 1_000_000 }) ? 0.04 : 0.5);
+        await QueueMembers.UntilAsync(() => regions.Space.Refusal is not null && !regions.Database.HasDeletions);
+
+        Assert.Equal(1, await keys.DeleteRangeAsync("big/", "big0"));
+
+        await QueueMembers.UntilAsync(() => regions.Space.Refusal is null);
+        await keys.PutAsync("a", "1");
+    }
 
     [Fact]
     public async Task Low_disk_space_is_in_the_log_the_metrics_the_health_and_an_alarm()

@@ -113,14 +113,16 @@ public sealed class QueueDiskTests : IDisposable
         var region = new GroupId(topic.Regions[0]);
         var append = QueueCommands.Append(new PartitionBatch(new(topic.Id, 0), KafkaFrames.Batch()));
 
-        free[1] = 0.049;
+        free[1] = 0.069;
         await QueueMembers.UntilAsync(() => first.Server.Queue.Range.ObjectionOfDisk(append, region) is not null);
         var refused = await Assert.ThrowsAsync<RaftException>(
             () => first.Server.Queue.ProposeAsync(region, append, CancellationToken.None).AsTask());
-        Assert.Contains("5 % of the disk of member store1", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("7 % of the disk of member store1", refused.Message, StringComparison.Ordinal);
+        Assert.NotNull(second.Server.Queue.Range.ObjectionOfDisk(append));
+        Assert.Null(second.Server.Queue.Regions.Space.Objection());
 
         // So small a change would not be reported otherwise.
-        free[1] = 0.051;
+        free[1] = 0.071;
         await QueueMembers.UntilAsync(() => first.Server.Queue.Range.ObjectionOfDisk(append, region) is null);
     }
 
