@@ -16,9 +16,10 @@ namespace Sampan.Queue.Kafka;
 /// <item>Any other batch is independent, because a producer begins its retries with its oldest open batch.</item>
 /// </list>
 /// </remarks>
-internal sealed class BatchOrder(TimeProvider time)
+internal sealed class BatchOrder(TimeProvider time, BatchOrders all)
 {
-    private const int EntriesMax = 2 * CatalogState.PartitionsMax;
+    /// <summary>The most entries of one connection.</summary>
+    public const int EntriesMax = 2 * CatalogState.PartitionsMax;
 
     // The header of a damaged batch does not say whose batch it is.
     private const long AnyProducer = -1;
@@ -27,10 +28,43 @@ internal sealed class BatchOrder(TimeProvider time)
     private static readonly TimeSpan _knownTime = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<(string Topic, int Partition, long Producer), Entry> _last = [];
+    private bool _isClosed;
+
+    /// <summary>The number of entries. The caller holds <see cref="BatchOrders.Gate"/>.</summary>
+    public int Count => _last.Count;
+
+    /// <summary>
+    /// Removes the entries of acknowledged batches, which cannot hold back a later batch, and returns their number.
+    /// The caller holds <see cref="BatchOrders.Gate"/>.
+    /// </summary>
+    public int RemoveStored()
+    {
+        var before = Count;
+        foreach (var (key, entry) in _last)
+        {
+#pragma warning disable RS0030, VSTHRD002 // The task has completed.
+            if (entry.IsStored is { IsCompletedSuccessfully: true, Result: true })
+#pragma warning restore RS0030, VSTHRD002
+            {
+                _last.Remove(key);
+            }
+        }
+
+        _last.TrimExcess();
+        return before - Count;
+    }
+
+    /// <summary>Makes the next batch end the connection. The caller holds <see cref="BatchOrders.Gate"/>.</summary>
+    public void Close()
+    {
+        _isClosed = true;
+        _last.Clear();
+        _last.TrimExcess();
+    }
 
     /// <summary>Records a batch whose length or CRC is wrong. The partition's next batch may depend on it.</summary>
     public void AddDamaged(string topic, int partition) =>
-        Set((topic, partition, AnyProducer), new Entry { IsStored = Task.FromResult(false) });
+        Replace((topic, partition, AnyProducer), new Entry { IsStored = Task.FromResult(false) });
 
     /// <summary>Records a batch with a valid header, whether or not it is going to be proposed.</summary>
     /// <param name="topic">The name of the topic, which may not exist.</param>
@@ -53,9 +87,8 @@ internal sealed class BatchOrder(TimeProvider time)
             Next = (RecordBatch.ProducerEpoch(batch), unchecked(sequence + RecordBatch.Count(batch)) & int.MaxValue),
             ArrivedAt = time.GetTimestamp(),
         };
-        var previous = _last.GetValueOrDefault(key);
-        Set(key, entry);
-        if (_last.Remove((topic, partition.Number, AnyProducer), out var damaged) && sequence > 0)
+        var (previous, damaged) = Replace(key, entry);
+        if (damaged is not null && sequence > 0)
         {
             return (damaged.IsStored, MustWait: true);
         }
@@ -75,18 +108,28 @@ internal sealed class BatchOrder(TimeProvider time)
         return (previous.IsStored, mustWait);
     }
 
-    private void Set((string Topic, int Partition, long Producer) key, Entry entry)
+    // A producer begins with its oldest open batch on a new connection, so an exception forgets the entries safely.
+    private (Entry? Previous, Entry? Damaged) Replace((string Topic, int Partition, long Producer) key, Entry entry)
     {
         if (key.Topic.Length > Topic.NameLengthMax)
         {
-            return;
+            return default;
         }
 
-        _last[key] = entry;
-        if (_last.Count > EntriesMax)
+        lock (all.Gate)
         {
-            // A producer begins with its oldest open batch on a new connection, so this forgets the entries safely.
-            throw new InvalidDataException($"the client has used more than {EntriesMax} partitions or producer IDs");
+            if (_isClosed)
+            {
+                throw new InvalidDataException(
+                    $"all clients together may have {all.EntriesMax} unacknowledged batches, and this client had most");
+            }
+
+            var (before, previous) = (Count, _last.GetValueOrDefault(key));
+            _last.Remove(key with { Producer = AnyProducer }, out var damaged);
+            _last[key] = entry;
+            all.Add(Count - before);
+            return Count <= EntriesMax ? (previous, damaged) : throw new InvalidDataException(
+                $"the client has used more than {EntriesMax} partitions or producer IDs");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Sampan.Queue.Catalog;
+using Sampan.Queue.Kafka.Requests;
 using Sampan.Queue.Machine;
 
 namespace Sampan.Queue.Kafka;
@@ -50,7 +51,7 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
     public string? CloseReason { get; set; }
 
     /// <summary>Memory to which the response refers. The connection disposes it after the response.</summary>
-    public IDisposable? Lease { get; set; }
+    public BatchBuffer? Lease { get; set; }
 
     /// <summary>Writes a command for the catalog to the audit log, in the form that the CLI sends.</summary>
     public void Audit<T>(string name, T command) =>

@@ -71,7 +71,7 @@ public sealed class BatchOrderTests : IDisposable
     public void Batches_are_proposed_together_only_while_their_partition_knows_the_producer()
     {
         var time = new ManualTime();
-        var order = new BatchOrder(time);
+        var order = new BatchOrders(100).Open("host", time);
         var (sequence, last) = (int.MaxValue, new TaskCompletionSource<bool>().Task);
         Assert.Null(order.Add("t", new PartitionId(1, 0), KafkaFrames.BatchOf(Producer, sequence), last).Previous);
         sequence = 0;
@@ -87,6 +87,32 @@ public sealed class BatchOrderTests : IDisposable
             var added = order.Add("t", new PartitionId(topic, 0), KafkaFrames.BatchOf(Producer, sequence++), last);
             Assert.Same(expected, added.Previous);
             return added.MustWait;
+        }
+    }
+
+    [Fact]
+    public void All_connections_share_a_limit_and_none_continues_without_its_refused_batches()
+    {
+        var (all, time) = (new BatchOrders(80), new ManualTime());
+        var (careful, careless) = (all.Open("careful", time), all.Open("careless", time));
+        var (stored, refused) = (Task.FromResult(true), Task.FromResult(false));
+        careful.Add("t", new(1, 0), KafkaFrames.BatchOf(Producer, 0), refused);
+
+        Fill(stored);
+        Assert.Equal("careless", all.GetUse().Host);
+        Assert.Throws<InvalidDataException>(() => Fill(refused));
+
+        Assert.Same(refused, careful.Add("t", new(1, 0), KafkaFrames.BatchOf(Producer, 1), refused).Previous);
+        all.Close(careless);
+        Assert.Equal((1, "careful"), all.GetUse());
+
+        void Fill(Task<bool> outcome)
+        {
+            for (var producer = 0; producer < 210; producer++)
+            {
+                careless.Add("t", new(1, 0), KafkaFrames.BatchOf(producer, 0), outcome);
+                Assert.InRange(all.GetUse().Count, 1, 80);
+            }
         }
     }
 

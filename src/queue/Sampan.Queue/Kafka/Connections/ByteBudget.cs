@@ -10,6 +10,33 @@ internal sealed class ByteBudget(long limitBytes)
     private readonly LinkedList<(long Bytes, TaskCompletionSource Granted)> _waiting = [];
     private long _takenBytes;
 
+    /// <summary>Whether a caller waits.</summary>
+    public bool HasWaiters
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _waiting.Count > 0;
+            }
+        }
+    }
+
+    /// <summary>
+    /// What a caller should take at most if it can choose. Such callers together leave half of the limit free, however
+    /// long they keep their bytes.
+    /// </summary>
+    public long ShareBytes
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return Math.Max(0, (limitBytes / 2) - _takenBytes) / 2;
+            }
+        }
+    }
+
     /// <summary>Waits until the bytes fit. More than the limit fits when nothing else is taken.</summary>
     public async ValueTask TakeAsync(long bytes, CancellationToken cancellation)
     {

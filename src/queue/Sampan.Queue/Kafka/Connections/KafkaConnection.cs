@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Kafka.Requests;
 using Sampan.Queue.Machine;
 
 namespace Sampan.Queue.Kafka.Connections;
@@ -37,10 +38,12 @@ internal sealed class KafkaConnection : IDisposable
     public const int SmallRequestBytesMax = 8 << 10;
 
     private const int PooledBytesMax = 4 << 20;
+    private const int WrittenBytesMax = 256 << 10;
     private const short ProduceKey = 0;
 
     private static readonly TimeSpan _idleTime = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan _transferTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _stallTime = TimeSpan.FromSeconds(3);
 
     private readonly KafkaService _service;
     private readonly Stream _stream;
@@ -69,7 +72,7 @@ internal sealed class KafkaConnection : IDisposable
     {
         (_service, _stream, _caller, _host, _stopping) = (service, stream, caller, host, stopping);
         _session = new KafkaSession(caller, service.Apis);
-        _order = new BatchOrder(service.Time);
+        _order = service.Orders.Open(host, service.Time);
         _ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         _readLimit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, service.Time);
         _writeLimit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, service.Time);
@@ -175,6 +178,7 @@ internal sealed class KafkaConnection : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        _service.Orders.Close(_order);
         _ended.Dispose();
         _readLimit.Dispose();
         _writeLimit.Dispose();
@@ -314,10 +318,39 @@ internal sealed class KafkaConnection : IDisposable
         foreach (var part in call.Response.GetParts().Where(part => !part.IsEmpty))
         {
             _writeLimit.CancelAfter(_transferTime);
-            await _stream.WriteAsync(part, _writeLimit.Token).ConfigureAwait(false);
+            for (var start = 0; start < part.Length; start += WrittenBytesMax)
+            {
+                var piece = part[start..Math.Min(part.Length, start + WrittenBytesMax)];
+                var write = _stream.WriteAsync(piece, _writeLimit.Token).AsTask();
+                if (!write.IsCompleted && call.Lease is { } lease)
+                {
+                    await WatchAsync(write, lease).ConfigureAwait(false);
+                }
+
+                await write.ConfigureAwait(false);
+            }
         }
 
         _writeLimit.CancelAfter(Timeout.InfiniteTimeSpan);
+    }
+
+    // Ends the connection if its client does not read while other clients wait for the memory of its response.
+    private async Task WatchAsync(Task write, BatchBuffer lease)
+    {
+        _service.CountUnread(_host, lease.ReservedBytes);
+        do
+        {
+            await write.WaitAsync(_stallTime, _service.Time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        while (!write.IsCompleted && !lease.IsWanted);
+
+        _service.CountUnread(_host, -lease.ReservedBytes);
+        if (!write.IsCompleted)
+        {
+            _refusal.TrySetResult("the client has stopped reading its messages, and other clients need their memory");
+            await _ended.CancelAsync().ConfigureAwait(false);
+        }
     }
 
     private void Release(Frame frame)

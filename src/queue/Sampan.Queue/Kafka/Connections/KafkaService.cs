@@ -6,6 +6,13 @@ namespace Sampan.Queue.Kafka.Connections;
 /// <param name="requestsBytesMax">The size of all requests in progress.</param>
 internal sealed class KafkaService(IReadOnlyList<KafkaApi> apis, TimeProvider time, long requestsBytesMax)
 {
+    // An entry of a BatchOrder needs less memory than this.
+    private const int OrderEntryBytes = 512;
+
+    // Guards the table.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, long> _unreadBytes = new(StringComparer.Ordinal);
+
     /// <summary>The requests, except ApiVersions and those of the login.</summary>
     public IReadOnlyList<KafkaApi> Apis => apis;
 
@@ -14,6 +21,33 @@ internal sealed class KafkaService(IReadOnlyList<KafkaApi> apis, TimeProvider ti
 
     /// <summary>The memory of the requests in progress.</summary>
     public ByteBudget Requests { get; } = new(requestsBytesMax);
+
+    /// <summary>The last batches of the producers of all connections.</summary>
+    public BatchOrders Orders { get; } = new(Math.Max(BatchOrder.EntriesMax, requestsBytesMax / OrderEntryBytes));
+
+    /// <summary>Returns the memory of responses that wait for their clients, and the IP address with most.</summary>
+    public (long Bytes, string? Host) GetUnread()
+    {
+        lock (_gate)
+        {
+            return _unreadBytes.Count == 0
+                ? default
+                : (_unreadBytes.Values.Sum(), _unreadBytes.MaxBy(pair => pair.Value).Key);
+        }
+    }
+
+    /// <summary>Adds to the memory of the responses that wait for the clients at an IP address.</summary>
+    public void CountUnread(string host, long bytes)
+    {
+        lock (_gate)
+        {
+            _unreadBytes[host] = _unreadBytes.GetValueOrDefault(host) + bytes;
+            if (_unreadBytes[host] == 0)
+            {
+                _unreadBytes.Remove(host);
+            }
+        }
+    }
 
     /// <summary>
     /// Answers one connection until it ends. Returns why the server ended it; null if the client did, if it was idle,

@@ -17,6 +17,12 @@ internal sealed class BatchBuffer(ByteBudget budget) : IBufferWriter<byte>, IDis
     private int _end;
     private long _reservedBytes;
 
+    /// <summary>The bytes that it has taken from the budget.</summary>
+    public long ReservedBytes => _reservedBytes;
+
+    /// <summary>Whether it has memory for which another response waits.</summary>
+    public bool IsWanted => _reservedBytes > 0 && budget.HasWaiters;
+
     /// <summary>Waits until the budget has so many more bytes for this buffer.</summary>
     public async ValueTask ReserveAsync(int bytes, CancellationToken cancellation)
     {

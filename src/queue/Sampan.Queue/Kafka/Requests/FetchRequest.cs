@@ -12,6 +12,7 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses)
     /// <summary>The size at which a response gets no further batches.</summary>
     public const int ResponseBytesMax = 8 << 20;
 
+    private const int ShareBytesMin = 128 << 10;
     private const int WaitMillisecondsMax = 60_000;
     private const int CursorsMax = 2_000;
 
@@ -123,6 +124,8 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses)
             call.Cursors.Clear();
         }
 
+        // A slow connection keeps its response for a long time, so responses shrink as the memory fills.
+        bytesMax = (int)Math.Min(bytesMax, Math.Max(responses.ShareBytes, ShareBytesMin));
         await buffer.ReserveAsync(Math.Max(bytesMax, RecordBatch.SizeBytesMax), cancellation).ConfigureAwait(false);
         var bytes = 0;
         foreach (var partition in led.Where(partition => partition.Error == KafkaError.None))
