@@ -17,6 +17,7 @@ namespace Sampan.Cli.Queue;
 internal static class ConsumersCommand
 {
     private const string Earliest = "earliest", Latest = "latest";
+    private const int DeletionsMax = 50;
 
     /// <summary>Creates the command.</summary>
     public static Command Create()
@@ -175,12 +176,25 @@ internal static class ConsumersCommand
     private static Command Delete(ConnectionOptions connection)
     {
         var group = new Argument<string>("GROUP") { Description = "The consumer group. Stop its consumers first." };
-        var command = new Command("delete", "Deletes a consumer group with its offsets.") { group };
+        var isPrefix = new Option<bool>("--prefix")
+        {
+            Description = "Deletes all groups that begin with GROUP and have no members.",
+        };
+        var command = new Command("delete", "Deletes a consumer group with its offsets.") { group, isPrefix };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             // A command would create a queue that was never used.
             var (queue, name) = (new QueueAccess(client, cancellation), parsed.GetRequiredValue(group));
-            var error = (await queue.ReadTopicsAsync().ConfigureAwait(false)).Length == 0
+            var isUnused = (await queue.ReadTopicsAsync().ConfigureAwait(false)).Length == 0;
+            if (parsed.GetValue(isPrefix))
+            {
+                var all = isUnused ? [] : await queue.ReadConsumersAsync(name: null).ConfigureAwait(false);
+                return await DeleteAllAsync(
+                    parsed, queue, all.Where(one => one.Name.StartsWith(name, StringComparison.Ordinal)))
+                    .ConfigureAwait(false);
+            }
+
+            var error = isUnused
                 ? ConsumerError.GroupIdNotFound
                 : (await queue.ProposeAsync(new DeleteConsumerGroup(name)).ConfigureAwait(false)).Error;
             return await RegionCommand.SayAsync(parsed, error switch
@@ -191,6 +205,25 @@ internal static class ConsumersCommand
             }).ConfigureAwait(false);
         }));
         return command;
+    }
+
+    private static async Task<int> DeleteAllAsync(
+        ParseResult parsed, QueueAccess queue, IEnumerable<ConsumerGroupSummary> groups)
+    {
+        var (deleted, kept) = (0, 0);
+        foreach (var some in groups.Chunk(DeletionsMax))
+        {
+            var results = await Task.WhenAll(
+                some.Select(one => queue.ProposeAsync(new DeleteConsumerGroup(one.Name)).AsTask()))
+                .ConfigureAwait(false);
+            deleted += results.Count(result => result.Error == ConsumerError.None);
+            kept += results.Count(result => result.Error == ConsumerError.NonEmptyGroup);
+        }
+
+        return await RegionCommand.SayAsync(
+            parsed,
+            $"Deleted {deleted} consumer {(deleted == 1 ? "group" : "groups")}."
+                + (kept > 0 ? $" Kept {kept} with members." : null)).ConfigureAwait(false);
     }
 
     private static CommandException Unknown(string name) =>

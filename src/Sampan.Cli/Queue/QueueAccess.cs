@@ -53,8 +53,23 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
         ?? throw new CommandException($"There is no topic {PlainText.Line(name)}. `sampan topics` lists all");
 
     /// <summary>Reads one consumer group, or all. The catalog must exist.</summary>
-    public ValueTask<ConsumerGroupSummary[]> ReadConsumersAsync(string? name) =>
-        _catalog.ReadAsync(new ListConsumerGroups(name), cancellation);
+    public async Task<ConsumerGroupSummary[]> ReadConsumersAsync(string? name)
+    {
+        var (groups, after) = (new List<ConsumerGroupSummary>(), string.Empty);
+        while (true)
+        {
+            var page = await _catalog.ReadAsync(new ListConsumerGroups(name, after), cancellation)
+                .ConfigureAwait(false);
+            var known = groups.Count;
+            groups.AddRange(page.Where(group => string.CompareOrdinal(group.Name, after) > 0));
+            if (name is not null || groups.Count == known)
+            {
+                return [.. groups];
+            }
+
+            after = groups[^1].Name;
+        }
+    }
 
     /// <summary>Reads the group IDs of the regions that may get partitions.</summary>
     public ValueTask<ulong[]> ReadReadyRegionsAsync() =>

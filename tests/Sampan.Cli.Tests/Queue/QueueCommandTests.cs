@@ -81,6 +81,9 @@ public sealed partial class QueueCommandTests : IDisposable
             Assert.Equal("c", consumer.Consume().Message.Value);
             Assert.Contains("the group has members", await FailAsync("consumers reset packing orders --to latest"));
             Assert.Contains("the group has members", await FailAsync("consumers delete packing"));
+            await RunAsync("consumers reset pack-1 orders --to latest");
+            Assert.Equal(
+                "Deleted 1 consumer group. Kept 1 with members.", await RunAsync("consumers delete pack --prefix"));
             consumer.Close();
         }
 

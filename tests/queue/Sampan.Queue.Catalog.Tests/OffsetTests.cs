@@ -93,6 +93,24 @@ public sealed class OffsetTests
         Assert.Equal(ConsumerError.GroupIdNotFound, _catalog.Apply(expire).Error);
     }
 
+    [Theory]
+    [InlineData("order-packing", "order-packing")]
+    [InlineData("console-consumer-41877", "console-consumer-")]
+    [InlineData("cache.xk2p-7", "cache.")]
+    [InlineData("workerab12", "worker")]
+    [InlineData("fa3c9d2e-77b1-4c0a-9e55-0d6f2b8a1c34", "")]
+    public void Generated_names_form_a_family(string name, string family) =>
+        Assert.Equal(family, ConsumerUse.FamilyOf(name));
+
+    [Fact]
+    public void A_consumer_cannot_create_a_group_in_a_full_catalog()
+    {
+        var request = new JoinRequest(Group, "consumer", NewConsumer(), GetsIdFirst: false) { IsCatalogFull = true };
+        _catalog.Coordinator.Join(1, request, _catalog.Now);
+
+        Assert.Equal(ConsumerError.GroupMaxSizeReached, Assert.Single(_catalog.Coordinator.Output.Answers).Error);
+    }
+
     [Fact]
     public void A_truncated_subscription_has_no_topics()
     {

@@ -36,6 +36,9 @@ internal sealed class ConsumerCoordinator
     /// <summary>What the host has to do.</summary>
     public CoordinatorOutput Output { get; } = new();
 
+    /// <summary>The number of consumer groups in memory, including empty ones.</summary>
+    public int Count => _groups.Count;
+
     private long FreeBytes => ConsumerLimits.AllGroupsBytesMax - _bytes;
 
     /// <summary>Copies what a new coordinator needs, on the thread that applies commands.</summary>
@@ -87,6 +90,13 @@ internal sealed class ConsumerCoordinator
     public string[] ListActive() =>
         [.. _groups.Where(pair => pair.Value.Phase != GroupPhase.Empty).Select(pair => pair.Key)];
 
+    /// <summary>Returns the empty consumer groups whose last membership the catalog has applied.</summary>
+    public (string Name, long Revision)[] ListIdle() =>
+    [
+        .. _groups.Where(pair => pair.Value.IsIdle && pair.Value.SavedRevision == pair.Value.Revision)
+            .Select(pair => (pair.Key, pair.Value.Revision)),
+    ];
+
     /// <summary>Lets sessions and rebalances time out. The host calls it several times a second.</summary>
     public void Tick(Instant now)
     {
@@ -122,7 +132,7 @@ internal sealed class ConsumerCoordinator
             || !ConsumerLimits.IsValidName(request.ProtocolType)
             || !protocols.All(protocol => ConsumerLimits.IsValidName(protocol.Name)) =>
             ConsumerError.InconsistentGroupProtocol,
-        _ when _groups.Count >= ConsumerLimits.GroupsMax && !_groups.ContainsKey(request.Group) =>
+        _ when (request.IsCatalogFull || Count >= ConsumerLimits.GroupsMax) && !_groups.ContainsKey(request.Group) =>
             ConsumerError.GroupMaxSizeReached,
         _ => ConsumerError.None,
     };

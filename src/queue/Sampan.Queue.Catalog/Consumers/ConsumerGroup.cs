@@ -16,6 +16,9 @@ internal sealed class ConsumerGroup
     public SortedDictionary<string, SortedDictionary<int, CommittedOffset>> Offsets { get; } =
         new(StringComparer.Ordinal);
 
+    /// <summary>Whether the group has neither members nor offsets, so that deleting it loses nothing.</summary>
+    public bool IsUnused() => Membership.Members.Length == 0 && Offsets.Count == 0;
+
     /// <summary>Whether the group has had no member and no commit for so long that it is to be deleted.</summary>
     public bool HasExpired(DateTimeOffset now) =>
         Membership.Members.Length == 0 && now - UsedAt >= ConsumerLimits.IdleTimeMax;

@@ -14,4 +14,7 @@ internal enum ConsumerGroupEventKind
 
     /// <summary>A consumer cannot join, and a retry does not help.</summary>
     JoinRefused,
+
+    /// <summary>A consumer group cannot store offsets, because of a limit of the cluster.</summary>
+    CommitRefused,
 }

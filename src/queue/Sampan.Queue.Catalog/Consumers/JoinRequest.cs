@@ -15,4 +15,7 @@ internal sealed record JoinRequest(string Group, string ProtocolType, Consumer C
 
     /// <summary>Why the consumer joins, in its own words. Only some clients send it.</summary>
     public string? Reason { get; init; }
+
+    /// <summary>Whether the catalog lacks this group and has no room for another one.</summary>
+    public bool IsCatalogFull { get; init; }
 }

@@ -38,7 +38,7 @@ internal sealed partial class LiveGroup
     public LiveGroup(string name, Membership stored, CoordinatorOutput output, Instant now)
     {
         (_name, _output) = (name, output);
-        (Revision, _generation) = (stored.Revision, stored.Generation);
+        (Revision, SavedRevision, _generation) = (stored.Revision, stored.Revision, stored.Generation);
         (_protocolType, _protocol) = (stored.ProtocolType, stored.Protocol);
         _members.AddRange(stored.Members.Select(consumer => new LiveMember(consumer) { IsOnlyStored = true }));
         _members.ForEach(member => member.Renew(now));
@@ -50,6 +50,9 @@ internal sealed partial class LiveGroup
 
     /// <summary>The revision of the latest membership that was loaded or given to the catalog.</summary>
     public long Revision { get; private set; }
+
+    /// <summary>The highest revision that the catalog is known to have applied.</summary>
+    public long SavedRevision { get; private set; }
 
     /// <summary>Whether no consumer is a member or about to become one.</summary>
     public bool IsIdle => Phase == GroupPhase.Empty && _offeredIds.Count == 0;
@@ -146,6 +149,7 @@ internal sealed partial class LiveGroup
     /// <summary>Continues after the catalog has stored a revision or a later one.</summary>
     public void Saved(long revision, Instant now)
     {
+        SavedRevision = Math.Max(SavedRevision, revision);
         _output.Answers.AddRange(_held.Where(held => held.Revision <= revision).Select(held => held.Answer));
         _held.RemoveAll(held => held.Revision <= revision);
         if (!_isAssigned || revision != Revision)

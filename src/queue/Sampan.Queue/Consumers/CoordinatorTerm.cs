@@ -45,13 +45,18 @@ internal sealed class CoordinatorTerm
         // The term alone would repeat member IDs after the cluster was restored from a backup.
         var run = ((ulong)time.GetUtcNow().ToUnixTimeMilliseconds() << 16) | (term.Token & 0xFFFF);
         _coordinator = new ConsumerCoordinator(stored, run, Instant.Zero);
+        Capacity = new GroupCapacity(this, catalog, events);
     }
+
+    /// <summary>Admits commits, and deletes unused groups.</summary>
+    public GroupCapacity Capacity { get; }
 
     /// <summary>Whether this member has learned that the term is over.</summary>
     public bool HasEnded => _term.Ended.IsCancellationRequested;
 
     /// <summary>Lets sessions and consumer groups expire, until the term ends.</summary>
-    public Task RunAsync() => TickAsync(ExpireGroupsAsync());
+    public Task RunAsync() =>
+        TickAsync(Task.WhenAny(ExpireGroupsAsync(), Capacity.RunAsync(_time, _term.Ended)).Unwrap());
 
     /// <summary>Calls the coordinator for a request that does not wait.</summary>
     public TResult Call<TResult>(Func<ConsumerCoordinator, Instant, TResult> call)
@@ -124,7 +129,8 @@ internal sealed class CoordinatorTerm
         }
     }
 
-    private void Change(Action<ConsumerCoordinator, Instant> change) => Call((coordinator, now) =>
+    /// <summary>Like <see cref="Call"/>, without a result.</summary>
+    public void Change(Action<ConsumerCoordinator, Instant> change) => Call((coordinator, now) =>
     {
         change(coordinator, now);
         return true;

@@ -168,7 +168,7 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
         try
         {
             var command = new CommitOffsets(member.Group, member.Generation, topics);
-            return (error, await term.ProposeAsync(command, cancellation).ConfigureAwait(false));
+            return await term.Capacity.CommitAsync(command, cancellation).ConfigureAwait(false);
         }
         catch (RaftException exception)
         {

@@ -4,6 +4,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Catalog.Consumers;
 using Sampan.Sessions;
 
 namespace Sampan.Queue.Hosting;
@@ -23,9 +24,10 @@ internal sealed class CatalogAccess
     private readonly Lazy<CommandClient<CatalogState>> _client;
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Guards the view, which never changes.
+    // Guards the two objects below, which never change.
     private readonly Lock _gate = new();
     private CatalogView _view = CatalogView.Empty;
+    private ConsumerUse _use = ConsumerUse.None;
 
     /// <summary>Creates it for a store that does not exist yet.</summary>
     public CatalogAccess(QueueStoreOptions options, Func<StoreHost> host, TimeProvider time)
@@ -59,6 +61,18 @@ internal sealed class CatalogAccess
             lock (_gate)
             {
                 return _view;
+            }
+        }
+    }
+
+    /// <summary>How much of their limits the consumer groups in this member's replica use.</summary>
+    public ConsumerUse Use
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _use;
             }
         }
     }
@@ -229,13 +243,14 @@ internal sealed class CatalogAccess
     {
         var previous = View;
         var view = CatalogView.Of(state, previous);
+        var use = Use.After(state.Consumers);
+        lock (_gate)
+        {
+            (_view, _use) = (view, use);
+        }
+
         if (view != previous)
         {
-            lock (_gate)
-            {
-                _view = view;
-            }
-
             Changes.Raise();
         }
     }
