@@ -308,6 +308,12 @@ internal sealed partial class Log : IStoreLog
     [LoggerMessage(8067, LogLevel.Warning, "consumer group {Group} refused {Consumer}: {Error}")]
     public static partial void ConsumerRefused(ILogger logger, string group, string consumer, string error);
 
+    [LoggerMessage(
+        8125,
+        LogLevel.Warning,
+        "consumer group {Group} cannot commit offsets: {Reason}. Delete unused groups with `sampan consumers delete`")]
+    public static partial void CommitRefused(ILogger logger, string group, string reason);
+
     [LoggerMessage(EventId = 8068, Message = "partition {Topic}/{Partition} refused a batch of {Client}: {Reason}")]
     public static partial void BatchRefused(
         ILogger logger, LogLevel level, string topic, int partition, string client, string reason);

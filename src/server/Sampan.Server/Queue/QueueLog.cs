@@ -67,6 +67,9 @@ internal sealed class QueueLog(ILogger logger, TimeProvider time) : IQueueEvents
             case ConsumerGroupEventKind.JoinRefused:
                 Log.ConsumerRefused(logger, group, consumer, detail);
                 break;
+            case ConsumerGroupEventKind.CommitRefused:
+                Log.CommitRefused(logger, group, happened.Detail);
+                break;
         }
     }
 
