@@ -28,6 +28,7 @@ internal sealed class QueueStore
 
     private readonly Func<StoreHost> _host;
     private readonly RequestRetries _retries;
+    private readonly LeaderlessRegions _leaderless;
 
     /// <summary>Creates it for a store that does not exist yet. It creates no file before the first topic.</summary>
     public QueueStore(
@@ -44,6 +45,7 @@ internal sealed class QueueStore
         Time = time;
         _host = host;
         _retries = new RequestRetries(options.RequestTimeout, time);
+        _leaderless = new LeaderlessRegions(options.ElectionTimeout, time);
         Catalog = new CatalogAccess(options, host, time);
         Consumers = new CoordinatorHost(Catalog, options.Events, time);
         Disk = new DiskWait(time, warning => host().Events.OnRemark(warning));
@@ -167,14 +169,15 @@ internal sealed class QueueStore
 
     /// <summary>
     /// Waits until <see cref="FindReplicas"/> has a leader for each region, for all together at most one election
-    /// timeout. A client that learns of no leader asks again much later.
+    /// timeout. A client that learns of no leader asks again much later. It skips regions that have failed.
     /// </summary>
     public async Task WaitForLeadersAsync(IEnumerable<GroupId> regions, CancellationToken cancellation)
     {
         var begun = Time.GetTimestamp();
         foreach (var region in regions.Distinct())
         {
-            while (FindReplicas(region).Leader == 0 && Time.GetElapsedTime(begun) < Options.ElectionTimeout)
+            while (_leaderless.IsElecting(region, hasLeader: FindReplicas(region).Leader != 0)
+                && Time.GetElapsedTime(begun) < Options.ElectionTimeout)
             {
                 await Task.Delay(_leaderInterval, Time, cancellation).ConfigureAwait(false);
             }

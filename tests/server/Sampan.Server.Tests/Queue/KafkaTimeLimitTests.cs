@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Sampan.Model;
+using Sampan.Queue.Hosting;
 using Sampan.Queue.Kafka;
 using Sampan.Queue.Kafka.Connections;
 using Sampan.TestClusters;
@@ -28,6 +29,23 @@ public sealed class KafkaTimeLimitTests : IDisposable
 
         Assert.Null(await served);
         Assert.True(service.Requests.TakeAsync(10_000, CancellationToken.None).AsTask().IsCompleted);
+    }
+
+    [Fact]
+    public void Metadata_waits_for_a_leader_only_while_an_election_is_recent()
+    {
+        var (time, region) = (new ManualTime(), new GroupId(7));
+        var regions = new LeaderlessRegions(TimeSpan.FromSeconds(1), time);
+        (int Seconds, bool HasLeader, bool Waits)[] steps =
+        [
+            (0, false, true), (2, false, true), (1, false, false), (59, false, false), (60, false, true),
+            (9, true, false), (0, false, true),
+        ];
+        foreach (var (seconds, hasLeader, waits) in steps)
+        {
+            time.Advance(TimeSpan.FromSeconds(seconds));
+            Assert.Equal(waits, regions.IsElecting(region, hasLeader));
+        }
     }
 
     // The other members could have elected a leader, and accepted further messages and offsets.
