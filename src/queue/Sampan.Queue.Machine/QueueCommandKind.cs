@@ -26,4 +26,7 @@ internal enum QueueCommandKind
 
     /// <summary>Like <see cref="Append"/>, but an unknown producer may begin with any sequence number.</summary>
     Resume = 7,
+
+    /// <summary>Forgets idle producers of a topic early. The first release with a queue cannot apply it.</summary>
+    Forget = 8,
 }

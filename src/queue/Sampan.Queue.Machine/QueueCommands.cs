@@ -144,6 +144,17 @@ internal static class QueueCommands
         return command;
     }
 
+    /// <summary>Forgets a topic's producers whose last batch is older than this time. The result is empty.</summary>
+    public static byte[] Forget(long topic, long beforeTicks)
+    {
+        var command = new byte[17];
+        var writer = new FieldWriter(command);
+        writer.Byte((byte)QueueCommandKind.Forget);
+        writer.Int64(topic);
+        writer.Int64(beforeTicks);
+        return command;
+    }
+
     /// <summary>Returns the result for the batch or trim at this position of its command.</summary>
     public static PartitionResult ResultAt(ReadOnlySpan<byte> result, int position)
     {
@@ -153,7 +164,7 @@ internal static class QueueCommands
 
     /// <summary>
     /// The name of a command for <see cref="MultiRaft.Abstractions.ICommandCatalog"/>: null for the commands that every
-    /// release with a queue can apply, and otherwise a name that this release does not know.
+    /// release with a queue can apply, and otherwise a name. Clients cannot propose a command with a name.
     /// </summary>
     public static string? NameOf(ReadOnlySpan<byte> command) => KindOf(command) switch
     {

@@ -58,6 +58,18 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
     /// </summary>
     public Func<FileSystemException, bool> WaitForDisk { get; init; } = static _ => false;
 
+    /// <summary>The number of state machines.</summary>
+    public int Count
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _machines.Count;
+            }
+        }
+    }
+
     /// <summary>The current state machines, ordered by group.</summary>
     public IReadOnlyList<QueueMachine> Machines
     {
@@ -70,7 +82,10 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
         }
     }
 
-    /// <summary>No command needs a name yet: every release with a queue knows all of them.</summary>
+    /// <summary>
+    /// None: the engine compares names only between stores that both announce some for a group, and the first release
+    /// with a queue announces none. The leader asks the members before it proposes a later command.
+    /// </summary>
     public IReadOnlyList<CommandNames> Known => [];
 
     /// <inheritdoc/>

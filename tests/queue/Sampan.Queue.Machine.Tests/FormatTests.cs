@@ -41,6 +41,7 @@ public sealed class FormatTests
             "07" + "0700000000000000" + "03000000" + "01000000" + "AA",
             Convert.ToHexString(QueueCommands.Resume(new PartitionBatch(new(7, 3), new byte[] { 0xAA }))));
         Assert.Equal("03" + "0700000000000000", Convert.ToHexString(QueueCommands.Drop(7)));
+        Assert.Equal("08" + "0700000000000000" + "0900000000000000", Convert.ToHexString(QueueCommands.Forget(7, 9)));
         Assert.Equal(
             "04" + "0700000000000000" + "03000000" + "0800000000000000" + "0900000000000000"
             + "0700000000000000" + "04000000" + "01000000" + "AA",

@@ -68,6 +68,40 @@ public sealed class ProducerTests
         Assert.Equal(QueueOutcome.Done, Send(replica, 2, 0, 50));
     }
 
+    [Fact]
+    public void Largest_topic_is_refused_first_and_forgets_its_oldest_producers()
+    {
+        const int Limit = 10;
+        using var replica = new TestReplica();
+        var (counts, other) = (replica.Machine.State.Producers, new PartitionId(8, 0));
+        var careful = new TestBatch(2) { Producer = (1, 0, 0) };
+        replica.Append(careful, other);
+        var idleBefore = replica.TimeTicks + 1;
+        for (var id = 1; id <= 8; id++)
+        {
+            replica.TimeTicks++;
+            Send(replica, id, 0, 0);
+        }
+
+        Assert.False(counts.Admits(TestReplica.First, 9, Limit));
+        Assert.True(counts.Admits(TestReplica.First, 8, Limit));
+        Assert.True(counts.Admits(other, 9, Limit));
+        Assert.False(counts.Admits(other, 9, Limit - 1));
+        Assert.Empty(counts.PlanForgetting(Limit, idleBefore));
+
+        replica.Checkpoint();
+        replica.Apply(Assert.Single(counts.PlanForgetting(Limit, long.MaxValue)));
+        Assert.Equal((4, 7), counts.GetUse());
+        replica.Checkpoint();
+        using var restarted = replica.AfterPowerCut();
+        Assert.Equal((4, 7), restarted.Machine.State.Producers.GetUse());
+        Assert.Equal(QueueOutcome.Duplicate, restarted.Append(careful, other).Outcome);
+        Assert.Equal(QueueOutcome.Duplicate, Send(restarted, 6, 0, 0));
+        Assert.Equal(QueueOutcome.Done, Send(restarted, 5, 0, 2));
+        restarted.Apply(QueueCommands.Drop(7));
+        Assert.Equal((1, 8), restarted.Machine.State.Producers.GetUse());
+    }
+
     private static QueueOutcome Send(TestReplica replica, long id, short epoch, int sequence) =>
         replica.Append(new TestBatch(2) { Producer = (id, epoch, sequence) }).Outcome;
 }

@@ -47,6 +47,11 @@ internal sealed partial class CommandApplier
             return Skip(reader, command.TimeTicks);
         }
 
+        if (kind == QueueCommandKind.Forget)
+        {
+            return Forget(reader);
+        }
+
         var resumes = kind == QueueCommandKind.Resume;
         kind = resumes ? QueueCommandKind.Append : kind;
         if (CountParts(kind, reader) is not { } count)
@@ -116,7 +121,12 @@ internal sealed partial class CommandApplier
         {
             offset = partition.EndOffset;
             Store(partition, batch, timeTicks);
-            partition.Producers.Add(batch, offset, timeTicks, _options.ProducersMax);
+            lock (_state.Gate)
+            {
+                var before = partition.Producers.Count;
+                partition.Producers.Add(batch, offset, timeTicks, _options.ProducersMax);
+                _state.Producers.Add(id.Topic, partition.Producers.Count - before);
+            }
         }
 
         return new PartitionResult(outcome, offset, partition.StartOffset);
@@ -221,6 +231,7 @@ internal sealed partial class CommandApplier
         {
             _state.DroppedTopics.Add(topic);
             dropped.ForEach(partition => _state.Partitions.Remove(partition.Id));
+            _state.Producers.Recount();
         }
 
         foreach (var partition in dropped)
@@ -238,9 +249,33 @@ internal sealed partial class CommandApplier
         }
 
         _state.NextExpiryTicks = timeTicks + (_options.ProducerLifetime.Ticks / 24);
-        foreach (var partition in _state.Partitions.Values)
+        Expire(_state.Partitions.Values, timeTicks - _options.ProducerLifetime.Ticks);
+    }
+
+    private byte[] Forget(FieldReader reader)
+    {
+        var (topic, beforeTicks) = (reader.Int64(), reader.Int64());
+        if (reader.IsComplete)
         {
-            if (partition.Producers.MaybeExpire(timeTicks - _options.ProducerLifetime.Ticks))
+            Expire(_state.Partitions.Values.Where(partition => partition.Id.Topic == topic), beforeTicks);
+        }
+
+        return [];
+    }
+
+    private void Expire(IEnumerable<Partition> partitions, long beforeTicks)
+    {
+        foreach (var partition in partitions)
+        {
+            bool isChanged;
+            lock (_state.Gate)
+            {
+                var before = partition.Producers.Count;
+                isChanged = partition.Producers.MaybeExpire(beforeTicks);
+                _state.Producers.Add(partition.Id.Topic, partition.Producers.Count - before);
+            }
+
+            if (isChanged)
             {
                 MarkChanged(partition);
             }

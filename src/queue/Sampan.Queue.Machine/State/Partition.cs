@@ -33,7 +33,7 @@ internal sealed class Partition
     /// <summary>The file that gets the next batch; null if that batch begins a new file.</summary>
     public PartitionFile? OpenFile => Files is [.., { Index: not null } last] ? last : null;
 
-    /// <summary>The producers. Only commands use them.</summary>
+    /// <summary>The producers. <see cref="QueueState.Gate"/> guards additions and removals.</summary>
     public PartitionProducers Producers { get; } = new();
 
     /// <summary>For each partition that has delivered messages here, its offset after the last of them.</summary>

@@ -21,6 +21,15 @@ internal sealed class PartitionProducers
     /// <summary>The size in the encoded state.</summary>
     public int EncodedBytes => 12 + _producers.Values.Sum(producer => 24 + (producer.Batches.Count * 16));
 
+    /// <summary>The number of producers.</summary>
+    public int Count => _producers.Count;
+
+    /// <summary>The time of each producer's last batch, in any order.</summary>
+    public IEnumerable<long> LastTimesTicks => _producers.Values.Select(producer => producer.LastTimeTicks);
+
+    /// <summary>Whether the partition remembers this producer.</summary>
+    public bool Knows(long id) => _producers.ContainsKey(id);
+
     /// <summary>Decides about a batch. For a duplicate, <paramref name="offset"/> is its offset, else -1.</summary>
     public QueueOutcome Check(ReadOnlySpan<byte> batch, bool resumes, out long offset)
     {
@@ -114,6 +123,11 @@ internal sealed class PartitionProducers
             {
                 Expire(id);
             }
+        }
+
+        if (_producers.Count < _producers.Capacity / 4)
+        {
+            _producers.TrimExcess();
         }
 
         return _producers.Count < before;

@@ -13,6 +13,12 @@ internal sealed class QueueState
 
     private const int Format = 1;
 
+    /// <summary>Creates an empty state.</summary>
+    public QueueState() => Producers = new ProducerCounts(this);
+
+    /// <summary>The numbers of remembered producers.</summary>
+    public ProducerCounts Producers { get; }
+
     /// <summary>
     /// Guards the partitions, their offsets and files, and the dropped topics. Only the holder of the state machine's
     /// own lock changes them, so it reads them without this lock. No call of the file system happens under it.
@@ -68,6 +74,7 @@ internal sealed class QueueState
             }
         }
 
+        state.Producers.Recount();
         return reader.IsComplete ? state : null;
     }
 
@@ -144,6 +151,7 @@ internal sealed class QueueState
         {
             (AppliedIndex, NextExpiryTicks) = (other.AppliedIndex, other.NextExpiryTicks);
             (Partitions, DroppedTopics) = (other.Partitions, other.DroppedTopics);
+            Producers.Recount();
         }
     }
 

@@ -27,6 +27,7 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
         _ = host.Jobs.Start("coordinate consumer groups", queue.Consumers.RunAsync);
         _ = host.Jobs.Start("write checkpoints of messages", WatchDiskAsync);
         _ = host.Jobs.Start("delete messages", DeleteAsync);
+        _ = host.Jobs.Start("forget idle producers", new ProducerExpiry(queue, host).RunAsync);
         _ = host.Jobs.Start("follow the leaders of queue regions", FollowLeadersAsync);
     }
 
@@ -106,7 +107,7 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
     private Task WriteDueCheckpointsAsync(CancellationToken stopping)
     {
         // A disk that refuses messages gets the space of each deleted file back at once.
-        var now = queue.Regions.Space.Refusal is null ? new Instant(queue.Time.GetElapsedTime(0).Ticks) : Instant.Never;
+        var now = queue.Regions.Space.RefusesMessages ? Instant.Never : new Instant(queue.Time.GetElapsedTime(0).Ticks);
         var due = queue.Machines.Machines.Where(machine => machine.IsCheckpointDue(now)).ToArray();
         return due.Length == 0
             ? Task.CompletedTask

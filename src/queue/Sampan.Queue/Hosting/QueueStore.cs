@@ -98,6 +98,12 @@ internal sealed class QueueStore
     public BatchWaits Waits { get; } = new();
 
     /// <summary>
+    /// Each region's share of <see cref="QueueStoreOptions.ProducersMax"/>. A leader does not know the other regions of
+    /// its followers, so it could not enforce a limit for their sum.
+    /// </summary>
+    public long RegionProducersMax => Math.Max(1, Options.ProducersMax / Math.Max(1, Machines.Count));
+
+    /// <summary>
     /// Makes the cluster create the catalog, unless it exists, and waits until this member's copy is up to date and has
     /// its address. Later calls complete at once. Fails with <see cref="RaftErrorCode.UnknownCommand"/> while a member
     /// runs a release without the queue.

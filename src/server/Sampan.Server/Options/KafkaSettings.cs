@@ -20,6 +20,9 @@ public static class KafkaSettings
     /// <summary>The setting with the number of partitions of a topic that a client creates by using it.</summary>
     public const string Partitions = "kafka-default-partitions";
 
+    /// <summary>The setting with the number of idempotent producers that a member remembers.</summary>
+    public const string Producers = "kafka-max-producers";
+
     /// <summary>The port at which Kafka clients look for a server.</summary>
     public const int DefaultPort = 9092;
 

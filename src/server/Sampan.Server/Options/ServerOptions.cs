@@ -73,6 +73,9 @@ public sealed record ServerOptions
     /// <summary>How long the first rebalance of a consumer group waits for another consumer.</summary>
     internal TimeSpan KafkaRebalanceDelay { get; init; }
 
+    /// <summary>The most producers that all partitions remember together; 0: it depends on the memory.</summary>
+    internal long KafkaProducersMax { get; init; }
+
     /// <summary>The URLs that the member list shows to clients.</summary>
     public required IReadOnlyList<string> ClientUrls { get; init; }
 
@@ -214,6 +217,7 @@ public sealed record ServerOptions
             ConsulEndpoint = ConsulAddress.Read(settings, clientUrls),
             KafkaEndpoint = KafkaSettings.ReadEndpoint(settings, [.. peers, .. clients, .. metrics.All]),
             KafkaAdvertised = KafkaSettings.ReadAdvertised(settings),
+            KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
             KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
             KafkaRebalanceDelay =
                 TimeSpan.FromMilliseconds(reader.Milliseconds(KafkaSettings.RebalanceDelay, 0, 60_000)),

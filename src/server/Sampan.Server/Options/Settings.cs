@@ -86,6 +86,11 @@ public sealed class Settings
         },
         new()
         {
+            Name = KafkaSettings.Producers, Default = "0",
+            Help = "Idempotent producers that all partitions remember together. With 0, it depends on the memory.",
+        },
+        new()
+        {
             Name = "listen-peer-urls", Default = "http://localhost:2380",
             Help = "URLs to listen on for other members, separated by commas.",
         },

@@ -13,6 +13,9 @@ namespace Sampan.Server.Queue;
 /// </summary>
 internal static class QueueGroups
 {
+    // A remembered producer needs about 250 bytes, so all of them get an eighth of the memory.
+    private const int MemoryBytesPerProducer = 2048;
+
     /// <summary>Returns the settings of the queue.</summary>
     public static QueueStoreOptions OptionsOf(ServerOptions options, EtcdServiceOptions services, QueueLog log) => new()
     {
@@ -21,6 +24,9 @@ internal static class QueueGroups
         ClusterId = options.ClusterId,
         Address = KafkaSettings.AddressOf(options),
         DefaultPartitions = options.KafkaDefaultPartitions,
+        ProducersMax = options.KafkaProducersMax > 0
+            ? options.KafkaProducersMax
+            : MemoryBudget.OfProcess().TotalBytes / MemoryBytesPerProducer,
         InitialRebalanceDelay = options.KafkaRebalanceDelay,
         RequestTimeout = services.RequestTimeout,
         IsConnected = services.IsConnected,

@@ -35,6 +35,7 @@ internal sealed class ProduceRequest(QueueStore store)
                 {
                     Check(call, batch, acks, isTransactional);
                     await FollowAsync(call, name, batch).ConfigureAwait(false);
+                    CheckCapacity(batch);
                     await PrepareAsync(call, batch, cancellation).ConfigureAwait(false);
                     if (batch.Error != KafkaError.None)
                     {
@@ -197,6 +198,18 @@ internal sealed class ProduceRequest(QueueStore store)
         {
             // The messages cannot be decompressed here, which is no reason to refuse any other batch either.
             return RecordBatch.BaseTimestamp(batch.Span);
+        }
+    }
+
+    private void CheckCapacity(Batch batch)
+    {
+        if (batch is { Error: KafkaError.None, Producer: >= 0 } && store.RegionProducersMax is var limit
+            && store.Machines.Find(batch.Region)?.State.Producers.Admits(batch.Id, batch.Producer, limit) == false)
+        {
+            // Clients retry after this error, and idle producers are forgotten meanwhile.
+            batch.Error = KafkaError.NotEnoughReplicas;
+            batch.Message = $"the partition's region has no room for a new producer (its limit is {limit}): "
+                + "reuse producers, or raise kafka-max-producers";
         }
     }
 
