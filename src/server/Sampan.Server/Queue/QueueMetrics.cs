@@ -12,7 +12,7 @@ namespace Sampan.Server.Queue;
 /// The metrics of topics and consumer groups. A member counts only the partitions that it leads, so it sends no
 /// request to another member, and the sum of all members is the cluster's. Any thread.
 /// </summary>
-internal sealed class QueueMetrics(QueueStore queue)
+internal sealed class QueueMetrics(QueueStore queue, StoreKafka? kafka = null)
 {
     // The catalog allows 100,000 offsets, and the page reads the metrics every two seconds.
     private const int SeriesMax = 1000;
@@ -31,6 +31,9 @@ internal sealed class QueueMetrics(QueueStore queue)
             "sampan_queue_catalog_has_leader",
             "0 while the catalog of topics and consumer groups has no known leader.",
             catalog.Leader == ReplicaId.None || catalog.Failure is not null ? 0 : 1);
+        var limits = QueueLimits.Get(queue, kafka);
+        AddLimits("sampan_queue_limit_used", "Use of a limit that all Kafka clients share.", limit => limit.Used);
+        AddLimits("sampan_queue_limit_max", "A limit that all Kafka clients share.", limit => limit.Max);
 
         // The ends are read after the offsets, so no lag is too low.
         var groups = await ReadGroupsAsync(cancellation).ConfigureAwait(false);
@@ -48,6 +51,15 @@ internal sealed class QueueMetrics(QueueStore queue)
         Add("topic_messages", "Messages of the topic", topics.Select(one => (one.Labels, one.Messages)));
         Add("consumer_lag", "Messages after the committed offsets", lags.Select(one => (one.Labels, one.Lag)));
         Add("consumer_offset", "Sum of the committed offsets", lags.Select(one => (one.Labels, one.Offset)));
+
+        void AddLimits(string name, string help, Func<LimitUse, long> valueOf)
+        {
+            text.Family(name, help, "gauge");
+            foreach (var limit in limits)
+            {
+                text.Sample(name, $"{{limit=\"{limit.Name}\"}}", valueOf(limit));
+            }
+        }
 
         void Add(string name, string help, IEnumerable<(string Labels, long Value)> samples)
         {

@@ -37,6 +37,7 @@ internal sealed class StoreKafka : IDisposable
     private readonly IPEndPoint _endpoint;
     private readonly KafkaUsers _users;
     private readonly KafkaService _service;
+    private readonly long _responsesBytesMax;
     private readonly ILogger _logger;
     private readonly RateLimitedLog _refusals;
     private readonly RateLimitedLog _failures;
@@ -58,7 +59,7 @@ internal sealed class StoreKafka : IDisposable
         (_options, _endpoint, _users, _logger) = (options, endpoint, users, logger);
         _refusals = new RateLimitedLog(queue.Time, count => Log.KafkaClientsRefused(logger, count, _lastRefusal));
         _failures = new RateLimitedLog(queue.Time, count => Log.KafkaRequestsFailed(logger, count, _lastFailure));
-        var budgetBytes = Math.Min(BudgetBytesMax, memoryBytes / MemoryShare);
+        var budgetBytes = _responsesBytesMax = Math.Min(BudgetBytesMax, memoryBytes / MemoryShare);
         var requests = KafkaRequests.Create(queue, budgetBytes, reason =>
         {
             _lastFailure = reason;
@@ -70,6 +71,13 @@ internal sealed class StoreKafka : IDisposable
 
     /// <summary>The counts of the requests.</summary>
     public KafkaMetrics Metrics { get; }
+
+    /// <summary>Returns the use of the limits that all connections share.</summary>
+    public LimitUse[] GetLimits() =>
+    [
+        UseOf("unread_bytes", _service.GetUnread(), _responsesBytesMax, "lower fetch.max.bytes of slow consumers"),
+        UseOf("open_batches", _service.Orders.GetUse(), _service.Orders.EntriesMax, "restart the failing producer"),
+    ];
 
     /// <summary>Takes the address. Throws <see cref="ServerFailedException"/> if that fails.</summary>
     public void Listen() => _sockets.Listen([_endpoint], "Kafka client", "listen-kafka-address");
@@ -86,6 +94,9 @@ internal sealed class StoreKafka : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _sockets.Dispose();
+
+    private static LimitUse UseOf(string name, (long Used, string? Host) use, long max, string remedy) =>
+        new(name, use.Used, max, use.Host is null ? null : $"the client at {use.Host}", remedy);
 
     private async Task AcceptAsync(StoreHost host, KafkaDiversion diversion, ClientTls? tls, CancellationToken stopping)
     {
