@@ -367,7 +367,7 @@ public sealed class StoreServer : IAsyncDisposable
             Regions = regions,
             KeyValues = keyValues,
             Kafka = _kafka?.Metrics,
-            Queue = new QueueMetrics(_queue),
+            Queue = new QueueMetrics(_queue, _kafka),
             Store = _host.Store,
             RoundTrips = _roundTrips,
             DataSyncs = _dataSyncs,
