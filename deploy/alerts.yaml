@@ -16,6 +16,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: "Start it. Its log says why it ended. A cluster of three needs two members."
+      - alert: SampanProblem
+        expr: max by (job, code) (sampan_problems{severity="critical"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster has the critical problem {{ $labels.code }}"
+          description: "Run `sampan status`, which says what to do."
       - alert: SampanStopped
         expr: sampan_failed == 1 or sampan_group_failed == 1
         labels: {severity: critical}

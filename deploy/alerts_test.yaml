@@ -76,6 +76,8 @@ tests:
       - {series: 'grpc_server_handled_total{job="sampan",instance="a",grpc_service="etcdserverpb.KV",grpc_code="Unavailable"}', values: "0+10x30"}
       - {series: 'sampan_certificate_expiry_timestamp_seconds{job="sampan",instance="a",for="clients"}', values: "1000000x30"}
       - {series: 'sampan_disk_damages_total{job="sampan",instance="a"}', values: "1x30"}
+      - {series: 'sampan_problems{job="sampan",instance="a",code="disk_stalled",severity="critical"}', values: "1x30"}
+      - {series: 'sampan_problems{job="sampan",instance="a",code="versions",severity="note"}', values: "1x30"}
       - {series: 'sampan_regions_unavailable{job="sampan",instance="a"}', values: "1x30"}
       - {series: 'sampan_placement_has_leader{job="sampan",instance="a"}', values: "1x30"}
       - {series: 'sampan_regions_warnings{job="sampan",instance="a"}', values: "1x30"}
@@ -88,6 +90,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="SampanNoLeader"}', value: 1}
           - {labels: '{alertname="SampanMemberDown"}', value: 1}
+          - {labels: '{alertname="SampanProblem"}', value: 1}
           - {labels: '{alertname="SampanStopped"}', value: 1}
           - {labels: '{alertname="SampanNoSpace"}', value: 1}
           - {labels: '{alertname="SampanQuotaNearlyUsed"}', value: 1}

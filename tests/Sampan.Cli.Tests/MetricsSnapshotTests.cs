@@ -38,4 +38,11 @@ public sealed class MetricsSnapshotTests
         $"{(family.IsCounter ? "counter" : "gauge")} {family.Name} ({family.Help}): "
         + string.Join(", ", family.Samples.Select(sample => string.Join(
             ' ', sample.Tags.ToArray().Select(tag => $"{tag.Key}={tag.Value}").Prepend($"{sample.Value}"))));
+
+    [Fact]
+    public void A_label_can_contain_any_character()
+    {
+        var sample = Assert.Single(MetricsSnapshot.Parse("""lag{group="a,b=\"} \\\n",topic=""} 3""").Of("lag"));
+        Assert.Equal(["group:a,b=\"} \\\n", "topic:"], sample.Tags.ToArray().Select(tag => $"{tag.Key}:{tag.Value}"));
+    }
 }

@@ -96,7 +96,8 @@ public sealed class TlsFiles : IDisposable
         return
         [
             ("name", name), ("data-dir", Path.Combine(_folder, name)),
-            ("listen-client-urls", Url("0.0.0.0", ports.Client)), ("listen-peer-urls", Url("0.0.0.0", ports.Peer)),
+            ("listen-client-urls", Url("127.0.0.1", ports.Client)),
+            ("listen-peer-urls", Url("127.0.0.1", ports.Peer)),
             ("advertise-client-urls", Url("localhost", ports.Client)),
             ("initial-advertise-peer-urls", Url("localhost", ports.Peer)), ("initial-cluster", cluster),
             ("cert-file", certificate), ("key-file", key), ("trusted-ca-file", AuthorityPath),

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using System.Text;
 
 namespace Sampan.Cli.Telemetry;
 
@@ -50,13 +51,26 @@ internal sealed class MetricsSnapshot
     public IEnumerable<Measurement<double>> Of(string name) =>
         _families.TryGetValue(name, out var family) ? family.Samples : [];
 
-    // The server's labels have no commas or quotes in their values.
+    // Clients choose some values, such as the names of consumer groups, so these can contain any character.
+    private static IEnumerable<KeyValuePair<string, object?>> ReadLabels(string labels)
+    {
+        for (var i = 0; i < labels.Length; i += "\",".Length)
+        {
+            var (name, value) = (labels[i..labels.IndexOf('=', i)], new StringBuilder());
+            for (i += name.Length + "=\"".Length; labels[i] != '"'; i++)
+            {
+                var isEscape = labels[i] == '\\';
+                i += isEscape ? 1 : 0;
+                value.Append(isEscape && labels[i] == 'n' ? '\n' : labels[i]);
+            }
+
+            yield return new(name, value.ToString());
+        }
+    }
+
     private void Add(MetricFamily family, double value, string labels)
     {
         _families.TryAdd(family.Name, family);
-        _families[family.Name].Samples.Add(new Measurement<double>(
-            value,
-            labels.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(label => label.Split('='))
-                .Select(label => KeyValuePair.Create<string, object?>(label[0], label[1].Trim('"')))));
+        _families[family.Name].Samples.Add(new Measurement<double>(value, ReadLabels(labels)));
     }
 }

@@ -67,7 +67,9 @@ public sealed class TripTests(SharedClusters clusters) : IClassFixture<SharedClu
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         await using var program = await WebProgram.StartAsync(builder => builder.Services
-            .AddEtcdClient(cluster.Addresses[0].ToString()).AddSingleton(_calls)
+            .AddEtcdClient($"{cluster.Addresses[0]}", options =>
+                options.RequestTimeout = options.SessionTtl = TimeSpan.FromMinutes(2))
+            .AddSingleton(_calls)
             .AddSaga<string>("code", saga => saga.Step<Book, Ticket>("a").WaitFor("b", _day).Finally<Close>("c")));
         var saga = program.Services.GetRequiredService<Saga<string>>();
         var expected = await Task.WhenAll(Enumerable.Range(0, 300).Select(async i =>

@@ -170,7 +170,7 @@ internal sealed class RegionStore : IDisposable
             }
 
             var written = Database.WrittenBytes;
-            if (written > 0 && Space.Check(_dataPath))
+            if ((written > 0 || Machines.All.Any()) && Space.Check(_dataPath))
             {
                 host.Events.OnDiskSpace(Space.Warning);
             }

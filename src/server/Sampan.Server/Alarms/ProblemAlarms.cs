@@ -10,7 +10,7 @@ namespace Sampan.Server.Alarms;
 internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isUnreported, TimeProvider time)
     : IAlarmChecks
 {
-    // A restart or the removal of a member must not raise an alarm.
+    // A restart, the removal of a member or a burst of requests must not raise an alarm.
     private static readonly TimeSpan _delay = TimeSpan.FromMinutes(1);
 
     // A member that has just started needs a few surveys to find a problem again.
@@ -21,7 +21,7 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
         new("cluster.members", ["member_down"]) { Delay = _delay },
         new("cluster.regions", ["unavailable", "placement"]) { Item = "placement", Delay = _delay },
         new("cluster.space", ["quota"]) { Item = "quota" },
-        new("cluster.limits", ["limit"]),
+        new("cluster.limits", ["limit"]) { Delay = _delay },
         new("cluster.memory", ["memory"]) { IsOwn = true },
         new("cluster.disk", ["disk_stalled", "disk_full", "disk_low"]) { IsOwn = true },
         new("cluster.certificates", ["certificate"]) { IsOwn = true },
@@ -39,7 +39,7 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
         foreach (var rule in _rules)
         {
             var prefix = StoreAlarms.Keys.ItemsOf(rule.Alarm);
-            foreach (var problem in problems.Current.Where(one => rule.Codes.Contains(one.Code, StringComparer.Ordinal)))
+            foreach (var problem in problems.Current.Where(rule.Covers))
             {
                 // The numbers in a text change often, so only another severity replaces it.
                 var key = prefix + (rule.Item ?? problem.Subject);
@@ -70,8 +70,6 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
     {
         public string Alarm => alarm;
 
-        public string[] Codes => codes;
-
         // The last part of the key; null for the subject of the problem.
         public string? Item { get; init; }
 
@@ -79,5 +77,7 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
 
         // Whether only the member itself finds the problem.
         public bool IsOwn { get; init; }
+
+        public bool Covers(Problem problem) => codes.Contains(problem.Code, StringComparer.Ordinal);
     }
 }

@@ -114,7 +114,8 @@ internal sealed class RemovalGuard(StoreHost host, ClusterSurvey survey, Func<ul
     {
         var body = StoreQuestions.Encode(writer => Array.ForEach([removal, member], writer.Write));
         var members = survey.Members.Select(one => one.Store.Value);
-        var answers = await host.Questions.AskAsync(members, Question.Removal, body, cancellation).ConfigureAwait(false);
+        var answers = await host.Questions.AskAsync(members, Question.Removal, body, cancellation)
+            .ConfigureAwait(false);
         return [.. answers.Keys];
     }
 

@@ -1,6 +1,7 @@
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Hosting;
+using Sampan.Server.Health;
 
 namespace Sampan.Server.Queue;
 
@@ -38,6 +39,18 @@ internal static class QueueLimits
             .. kafka?.GetLimits() ?? [],
         ];
     }
+
+    /// <summary>Returns the limits of which clients use at least 80 %.</summary>
+    public static IEnumerable<Problem> FindProblems(IEnumerable<LimitUse> limits) =>
+        from limit in limits
+        where 5 * limit.Used >= 4 * limit.Max
+        select new Problem(
+            "limit",
+            Severity.Warning,
+            limit.Name,
+            $"Clients of the queue use {limit.Used} of {limit.Max} in the limit {limit.Name}"
+            + (limit.LargestUser is { } user ? $"; the largest user is: {user}." : "."),
+            $"To make room, {limit.Remedy}.");
 
     private static string? NameOf(Topic? topic) => topic is null ? null : $"topic {topic.Name}";
 

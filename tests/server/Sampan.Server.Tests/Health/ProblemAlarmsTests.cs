@@ -25,7 +25,7 @@ public sealed class ProblemAlarmsTests
     [InlineData("unavailable", "cluster.regions/placement", 60)]
     [InlineData("placement", "cluster.regions/placement", 60)]
     [InlineData("quota", "cluster.space/quota", 0)]
-    [InlineData("limit", "cluster.limits/b", 0)]
+    [InlineData("limit", "cluster.limits/b", 60)]
     [InlineData("memory", "cluster.memory/b", 0)]
     [InlineData("disk_low", "cluster.disk/b", 0)]
     [InlineData("disk_stalled", "cluster.disk/b", 0)]
@@ -85,6 +85,14 @@ public sealed class ProblemAlarmsTests
                 bytes = size;
                 return problems.Find().SingleOrDefault()?.Severity;
             }));
+    }
+
+    [Fact]
+    public void A_limit_is_a_problem_from_80_percent_and_names_its_largest_user()
+    {
+        var problem = Assert.Single(Server.Queue.QueueLimits.FindProblems(
+            [new("offsets", 79, 100, null, "wait"), new("partitions", 80, 100, "topic t", "delete it")]));
+        Assert.Matches("80 of 100 .* partitions.* topic t. .*delete it", $"{problem.Text} {problem.Advice}");
     }
 
     private static Problem Of(string code) => new(code, Severity.Warning, "b", code, "advice");

@@ -139,7 +139,7 @@ public sealed partial class DeployTests
         var budget = objects.Single(one => one["kind"].Text is "PodDisruptionBudget")["spec"];
         Assert.Equal(label, budget["selector"]["matchLabels"]["app"].Text);
         Assert.Equal(
-            ["/livez", "/livez", "/readyz"],
+            ["/livez", "/livez", "/readyz?include=caught_up"],
             _probes.Select(probe => container[probe]["httpGet"]["path"].Text));
     }
 
