@@ -199,6 +199,22 @@ public sealed class PartitionTests
     }
 
     [Fact]
+    public void The_files_of_a_damaged_replica_are_kept_when_it_is_deleted()
+    {
+        using var replica = new TestReplica();
+        replica.Disk.CreateDirectory("/queue");
+        foreach (var aside in (string[])["/queue/q1-damaged-1", "/queue/q1-damaged-2"])
+        {
+            string[] names = ["7-0-0", "damaged", "state"];
+            replica.Disk.CreateDirectory("/queue/q1");
+            Array.ForEach(names, name => replica.Disk.Open($"/queue/q1/{name}", Io.FileOpenMode.CreateNew).Dispose());
+            replica.Factory.Delete(TestReplica.Group);
+            Assert.Empty(replica.Names);
+            Assert.Equal(names, replica.Disk.List(aside));
+        }
+    }
+
+    [Fact]
     public void Ten_thousand_partitions_need_less_than_20_MB()
     {
         using var writer = new TestReplica();

@@ -223,11 +223,20 @@ internal sealed class RegionFolder
     /// <summary>Closes the open files, each after its last user.</summary>
     public void CloseFiles() => _cache.CloseAll(FolderPath);
 
-    /// <summary>Deletes the folder durably. The checkpoint goes first, so a crash leaves none without files.</summary>
+    /// <summary>
+    /// Deletes the folder durably. The checkpoint goes first, so a crash leaves none without files. A damaged replica
+    /// is only renamed: a rescue takes it for empty, but it may have the last copy of most messages.
+    /// </summary>
     public void Delete()
     {
         CloseFiles();
-        if (_fileSystem.DirectoryExists(FolderPath))
+        if (_fileSystem.FileExists(PathOf(DamageMarker)))
+        {
+            var names = Enumerable.Range(1, int.MaxValue).Select(number => $"{FolderPath}-{DamageMarker}-{number}");
+            _fileSystem.Rename(FolderPath, names.First(name => !_fileSystem.DirectoryExists(name)));
+            _fileSystem.SyncDirectory(ParentOf(FolderPath));
+        }
+        else if (_fileSystem.DirectoryExists(FolderPath))
         {
             _fileSystem.DeleteFile(PathOf(QueueState.FileName));
             SyncNames();
