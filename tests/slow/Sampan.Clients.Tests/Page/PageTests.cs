@@ -281,11 +281,10 @@ public sealed class PageTests
 
         // What the other members answer if the only copy of the only region is on the member that stops.
         browser.Read("""
-            window.fetch = (real => async (url, request) => url.endsWith('/metrics')
-              ? new Response((await (await real(url, request)).text())
-                .replace(/^sampan_regions .*/m, '').replace(/^(sampan_regions_warnings) .*/m, '$1 1'))
-              : url.endsWith('/groups/read') && atob(JSON.parse(request.body).query).includes('list-warnings')
-              ? Response.json({ answer: btoa('\x01["region 1 has no majority without m2; its keys are unavailable"]') })
+            window.fetch = (real => async (url, request) => url.endsWith('/problems')
+              ? Response.json({ problems: [{
+                code: 'unavailable', severity: 'critical', advice: 'Start m2.',
+                text: 'Requests to the key-value store fail, because region 1 cannot commit.' }] })
               : real(url, request))(window.fetch)
             """);
         await cluster.StopAsync(2);
