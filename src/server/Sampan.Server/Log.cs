@@ -139,10 +139,10 @@ internal sealed partial class Log : IStoreLog
     [LoggerMessage(8141, LogLevel.Information, "the disk has enough free space for the key-value store again")]
     public partial void EnoughSpace();
 
-    [LoggerMessage(8140, LogLevel.Warning, "{Reason}")]
+    [LoggerMessage(8143, LogLevel.Warning, "{Reason}")]
     public partial void Diverted(string reason);
 
-    [LoggerMessage(8141, LogLevel.Information, "this member leads groups and serves clients again")]
+    [LoggerMessage(8144, LogLevel.Information, "this member leads groups and serves clients again")]
     public partial void DiversionEnded();
 
     [LoggerMessage(8007, LogLevel.Critical, "{Reason}")]

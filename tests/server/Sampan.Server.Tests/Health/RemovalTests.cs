@@ -17,10 +17,14 @@ public sealed class RemovalTests : IDisposable
     [Fact]
     public async Task A_running_member_cannot_leave_until_the_replacement_of_a_lost_one_has_its_regions()
     {
+        // The etcd keys, the placement group, the catalog, one region of keys and 12 regions of the queue.
+        const int Groups = 16;
         var options = QueueMembers.OptionsOf(3, _folder);
         await using var cluster = await TestCluster.StartAsync(options);
         var (first, second) = (cluster.Stores[0], cluster.Stores[1]);
+        await Task.WhenAll(cluster.Stores.Select(store => store.Server.Published));
         await HealthCalls.UseAllPartsAsync(first);
+        await QueueMembers.UntilAsync(() => cluster.Stores.All(store => CountReplicas(store) == Groups));
         await HealthCalls.UntilAsync(first, "/safe-to-stop?member=store2", "store2 is safe to stop");
         await cluster.Stores[2].Server.StopAsync();
         await first.PutAsync("has", "a leader");
@@ -34,11 +38,13 @@ public sealed class RemovalTests : IDisposable
         var empty = options[2] with { DataPath = Path.Combine(_folder, "new") };
         await using var third = await HostedStores.JoinAsync(first, empty, counter: null, other: second);
         await HealthCalls.UntilAsync(third, "/readyz?include=caught_up&verbose", "[+]caught_up ok");
-        Assert.Equal(
-            first.Server.Host.Groups!.List().Select(group => group.Id),
-            third.Server.Host.Groups!.List().Where(group => group.Status.AppliedIndex > 0).Select(group => group.Id));
+        Assert.Equal(Groups, CountReplicas(third));
         await HealthCalls.UntilAsync(second, "/safe-to-stop", "store1 is safe to stop");
+        await third.Server.Published;
         await HostedStores.RemoveAsync(first, options[1]);
+
+        static int CountReplicas(TestStore member) => member.Server.Host.Groups!.List().Select(group => group.Status)
+            .Count(status => status.Configuration.IsVoter(status.Replica));
     }
 
     [Fact]

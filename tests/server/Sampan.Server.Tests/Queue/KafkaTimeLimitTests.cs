@@ -69,6 +69,12 @@ public sealed class KafkaTimeLimitTests : IDisposable
 
         await Task.WhenAll(cluster.Stores.Except([leader]).Select(other => other.DisposeAsync().AsTask()));
 
+        // One region keeps its majority, as in a large cluster. Otherwise the member would close the connections.
+        await leader.Server.Host.Groups!.CreateAsync(
+            new GroupId(leader.Server.Queue.Range.Last),
+            Composition.StoreHost.VotersOn([leader.Options.Self.Id]),
+            CancellationToken.None);
+
         var errors = await Task.WhenAll(
             AskAsync(leader, "1 4 i-1 i0 i0 i999 b0 #1 'orders #1 i0 l5 i999", errorPosition: 28),
             AskAsync(leader, "2 1 i-1 #1 'orders #1 i0 l-1", errorPosition: 24),
