@@ -17,14 +17,17 @@ public sealed class AuditLog
     private static readonly TimeSpan _window = TimeSpan.FromMinutes(1);
 
     private readonly ILogger _logger;
-    private readonly TimeProvider _time;
+    private readonly TimeProvider? _time;
 
     // Guards the fields below, which have the frequent requests of this minute by their kind.
     private readonly Lock _gate = new();
     private readonly Dictionary<string, HashSet<(string? User, string Text)>> _logged = new(StringComparer.Ordinal);
     private long _windowBegan;
 
-    /// <summary>Writes to the logger.</summary>
+    /// <summary>Writes all requests to the logger.</summary>
+    public AuditLog(ILogger logger) => _logger = logger;
+
+    /// <summary>Writes to the logger, and limits the rate of frequent requests.</summary>
     public AuditLog(ILogger logger, TimeProvider time) =>
         (_logger, _time, _windowBegan) = (logger, time, time.GetTimestamp());
 
@@ -89,6 +92,11 @@ public sealed class AuditLog
 
     private bool MayLog(string kind, string? user, string text)
     {
+        if (_time is null)
+        {
+            return true;
+        }
+
         lock (_gate)
         {
             if (_time.GetElapsedTime(_windowBegan) >= _window)
