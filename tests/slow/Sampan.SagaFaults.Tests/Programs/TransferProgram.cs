@@ -18,11 +18,15 @@ internal static class TransferProgram
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Sampan.Sagas", LogLevel.Information);
         builder.AddSampanServices("transfers");
-        builder.Services.AddSaga<Transfer>("transfer", saga => saga
-            .Post("withdraw", $"{calls}/a/withdraw", undo: $"{calls}/a/refund")
-            .Post("fee", $"{calls}/c/fee", undo: $"{calls}/c/return")
-            .Post("deposit", $"{calls}/b/deposit")
-            .Post("tax", $"{calls}/c/tax"));
+        builder.Services.AddSaga<Transfer>("transfer", saga =>
+        {
+            // With the default, a slow machine would undo a saga before it reaches the call that the test waits for.
+            saga.TimeLimit = TimeSpan.FromHours(1);
+            saga.Post("withdraw", $"{calls}/a/withdraw", undo: $"{calls}/a/refund")
+                .Post("fee", $"{calls}/c/fee", undo: $"{calls}/c/return")
+                .Post("deposit", $"{calls}/b/deposit")
+                .Post("tax", $"{calls}/c/tax");
+        });
         await using var application = builder.Build();
         application.MapPost("/", (Transfer transfer, Saga<Transfer> saga, CancellationToken stop) =>
             saga.StartAsync(transfer, transfer.Id, stop));
