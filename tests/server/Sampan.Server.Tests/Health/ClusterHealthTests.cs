@@ -75,6 +75,17 @@ public sealed class ClusterHealthTests
         };
     }
 
+    [Theory]
+    [InlineData("region 2 has no majority", "Region 2 has no majority.")]
+    [InlineData("region 2 cannot be split: half of them are for the key secret", "Region 2 cannot be split.")]
+    public void A_warning_about_regions_is_a_problem_that_names_no_key(string warning, string text)
+    {
+        var health = HealthOf("uuu", "123");
+        health.Placement.Warnings = [warning];
+        var problem = Assert.Single(new ClusterProblems(health, id => $"m{id}").Find([], _ => false));
+        Assert.Equal(("placement", text), (problem.Code, problem.Text));
+    }
+
     [Fact]
     public void A_report_has_the_documented_bytes_and_a_cut_one_is_ignored()
     {
