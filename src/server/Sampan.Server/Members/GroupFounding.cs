@@ -62,7 +62,19 @@ internal sealed class GroupFounding
             return;
         }
 
-        var records = await ReadRecordsAsync(etcd.ReadAsync, cancellation).ConfigureAwait(false);
+        Dictionary<ulong, Protocol.Etcd.Member> records;
+        try
+        {
+            records = await ReadRecordsAsync(etcd.ReadAsync, cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException failure) when (failure.Code == RaftErrorCode.Unavailable)
+        {
+            // A member that has just started refuses local reads, but a linearizable read waits for the others.
+            records = await ReadRecordsAsync(
+                (query, _, ended) => etcd.ReadAsync(query, ReadConsistency.Linearizable, ended), cancellation)
+                .ConfigureAwait(false);
+        }
+
         if (records.ContainsKey(GroupRecord.DemandIdOf(group)) || records.ContainsKey(group.Value))
         {
             return;
