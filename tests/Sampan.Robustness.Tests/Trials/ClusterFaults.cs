@@ -9,11 +9,11 @@ namespace Sampan.Robustness.Tests.Trials;
 /// </summary>
 internal sealed class ClusterFaults(MemberCluster cluster, PeerNetwork network, ClusterLoad load)
 {
-    // `sampan backup save` fails while its first endpoint reaches no leader, and does not try the next endpoint.
-    private const Parts DuringPartition = Parts.All & ~Parts.Backups;
-
     // This delay is the fault itself: it is longer than an election, a request of a producer and a consumer's session.
     private static readonly TimeSpan _duration = TimeSpan.FromSeconds(4);
+
+    /// <summary>Receives how long it took until all parts accepted writes during a fault.</summary>
+    public required Action<string> Report { get; init; }
 
     /// <summary>The faults. The argument is the number of the member.</summary>
     public (string Name, Func<int, Task> InjectAsync)[] All =>
@@ -49,7 +49,7 @@ internal sealed class ClusterFaults(MemberCluster cluster, PeerNetwork network, 
     private async Task PauseAsync(int member)
     {
         cluster.Members[member].Freeze();
-        await LastAsync(Parts.All);
+        await LastAsync();
         await ExpectAsync("member_down", "warning", member);
         cluster.Members[member].Thaw();
     }
@@ -58,7 +58,7 @@ internal sealed class ClusterFaults(MemberCluster cluster, PeerNetwork network, 
     {
         await network.SeparateAsync(cluster, member, OthersOf(member));
         await cluster.UntilAsync("it has no leader", async () => (await cluster.StatusAsync(member)).Leader == 0);
-        await LastAsync(DuringPartition);
+        await LastAsync();
         await ExpectAsync("member_down", "warning", member);
         await cluster.UntilAnswersAsync(member, "/problems", "no_majority");
         network.Heal();
@@ -67,7 +67,7 @@ internal sealed class ClusterFaults(MemberCluster cluster, PeerNetwork network, 
     private async Task CutLinkAsync(int member)
     {
         await network.SeparateAsync(cluster, member, OthersOf(member)[0]);
-        await LastAsync(DuringPartition);
+        await LastAsync();
         network.Heal();
     }
 
@@ -76,7 +76,7 @@ internal sealed class ClusterFaults(MemberCluster cluster, PeerNetwork network, 
         begin();
         try
         {
-            await LastAsync(Parts.All);
+            await LastAsync();
             await ExpectAsync(code, "critical", member);
         }
         finally
@@ -131,9 +131,12 @@ internal sealed class ClusterFaults(MemberCluster cluster, PeerNetwork network, 
     private Task ExpectAsync(string code, string severity, int member) => cluster.UntilAnswersAsync(
         OthersOf(member)[0], "/problems", $"\"{code}\",\"severity\":\"{severity}\",\"subject\":\"m{member}\"");
 
-    private async Task LastAsync(Parts working)
+    private async Task LastAsync()
     {
+        var begun = MemberCluster.Time.GetTimestamp();
         await Task.Delay(_duration, MemberCluster.Time, CancellationToken.None);
-        await load.ProgressAsync(working);
+        await load.ProgressAsync(Parts.All & ~Parts.Backups);
+        Report($"    all parts have written after {MemberCluster.Time.GetElapsedTime(begun).TotalSeconds:F1} s");
+        await load.ProgressAsync(Parts.Backups);
     }
 }

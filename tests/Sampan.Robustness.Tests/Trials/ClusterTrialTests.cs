@@ -24,7 +24,7 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
         await using var network = new PeerNetwork();
         using var cluster = new MemberCluster(flags: QueueClients.FlagsOf, network: network);
         await using var load = new ClusterLoad(cluster, _prng.Next());
-        var faults = new ClusterFaults(cluster, network, load).All;
+        var faults = new ClusterFaults(cluster, network, load) { Report = output.WriteLine }.All;
         await RunAsync(cluster, load, faults);
     }
 
@@ -40,7 +40,7 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
             [.. disks.Select(disk => Path.Combine(disk.Path, "data"))], program, QueueClients.FlagsOf, network);
         cluster.Members.ForEach(member => member.Start());
         await using var load = new ClusterLoad(cluster, _prng.Next());
-        var faults = new ClusterFaults(cluster, network, load);
+        var faults = new ClusterFaults(cluster, network, load) { Report = output.WriteLine };
         await RunAsync(cluster, load, [.. faults.WithDisks(disks), .. faults.All]);
     }
 

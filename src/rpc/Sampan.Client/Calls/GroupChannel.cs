@@ -236,7 +236,7 @@ internal sealed class GroupChannel : IGroupChannel
 
                 insufficient ??= response;
             }
-            catch (RaftException exception) when (IsOfStore(exception.Code))
+            catch (RaftException exception) when (IsOfStore(exception.Code, hasEffect))
             {
                 if (IsLasting(exception.Code))
                 {
@@ -303,9 +303,10 @@ internal sealed class GroupChannel : IGroupChannel
         }
     }
 
-    // Whether another store may accept the request.
-    private static bool IsOfStore(RaftErrorCode code) => code is RaftErrorCode.NoLeader or RaftErrorCode.NotLeader
-        or RaftErrorCode.Unavailable || IsLasting(code);
+    // Whether another store may accept the request. A store that is cut off waits for a leader until its time limit.
+    private static bool IsOfStore(RaftErrorCode code, bool hasEffect) =>
+        code is RaftErrorCode.NoLeader or RaftErrorCode.NotLeader or RaftErrorCode.Unavailable || IsLasting(code)
+        || (code == RaftErrorCode.TimedOut && !hasEffect);
 
     // Whether the endpoint should be avoided for a while.
     private static bool IsLasting(RaftErrorCode code) => code is RaftErrorCode.ConnectionLost or RaftErrorCode.Stopped

@@ -75,6 +75,17 @@ public sealed class SickMemberTests : IDisposable
         await HealthCalls.UntilAsync(cluster.Stores[0], "/problems", "no_majority");
     }
 
+    [Fact]
+    public async Task A_backup_uses_the_next_endpoint_if_the_first_one_finds_no_leader()
+    {
+        await using var alone = await new TestStore(TestStore.OptionsOf(2, _folder)[0]).StartAsync();
+        await using var well = await new TestStore(TestStore.OptionsOf(1, Path.Combine(_folder, "b"))[0]).StartAsync();
+        await well.PutAsync("has", "a leader");
+        using var client = new SampanClient(alone.Options.ClientUrls[0], well.Options.ClientUrls[0]);
+
+        Assert.NotEmpty(await client.Group(0).ReadBackupAsync(CancellationToken.None).ToListAsync());
+    }
+
     [Theory]
     [InlineData(3, 2, 2)]
     [InlineData(3, 1, 0)]
