@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.Simulation.Checks;
 using Sampan.Simulation.Consumers;
 using Sampan.Simulation.Faults;
 using Sampan.Simulation.Messages;
@@ -99,9 +100,11 @@ public sealed class ClusterSimulation
             _faults.Start();
         }
 
+        var stops = new StopChecker(_world);
         while (_world.Timeline.EventCount < _options.Events)
         {
             Invariant.Holds(_world.Timeline.Step());
+            stops.MaybeCheck();
         }
 
         if (_options.HasFaults)

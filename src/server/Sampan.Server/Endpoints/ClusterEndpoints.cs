@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
+using Sampan.Regions.Health;
 using Sampan.Server.Health;
 
 namespace Sampan.Server.Endpoints;

@@ -3,6 +3,8 @@ using Sampan.Health;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Placement.Rules;
+using Sampan.Queue.Hosting;
+using Sampan.Regions.Health;
 
 namespace Sampan.Server.Health;
 
@@ -25,9 +27,10 @@ internal sealed class ClusterHealth
     {
         (Reports, Placement) = (last, placement);
         var (before, now, rules) = (ByGroup(first), ByGroup(last), new RuleTable(placement.Rules));
+        var earlier = last.Where(one => one.Value == MemberReport.OfEarlierRelease).Select(one => one.Key).ToArray();
         foreach (var id in now.Select(one => one.Key).Union(placement.Regions.Keys.Select(RegionNumber.ToGroup)))
         {
-            _groups[id] = Judge(GroupPlan.Of(id, placement, rules), NewestOf(before[id]), [.. now[id]]);
+            _groups[id] = GroupHealth.Judge(PlanOf(id, rules), [.. before[id]], [.. now[id]], earlier);
         }
 
         Groups = [.. _groups.OrderBy(one => one.Key).Select(one => one.Value).Where(one => one.Voters.Length > 0)];
@@ -62,7 +65,7 @@ internal sealed class ClusterHealth
 
     /// <summary>Returns the groups that have no majority of up-to-date voters without a member.</summary>
     public GroupHealth[] FindStopObstacles(ulong member) =>
-        [.. Groups.Where(group => group.HasVoter(member) && !group.IsMajority(FindReliable(group, member)))];
+        [.. Groups.Where(group => group.Needs(member, IsReliable))];
 
     /// <summary>
     /// Returns the groups that need a running member as a voter. Such a member takes part in its own removal, so a
@@ -75,7 +78,7 @@ internal sealed class ClusterHealth
 
         bool MayShrink(GroupHealth group) => group.OutgoingVoters.Length == 0
             && (group.Plan.Voters == int.MaxValue || remaining < group.Voters.Length)
-            && 2 * group.Voters.Intersect(FindReliable(group, member)).Count() > group.Voters.Length - 1;
+            && 2 * group.Voters.Intersect(group.FindOthers(member, IsReliable)).Count() > group.Voters.Length - 1;
     }
 
     /// <summary>Whether a group has fewer voters on members of the cluster than it should have.</summary>
@@ -93,38 +96,20 @@ internal sealed class ClusterHealth
             : LacksCopies(group) && group.Plan.Allows(member))),
     ];
 
-    private static ILookup<GroupId, Replica> ByGroup(IReadOnlyDictionary<ulong, MemberReport> reports) => reports
-        .SelectMany(member => member.Value.Replicas.Select(report => new Replica(member.Key, report)))
+    private static ILookup<GroupId, (ulong Member, ReplicaReport Report)> ByGroup(
+        IReadOnlyDictionary<ulong, MemberReport> reports) => reports
+        .SelectMany(member => member.Value.Replicas.Select(report => (member.Key, Report: report)))
         .ToLookup(replica => replica.Report.Group);
 
-    private static ReplicaReport? NewestOf(IEnumerable<Replica> replicas) => replicas.Select(replica => replica.Report)
-        .MaxBy(report => (report.Generation, report.CommitIndex, report.IsCommitting, report.Voters.Length));
-
-    private GroupHealth Judge(GroupPlan plan, ReplicaReport? before, Replica[] replicas)
+    private GroupPlan PlanOf(GroupId group, RuleTable rules) => RegionNumber.Of(group) switch
     {
-        var newest = NewestOf(replicas);
-        var voters = newest is { Voters.Length: > 0 } ? newest.Voters : plan.RecordedVoters;
-        var goal = (before?.Generation == newest?.Generation ? before : newest)?.CommitIndex;
-        var current = Array.FindAll(replicas, replica => replica.Report.Generation == newest?.Generation);
-        var isStuck = before?.IsCommitting == true && newest?.CommitIndex == goal;
+        > 0 and var number => GroupPlan.OfRegion(number, Placement, rules),
+        _ when group == EtcdGroup.Id => new("the group of the etcd keys", "etcd keys"),
+        _ when group == RegionNumber.Placement => new("the placement group", "placement of regions"),
+        _ when group == CatalogAccess.Id => new("the catalog of the queue", "message queue"),
+        _ => new($"group {group}", $"group {group}"),
+    };
 
-        // Without trust in the members of an earlier release, no member could stop during an upgrade.
-        var trusted = Array.FindAll(voters, voter => Reports.GetValueOrDefault(voter) == MemberReport.OfEarlierRelease);
-        return new GroupHealth
-        {
-            Plan = plan,
-            Voters = voters,
-            OutgoingVoters = newest?.OutgoingVoters ?? [],
-            Running = [.. current.Select(one => one.Member), .. trusted],
-            UpToDate = [.. current.Where(one => one.Report.AppliedIndex >= goal).Select(one => one.Member), .. trusted],
-            Commits = !isStuck && (current.Any(one => one.Report.HasLeader) || 2 * trusted.Length > voters.Length),
-        };
-    }
-
-    private ulong[] FindReliable(GroupHealth group, ulong without) => Array.FindAll(
-        group.UpToDate,
-        member => member != without && Members.Contains(member) && !Leaving.Contains(member)
-            && Reports[member].Disk < DiskState.Stopped);
-
-    private readonly record struct Replica(ulong Member, ReplicaReport Report);
+    private bool IsReliable(ulong member) =>
+        Members.Contains(member) && !Leaving.Contains(member) && Reports[member].Disk < DiskState.Stopped;
 }

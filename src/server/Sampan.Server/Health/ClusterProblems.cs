@@ -1,4 +1,5 @@
 using Sampan.Model;
+using Sampan.Regions.Health;
 
 namespace Sampan.Server.Health;
 

@@ -1,6 +1,7 @@
 using Sampan.Composition;
 using Sampan.Health;
 using Sampan.Placement;
+using Sampan.Regions.Health;
 
 namespace Sampan.Server.Health;
 

@@ -1,5 +1,6 @@
 using Sampan.Health;
 using Sampan.Model;
+using Sampan.Regions.Health;
 
 namespace Sampan.Server.Health;
 

@@ -2,6 +2,7 @@ using Sampan.Composition;
 using Sampan.Grpc;
 using Sampan.Health;
 using Sampan.Model;
+using Sampan.Regions.Health;
 
 namespace Sampan.Server.Health;
 

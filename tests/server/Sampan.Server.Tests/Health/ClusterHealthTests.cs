@@ -2,6 +2,7 @@ using Sampan.Etcd.Machine;
 using Sampan.Health;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Regions.Health;
 using Sampan.Server.Health;
 
 namespace Sampan.Server.Tests.Health;

@@ -1,7 +1,7 @@
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
-namespace Sampan.Server.Health;
+namespace Sampan.Regions.Health;
 
 /// <summary>What a member reports about one of its replicas. Voters are given by the IDs of their members.</summary>
 internal sealed class ReplicaReport
@@ -34,12 +34,16 @@ internal sealed class ReplicaReport
     public static ReplicaReport Of(GroupStatus status)
     {
         var members = status.Configuration;
+
+        // A replica that replaces a lost one on the same member cannot cast the vote of the lost one.
+        var isReplacing = members.Members.ToArray().Any(other => other.Replica != status.Replica
+            && members.IsVoter(other.Replica) && other.Store.Value == StoreOf(status.Replica));
         return new ReplicaReport
         {
             Group = status.Group,
             Generation = members.RecoveryGeneration,
             CommitIndex = status.CommitIndex,
-            AppliedIndex = status.AppliedIndex,
+            AppliedIndex = isReplacing ? 0 : status.AppliedIndex,
             HasLeader = status.Leader != ReplicaId.None,
             IsCommitting = status.IsLeader && status.LastIndex > status.CommitIndex,
             Voters = Array.ConvertAll(members.Voters.ToArray(), StoreOf),

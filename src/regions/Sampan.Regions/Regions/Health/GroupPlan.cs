@@ -1,10 +1,7 @@
-using Sampan.Etcd.Machine;
-using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Placement.Rules;
-using Sampan.Queue.Hosting;
 
-namespace Sampan.Server.Health;
+namespace Sampan.Regions.Health;
 
 /// <summary>What a group is for, and which voters it should have. Its replicas do not know that.</summary>
 /// <param name="Name">The group, in a sentence.</param>
@@ -26,21 +23,9 @@ internal sealed record GroupPlan(string Name, string Part)
     /// <summary>Whether the group is a region that has no keys, so that no client needs it.</summary>
     public bool IsUnused { get; init; }
 
-    /// <summary>Returns the plan of a group.</summary>
-    public static GroupPlan Of(GroupId group, PlacementState state, RuleTable rules)
+    /// <summary>Returns the plan of a region.</summary>
+    public static GroupPlan OfRegion(ulong number, PlacementState state, RuleTable rules)
     {
-        var number = RegionNumber.Of(group);
-        if (number == 0)
-        {
-            return group switch
-            {
-                _ when group == EtcdGroup.Id => new("the group of the etcd keys", "etcd keys"),
-                _ when group == RegionNumber.Placement => new("the placement group", "placement of regions"),
-                _ when group == CatalogAccess.Id => new("the catalog of the queue", "message queue"),
-                _ => new($"group {group}", $"group {group}"),
-            };
-        }
-
         var known = state.Regions.GetValueOrDefault(number);
         var rule = known?.Report is { } report ? rules.Find(report) : rules.Find([]);
         var part = RegionNumber.IsQueue(number) ? "message queue" : "key-value store";
