@@ -36,7 +36,7 @@ internal static class SampanCommand
                 "Run and manage a cluster",
                 [
                     DevCommand.Create(), ServerCommand.Create(), StatusCommand.Create(), MemberCommand.Create(),
-                    BackupCommand.Create(), SnapshotCommand.Create(), AlarmsCommand.Create(),
+                    BackupCommand.Create(), SnapshotCommand.Create(), UpgradeCommand.Create(), AlarmsCommand.Create(),
                 ]),
             new("Use the key-value store", [KvCommand.Create(), RegionCommand.Create(), RuleCommand.Create()]),
             new("Use the message queue", [TopicsCommand.Create(), ConsumersCommand.Create(), DeadCommand.Create()]),

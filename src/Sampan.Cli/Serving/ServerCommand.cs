@@ -137,10 +137,7 @@ internal static class ServerCommand
             using var logs = LoggerFactory.Create(logging =>
             {
                 Running.AddConsole(logging, LogLevel.Information);
-                if (StoreExport.IsSupported)
-                {
-                    StoreExport.AddLogs(logging);
-                }
+                StoreExport.AddLogs(logging);
             });
             var logger = logs.CreateLogger("sampan");
             if (options.ClusterId != given.ClusterId)
@@ -155,7 +152,7 @@ internal static class ServerCommand
             await using (server.ConfigureAwait(false))
             {
                 await server.StartAsync(stopping).ConfigureAwait(false);
-                using var export = StoreExport.IsSupported ? StoreExport.Start(server, time) : null;
+                using var export = StoreExport.Start();
                 return await Running.ServeAsync(server, console, time, stopping).ConfigureAwait(false);
             }
         }

@@ -1,11 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Logs;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
-using Sampan.Server;
 
 namespace Sampan.Cli.Telemetry;
 
@@ -17,16 +15,14 @@ internal sealed class StoreExport : IDisposable
 {
     private const string Variable = "OTEL_EXPORTER_OTLP_ENDPOINT";
 
-    private readonly StoreInstruments _instruments;
     private readonly MeterProvider _metrics;
     private readonly TracerProvider _traces;
 
-    private StoreExport(StoreServer server, TimeProvider time)
+    private StoreExport()
     {
-        _instruments = new StoreInstruments(server.ReadMetricsAsync, time);
         _metrics = Sdk.CreateMeterProviderBuilder()
             .ConfigureResource(Describe)
-            .AddMeter(StoreInstruments.Name, "System.Runtime")
+            .AddMeter("Sampan.Server", "System.Runtime")
             .AddOtlpExporter()
             .Build();
         // Requests of clients that trace nothing have no spans: most are watches, keep-alives and health checks.
@@ -38,12 +34,6 @@ internal sealed class StoreExport : IDisposable
             .AddOtlpExporter()
             .Build();
     }
-
-    /// <summary>
-    /// False in programs of machine code, which would be 2.5 MB larger. The compiler then leaves this class out.
-    /// </summary>
-    [FeatureSwitchDefinition("Sampan.Otlp")]
-    public static bool IsSupported => !AppContext.TryGetSwitch("Sampan.Otlp", out var isOn) || isOn;
 
     private static bool IsRequested => !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(Variable));
 
@@ -63,15 +53,13 @@ internal sealed class StoreExport : IDisposable
     }
 
     /// <summary>Exports metrics and traces until the result is disposed; null if this is not requested.</summary>
-    public static StoreExport? Start(StoreServer server, TimeProvider time) =>
-        IsRequested ? new StoreExport(server, time) : null;
+    public static StoreExport? Start() => IsRequested ? new StoreExport() : null;
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _traces.Dispose();
         _metrics.Dispose();
-        _instruments.Dispose();
     }
 
     // The variables override the name.

@@ -19,7 +19,6 @@ internal static class CatalogCommands
         .Command<CommitOffsets>("commit-offsets")
         .Command<DeleteOffsets>("delete-offsets")
         .Command<DeleteConsumerGroup>("delete-consumer-group")
-        .Query<CanForgetProducers>("can-forget-producers")
         .Query<ListTopics>("list-topics")
         .Query<ListConsumerGroups>("list-consumer-groups");
 }

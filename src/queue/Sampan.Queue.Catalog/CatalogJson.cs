@@ -15,7 +15,6 @@ namespace Sampan.Queue.Catalog;
 [JsonSerializable(typeof(ChangeSettings))]
 [JsonSerializable(typeof(DeleteTopic))]
 [JsonSerializable(typeof(TopicResult))]
-[JsonSerializable(typeof(CanForgetProducers))]
 [JsonSerializable(typeof(ListTopics))]
 [JsonSerializable(typeof(Topic[]))]
 [JsonSerializable(typeof(SaveMembership))]

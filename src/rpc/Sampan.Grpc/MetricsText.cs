@@ -9,19 +9,23 @@ namespace Sampan.Grpc;
 public sealed class MetricsText
 {
     private readonly StringBuilder _text = new();
+    private (string Help, bool IsCounter) _family = (string.Empty, false);
+
+    /// <summary>If set, it also receives the samples as values, except those whose labels are given as text.</summary>
+    internal List<MetricSample>? Values { get; init; }
 
     /// <summary>Writes a gauge: a value that can rise and fall.</summary>
     public void Gauge(string name, string help, double value)
     {
         Family(name, help, "gauge");
-        Sample(name, string.Empty, value);
+        Sample(name, value);
     }
 
     /// <summary>Writes a counter: a value that only grows until the process ends.</summary>
     public void Counter(string name, string help, double value)
     {
         Family(name, help, "counter");
-        Sample(name, string.Empty, value);
+        Sample(name, value);
     }
 
     /// <summary>Writes a histogram.</summary>
@@ -29,7 +33,7 @@ public sealed class MetricsText
     {
         Family(name, help, "histogram");
         var (counts, sum) = histogram.Read();
-        Buckets(name, string.Empty, histogram.BoundsSeconds, counts, sum);
+        Buckets(name, histogram.BoundsSeconds, counts, sum);
     }
 
     /// <summary>
@@ -54,9 +58,12 @@ public sealed class MetricsText
     }
 
     /// <summary>Starts a metric family. Its samples follow.</summary>
-    public void Family(string name, string help, string type) => _text
-        .Append("# HELP ").Append(name).Append(' ').Append(help).Append('\n')
-        .Append("# TYPE ").Append(name).Append(' ').Append(type).Append('\n');
+    public void Family(string name, string help, string type)
+    {
+        _family = (help, type is "counter");
+        _text.Append("# HELP ").Append(name).Append(' ').Append(help).Append('\n')
+            .Append("# TYPE ").Append(name).Append(' ').Append(type).Append('\n');
+    }
 
     /// <summary>Writes a sample of the current family. The labels are in braces, or empty.</summary>
     public void Sample(string name, string labels, double value) =>
@@ -64,6 +71,32 @@ public sealed class MetricsText
 
     /// <inheritdoc/>
     public override string ToString() => _text.ToString();
+
+    /// <summary>Writes a sample of the current family. The values of its labels can be any text.</summary>
+    internal void Sample(string name, double value, params (string Name, string Value)[] labels)
+    {
+        Sample(name, labels.Length == 0 ? string.Empty : $"{{{Format(labels)}}}", value);
+        Values?.Add(new(name, _family.Help, _family.IsCounter, value, labels));
+    }
+
+    /// <summary>Writes a histogram of the current family. The values of its labels can be any text.</summary>
+    internal void Buckets(
+        string name,
+        IReadOnlyList<double> bounds,
+        IReadOnlyList<long> counts,
+        double sum,
+        params (string Name, string Value)[] labels)
+    {
+        Buckets(name, Format(labels), bounds, counts, sum);
+        Values?.Add(new($"{name}_sum", _family.Help, IsCounter: true, sum, labels));
+        Values?.Add(new($"{name}_count", _family.Help, IsCounter: true, counts.Sum(), labels));
+    }
+
+    private static string Format((string Name, string Value)[] labels) =>
+        string.Join(',', labels.Select(label => $"{label.Name}=\"{Escape(label.Value)}\""));
+
+    private static string Escape(string value) => value.Replace("\\", "\\\\", StringComparison.Ordinal)
+        .Replace("\"", "\\\"", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
 
     private static string Format(double value) => value.ToString("R", CultureInfo.InvariantCulture);
 }

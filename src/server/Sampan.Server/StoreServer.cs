@@ -1,36 +1,22 @@
 using System.ComponentModel;
-using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Sampan.Base;
 using Sampan.Composition;
-using Sampan.Etcd;
 using Sampan.Etcd.Machine;
-using Sampan.Etcd.Machine.Watches;
-using Sampan.Etcd.Runtime.Leases;
-using Sampan.Etcd.Runtime.Maintenance;
-using Sampan.Etcd.Users;
-using Sampan.GroupAccess;
 using Sampan.Grpc;
-using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Queue.Delays;
-using Sampan.Queue.Hosting;
-using Sampan.Server.Alarms;
-using Sampan.Server.Discovery;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Health;
-using Sampan.Server.KeyValues;
-using Sampan.Server.Logging;
 using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Page;
-using Sampan.Server.Queue;
+using Sampan.Server.Parts;
 using Sampan.Server.Stores;
-using Sampan.Storage.Identity;
 using Sampan.Store;
 
 namespace Sampan.Server;
@@ -45,29 +31,14 @@ public sealed class StoreServer : IAsyncDisposable
     private static readonly TimeSpan _drainTime = TimeSpan.FromSeconds(2);
 
     private readonly ServerOptions _options;
-    private readonly MemoryBudget _memory = MemoryBudget.OfProcess();
-    private readonly EtcdServiceOptions _etcdOptions;
-    private readonly EtcdHosting _etcd;
-    private readonly AlarmHosting _alarms;
-    private readonly StoreDiscovery _discovery;
-    private readonly StoreConsul? _consul;
-    private readonly StoreKafka? _kafka;
-    private readonly IReadOnlyList<HostedGroup> _groups;
-    private readonly QueueStore _queue;
-    private readonly GrpcUsers _users;
     private readonly TimeProvider _time;
-    private readonly GuardedLogs _logs;
     private readonly ILogger _logger;
-    private readonly OperatorText _text;
     private readonly StoreEvents _events;
     private readonly StoreHost _host;
     private readonly StoreJobs _jobs;
-    private readonly HealthHosting _cluster;
-    private readonly DurationHistogram _syncs = DurationHistogram.ForSyncs();
-    private readonly DurationHistogram _dataSyncs = DurationHistogram.ForSyncs();
+    private readonly ServerInstruments _instruments = new();
     private readonly GrpcHealth _health = new();
     private readonly ClientSockets _clients = new();
-    private ClientTls? _clientTls;
     private CertificateWarnings? _certificates;
     private PeerRoundTrips? _roundTrips;
     private WebApplication? _web;
@@ -95,54 +66,9 @@ public sealed class StoreServer : IAsyncDisposable
         IReadOnlyList<HostedGroup>? moreGroups = null)
     {
         options.Validate();
-        _options = options;
-        var services = _memory.Fit(EtcdHosting.ServiceOptionsOf(options)) with
-        {
-            IsConnected = member => _host?.Transport?.IsConnected(new StoreId(member)) == true,
-        };
-        var regions = KeyValueGroups.CreateStore(_memory, options.Name, options.Zone);
-        _logs = new GuardedLogs(logs);
-        _logger = _logs.CreateLogger("sampan");
-        var queue = QueueGroups.OptionsOf(options, services, new QueueLog(_logger, time));
-        _queue = new QueueStore(queue, regions, files, options.DataPath, () => Host, time);
-        IReadOnlyList<HostedGroup> hosted =
-        [
-            .. moreGroups ?? [], .. KeyValueGroups.Create(regions), .. QueueGroups.Create(_queue),
-        ];
-        _etcdOptions = services with
-        {
-            FindDiversion = isWrite => Host.Disk.FindDiversion(isWrite ? DiskState.Full : DiskState.Stopped),
-            GuardRemovalAsync = (member, remove, ended) => Cluster.Removals.RunAsync(member, remove, ended),
-            FindProblem = () => KeyValueGroups.ProblemOf(_host),
-            MoreGroups = [.. hosted.Select(group => group.Id)],
-            GroupsWithAllMembers = [.. hosted.Where(group => group.CopiesMembers).Select(group => group.Id)],
-        };
-        var registry = new StoreRegistry(() => _host?.Groups, time);
-        _alarms = new AlarmHosting(options, () => _host?.Groups, _etcdOptions.RequestTimeout, _logs, time);
-        _etcd = new EtcdHosting(
-            _etcdOptions, options.HashInterval, new RevisionObservers(registry, _alarms.Changes), _logs, time);
-        _groups = [_etcd.Group, .. hosted];
-        _time = time;
-        _users = new GrpcUsers(_etcdOptions, _etcd.Observers.Users, _etcd.Audit, time);
-        var readers = new HttpReaders(
-            _etcdOptions, _etcd.Observers.Users, _etcd.Audit, options.AreCertificatesUsers, time);
-        _discovery = new StoreDiscovery(options, registry, readers, time, _logger);
-        _consul = options.ConsulEndpoint is { } consul ? new StoreConsul(options, consul, time, _logs) : null;
-        _kafka = options.KafkaEndpoint is { } kafka ? CreateKafka(kafka) : null;
-        _text = new OperatorText(options.Members);
-        var settings = StoreSettings.Of(options, time);
-        _events = new StoreEvents(new Log(_logger, settings.Watch, _text, time));
-        _host = new StoreHost(
-            settings with { Store = _memory.Fit(settings.Store) },
-            Declare(_groups),
-            _events,
-            new TimedFileSystem(files, _syncs.Add, time) { OnFullSync = _dataSyncs.Add },
-            time)
-        {
-            EnsureGroupAsync = DemandAsync,
-        };
-        _jobs = _host.Jobs;
-        _cluster = new HealthHosting(_host, () => regions.Replicas.State, _text.NameOf);
+        Member = new ServerMember(options, files, time, logs, moreGroups ?? []);
+        (_options, _time, _logger) = (options, time, Member.Logger);
+        (_host, _events, _jobs) = (Member.Host, Member.Host.Events, Member.Host.Jobs);
     }
 
     /// <summary>The options of the server.</summary>
@@ -160,7 +86,8 @@ public sealed class StoreServer : IAsyncDisposable
     public string? Complaint => _events.Obstacle;
 
     /// <summary>
-    /// Whether the process runs only this server. The server then limits the growth of the heap, and logs long pauses.
+    /// Whether the process runs only this server. The server then limits the growth of the heap, logs long pauses, and
+    /// publishes its metrics in the meter <c>Sampan.Server</c>.
     /// </summary>
     public bool OwnsProcess { get; init; }
 
@@ -170,11 +97,8 @@ public sealed class StoreServer : IAsyncDisposable
     /// <summary>The store.</summary>
     internal StoreHost Host => _host;
 
-    /// <summary>The health of the cluster.</summary>
-    internal HealthHosting Cluster => _cluster;
-
-    /// <summary>The message queue.</summary>
-    internal QueueStore Queue => _queue;
+    /// <summary>The parts, and what they share.</summary>
+    internal ServerMember Member { get; }
 
     /// <summary>The status of etcd's group; null if the group does not exist yet.</summary>
     public GroupStatus? Status =>
@@ -199,7 +123,7 @@ public sealed class StoreServer : IAsyncDisposable
 
         try
         {
-            _clientTls = StoreSettings.OpenClientTls(_options, _time, _logger);
+            Member.Tls = StoreSettings.OpenClientTls(_options, _time, _logger);
             _host.Listen();
         }
         catch (InvalidDataException exception)
@@ -218,12 +142,13 @@ public sealed class StoreServer : IAsyncDisposable
 
         Invariant.Holds(_host.Transport is not null);
         _roundTrips = new PeerRoundTrips(_host.Transport);
-        _certificates = new CertificateWarnings(_clientTls?.Certificates, _host.Transport.Certificates, _time, _logger);
+        _certificates = new CertificateWarnings(Member.Tls?.Certificates, _host.Transport.Certificates, _time, _logger);
         _clients.Listen(_options.ClientEndpoints, "client", "listen-client-urls");
         _clients.Listen(_options.MetricsEndpoints, "metrics client", "listen-metrics-urls");
-        _discovery.Listen();
-        _consul?.Listen();
-        _kafka?.Listen();
+        foreach (var part in Member.Parts)
+        {
+            part.Listen();
+        }
     }
 
     /// <summary>Opens the data, starts the store, then its services.</summary>
@@ -236,10 +161,9 @@ public sealed class StoreServer : IAsyncDisposable
                 Log.Ignored(_logger, string.Join(", ", _options.IgnoredVariables));
             }
 
-            _alarms.Open();
             Listen();
             _host.Open();
-            _clientTls?.Keep();
+            Member.Tls?.Keep();
             Invariant.Holds(_host.Store is not null);
             var wasRemoved = _host.Store.WasRemoved(EtcdGroup.Id);
             if (wasRemoved && _host.Store.Groups.List().Count == 0)
@@ -261,12 +185,15 @@ public sealed class StoreServer : IAsyncDisposable
                 await _metricsWeb.StartAsync(cancellation).ConfigureAwait(false);
             }
 
-            if (_consul is not null)
+            _host.StartJobs();
+            foreach (var part in Member.Parts)
             {
-                await _consul.StartAsync(cancellation).ConfigureAwait(false);
+                await part.StartAsync(cancellation).ConfigureAwait(false);
+                Member.Cluster.Add(part.FindProblems);
             }
         }
-        catch (Exception exception) when (FailureTexts.OfStart(exception, _text.AfterDamage, _text.Of) is { } reason)
+        catch (Exception exception)
+            when (FailureTexts.OfStart(exception, Member.Text.AfterDamage, Member.Text.Of) is { } reason)
         {
             throw new ServerFailedException(reason, exception);
         }
@@ -275,14 +202,12 @@ public sealed class StoreServer : IAsyncDisposable
             throw new ServerFailedException(await _events.Failure.ConfigureAwait(false), exception);
         }
 
-        _discovery.Start();
         var path = Path.GetFullPath(_options.DataPath);
-        _memory.Report(_logger, _options.QuotaBytes);
+        Member.Memory.Report(_logger, _options.QuotaBytes);
         var endpoints = _options.ClientEndpoints.Select(
             endpoint => _options.TlsClientEndpoints.Contains(endpoint) ? $"{endpoint} (TLS)" : $"{endpoint}");
         Log.Serving(_logger, string.Join(", ", endpoints), _options.Self.Id, path);
         StartJobs(_host.Store.Groups);
-        _kafka?.Start(_host, _clientTls);
     }
 
     /// <summary>Returns the metrics in the format of Prometheus; none before the server has started.</summary>
@@ -307,12 +232,7 @@ public sealed class StoreServer : IAsyncDisposable
         _isStopped = true;
         _health.Set(string.Empty, isServing: false);
         await _jobs.DisposeAsync().ConfigureAwait(false);
-        if (_consul is not null)
-        {
-            // It uses the client port.
-            await _consul.DisposeAsync().ConfigureAwait(false);
-        }
-
+        await Task.WhenAll(Member.Parts.Select(part => part.StopAsync())).ConfigureAwait(false);
         using var timeLimit = new CancellationTokenSource(_drainTime, _time);
         foreach (var web in new[] { _web, _metricsWeb }.OfType<WebApplication>())
         {
@@ -320,12 +240,15 @@ public sealed class StoreServer : IAsyncDisposable
             await web.DisposeAsync().ConfigureAwait(false);
         }
 
-        await _discovery.DisposeAsync().ConfigureAwait(false);
-        await _alarms.DisposeAsync().ConfigureAwait(false);
-        _users.Dispose();
+        foreach (var part in Member.Parts)
+        {
+            await ((part as IAsyncDisposable)?.DisposeAsync() ?? default).ConfigureAwait(false);
+            (part as IDisposable)?.Dispose();
+        }
+
+        _instruments.Dispose();
         _host.Dispose();
         _clients.Dispose();
-        _kafka?.Dispose();
         if (_web is not null)
         {
             Log.Stopped(_logger);
@@ -335,152 +258,53 @@ public sealed class StoreServer : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync().ConfigureAwait(false);
 
-    private static SampanGroups Declare(IReadOnlyList<HostedGroup> groups)
-    {
-        var declared = new SampanGroups();
-        foreach (var group in groups)
-        {
-            declared.Add(group.Kind
-                ?? new BytesRange(group.Id.Value, group.Last.Value, group.Machines) { Shared = group.Shared });
-            if (group.StoreJob is { } job)
-            {
-                declared.AddJob($"serve group {group.Id}", job);
-            }
-        }
-
-        return declared;
-    }
-
     private (WebApplication Clients, WebApplication? Metrics) BuildPorts(IGroupDirectory directory)
     {
-        var regions = KeyValueGroups.StoreOf(_host);
-        var keyValues = regions is null ? null : new KeyValueMetrics(regions, directory);
+        Invariant.Holds(_roundTrips is not null && _certificates is not null);
         GrpcServiceDefinition[] services =
         [
-            .. _groups.SelectMany(group => group.BuildServices(directory)),
-            .. KeyValueGroups.BuildServices(
-                _host, _queue, new KeyRights(_users), _etcd.Observers.Users, _etcdOptions.RequestTimeout),
+            .. Member.Groups.SelectMany(group => group.BuildServices(directory)),
+            .. Member.Parts.SelectMany(part => part.BuildServices()),
         ];
-        _metrics = new ServerMetrics(directory, _events, _syncs, _etcdOptions, services, _time)
-        {
-            Peers = _host.Transport,
-            Regions = regions,
-            KeyValues = keyValues,
-            Kafka = _kafka?.Metrics,
-            Queue = new QueueMetrics(_queue, _kafka),
-            Store = _host.Store,
-            RoundTrips = _roundTrips,
-            DataSyncs = _dataSyncs,
-            Leases = _etcd.Observers.Leases,
-            Watches = _etcd.Observers.Watches,
-            Changes = _etcd.Observers.Changes,
-            Quota = _etcd.Observers.Quota,
-            Memory = _etcd.Observers.Memory,
-            Alarms = _etcd.Observers.Alarms,
-            Certificates = _certificates,
-            Problems = _cluster.Problems,
-        };
+        _metrics = new ServerMetrics(Member, services, _roundTrips, _certificates);
         var health = new StoreHealth(_events, directory, _options.QuotaBytes, _time)
         {
-            Quota = _etcd.Observers.Quota,
-            Memory = _etcd.Observers.Memory,
+            Quota = Member.Etcd.Observers.Quota,
+            Memory = Member.Etcd.Observers.Memory,
             FindRefusal = () => _host.Refusal,
             FindLost = store => store.Value == _options.Self.Id || _host.Transport?.IsConnected(store) == true
                 ? null
-                : _text.Of(store.Value),
+                : Member.Text.Of(store.Value),
         };
-        var http = new HttpEndpoints(
-            _metrics, health, new ClusterEndpoints(_cluster, _options.Self.Id), _etcdOptions.RequestTimeout);
+        var cluster = new ClusterEndpoints(Member.Cluster, _options.Self.Id);
+        var http = new HttpEndpoints(_metrics, health, cluster, Member.Etcd.Options.RequestTimeout);
         var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time)) : null;
+        var answer = Member.Parts.Aggregate((RequestDelegate)http.AnswerAsync, (next, part) => part.Before(next));
         return (
             ClientPort.Build(
-                _options, _memory, _clients, _clientTls, services, _health, page, _discovery.Before(http.AnswerAsync),
-                _logs, _time),
-            MetricsPort.Build(_options, _clients, _clientTls, http.AnswerAsync, _logs));
+                _options, Member.Memory, _clients, Member.Tls, services, _health, page, answer, Member.Logs, _time),
+            MetricsPort.Build(_options, _clients, Member.Tls, http.AnswerAsync, Member.Logs));
     }
-
-    private StoreKafka CreateKafka(IPEndPoint endpoint)
-    {
-        var users = new KafkaUsers(_etcd.Observers.Users, _users, async cancellation =>
-        {
-            Invariant.Holds(_host.Groups is not null);
-            await new GroupClient(EtcdGroup.Id, _host.Groups, _etcdOptions.RequestTimeout, _time)
-                .ReadAsync(EtcdCodec.Encode(EtcdQueryKind.Status, []), ReadConsistency.Linearizable, cancellation)
-                .ConfigureAwait(false);
-        });
-        return new StoreKafka(_options, endpoint, _queue, users, _memory.TotalBytes, _logger);
-    }
-
-    private Task DemandAsync(GroupId group, CancellationToken cancellation) => _host.Groups is { } groups
-        ? GroupFounding.DemandAsync(
-            groups,
-            new GroupClient(EtcdGroup.Id, groups, _etcdOptions.RequestTimeout, _time),
-            group,
-            group == CatalogAccess.Id ? _etcdOptions : null,
-            _text,
-            cancellation)
-        : throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, "the store has not started");
 
     private void StartJobs(IGroupDirectory directory)
     {
-        var etcd = new GroupClient(EtcdGroup.Id, directory, _etcdOptions.RequestTimeout, _time);
-        var publisher = new MemberPublisher(_options, etcd, _logger);
+        Invariant.Holds(_host.Transport is not null && _roundTrips is not null && _certificates is not null);
+        var publisher = new MemberPublisher(_options, Member.Etcd.CreateClient(), _logger);
         Published = _jobs.Start("publish the member", publisher.PublishAsync);
-        var watch = new StoreWatch(_groups, directory, _events, _options.QuotaBytes, _time, _logger)
-        {
-            Quota = _etcd.Observers.Quota,
-        };
-        _jobs.StartPeriodic("watch the store", StoreWatch.Interval, watch.CheckAsync);
-        StartProcessJobs();
-        Invariant.Holds(_host.Transport is not null);
-        var members = new MemberWatch(directory, _options, _events, _text, _host.Transport, _time);
+        var members = new MemberWatch(directory, _options, _events, Member.Text, _host.Transport, _time);
         _jobs.StartPeriodic("watch the members", MemberWatch.Interval, members.CheckAsync);
-        _jobs.StartPeriodic(
-            "end expired leases", LeaseExpiry.Interval, stopping => _etcd.Expiry.CheckAsync(directory, stopping));
-        if (_options.Retention is { } retention)
-        {
-            var compaction = new AutoCompaction(retention, _etcdOptions.RequestTimeout, _time);
-            _jobs.StartPeriodic(
-                "compact the history",
-                compaction.Interval,
-                stopping => compaction.CheckAsync(directory, stopping));
-        }
-
-        if (_etcd.Observers.Hashes is { } hashes)
-        {
-            _jobs.StartPeriodic("compare the data of members", HashComparison.Interval, async stopping =>
-            {
-                if (await hashes.CheckAsync(directory, stopping).ConfigureAwait(false) is { } difference)
-                {
-                    _events.FailGroup(EtcdGroup.Id, difference);
-                }
-            });
-        }
-
-        _ = _jobs.Start("serve watches", stopping => _etcd.Observers.Watches.RunAsync(directory, _time, stopping));
-        if (_roundTrips is not null)
-        {
-            _jobs.StartPeriodic("measure round trips", PeerRoundTrips.Interval, _roundTrips.SampleAsync);
-        }
-
-        if (_certificates is not null)
-        {
-            _jobs.StartPeriodic("watch certificates", CertificateWarnings.Interval, _certificates.CheckAsync);
-            _cluster.Add(() => _certificates.FindProblems(_options.Name));
-        }
-
-        _cluster.Add(new MemberProblems(_host, _options.Name, _syncs).Find);
-        _cluster.Add(new EtcdProblems(_etcd.Observers, _options, () => watch.DataBytes).Find);
-        _cluster.Add(() => KeyValueGroups.FindProblems(_host, _options.Name));
-        _cluster.Add(() => QueueLimits.FindProblems(QueueLimits.Get(_queue, _kafka)));
-        _ = _jobs.Start("find problems", _cluster.RunAsync);
-        _alarms.Start(_jobs, _host, _queue, _cluster);
+        _jobs.StartPeriodic("measure round trips", PeerRoundTrips.Interval, _roundTrips.SampleAsync);
+        _jobs.StartPeriodic("watch certificates", CertificateWarnings.Interval, _certificates.CheckAsync);
+        Member.Cluster.Add(() => _certificates.FindProblems(_options.Name));
+        Member.Cluster.Add(new MemberProblems(_host, _options.Name, Member.Syncs).Find);
+        _ = _jobs.Start("find problems", Member.Cluster.RunAsync);
+        StartProcessJobs();
         StartGroupJobs(directory);
     }
 
     private void StartProcessJobs()
     {
-        var memory = new MemoryWatch(_memory, Memory, _etcd.Observers.Memory, _time, _logger);
+        var memory = new MemoryWatch(Member.Memory, Memory, Member.Etcd.Observers.Memory, _time, _logger);
         _jobs.StartPeriodic("watch the memory", MemoryWatch.Interval, memory.CheckAsync);
         var idle = new IdleMemory(Memory, _options.ElectionTimeout);
         _jobs.StartPeriodic("return unused memory", IdleMemory.Interval, idle.CheckAsync);
@@ -489,23 +313,23 @@ public sealed class StoreServer : IAsyncDisposable
             _jobs.StartPeriodic("limit the heap", HeapPacer.Interval, new HeapPacer(Memory).CheckAsync);
             var pauses = new PauseWatch(Memory, _options.ElectionTimeout, _time, _logger);
             _jobs.StartPeriodic("report pauses", PauseWatch.Interval, pauses.CheckAsync);
+            Invariant.Holds(_metrics is not null);
+            _jobs.StartPeriodic(
+                "publish metrics",
+                ServerInstruments.Interval,
+                stopping => _instruments.UpdateAsync(text => _metrics.WriteAsync(text, stopping)));
         }
     }
 
     private void StartGroupJobs(IGroupDirectory directory)
     {
-        var founding = new GroupFounding(_host, [.. _groups.Skip(1)], _etcd.Records, _time);
+        var founding = new GroupFounding(_host, [.. Member.Groups.Skip(1)], Member.Etcd.Records, _time);
         _ = _jobs.Start(
             "decide on groups", stopping => _host.LeadAsync(EtcdGroup.Id, founding.DecideAsync, stopping));
         _ = _jobs.Start("create groups", founding.CreateAsync);
-        var copy = new MemberCopy(
-            [.. _groups.Where(group => group.Id != EtcdGroup.Id && group.CopiesMembers).Select(group => group.Id)],
-            directory);
+        var copy = new MemberCopy([.. Member.Etcd.Options.GroupsWithAllMembers], directory);
         _jobs.StartPeriodic("copy members to other groups", MemberCopy.Interval, copy.CheckAsync);
-        _host.StartJobs();
-        new QueueJobs(_queue, _host).Start();
-        _ = _host.Jobs.Start("deliver delayed messages", new DelayJob(_queue, _logger).RunAsync);
-        foreach (var group in _groups)
+        foreach (var group in Member.Groups)
         {
             if (group.Problem is { } problem)
             {

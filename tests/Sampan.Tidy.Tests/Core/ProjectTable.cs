@@ -26,7 +26,8 @@ internal static class ProjectTable
         new("Io", ProjectKind.Io, ["Base"], FirstEventId: 1000) { Friends = ["Cli", "Embedding", "Server"] },
         new("Grpc", ProjectKind.Async, [], FirstEventId: 2000)
         {
-            Packages = [Protobuf, "Grpc.Tools"], IsWeb = true, MayLock = true, Friends = ["Fuzz.Tests"],
+            Packages = [Protobuf, "Grpc.Tools"], IsWeb = true, MayLock = true,
+            Friends = ["Fuzz.Tests", "Server", "Server.Tests"],
         },
         new("RocksDb", ProjectKind.Io, ["Base", "Engine", "Io"]) { Packages = ["RocksDB"], Friends = ["Regions"] },
         new("Raft", ProjectKind.Pure, ["Base", "Model"]),

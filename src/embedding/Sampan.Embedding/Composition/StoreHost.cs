@@ -41,7 +41,12 @@ internal sealed class StoreHost : IDisposable
         Disk = new DiskHealth(this, options.Store.ElectionTimeout);
         Questions = new StoreQuestions(this);
         Questions.Answer(Question.Disk, Disk.Answer);
+        Features = new FeatureTable(this);
+        Questions.Answer(Question.Features, _ => FeatureTable.Answer());
     }
+
+    /// <summary>Decides when new formats may be used.</summary>
+    public FeatureTable Features { get; }
 
     /// <summary>The state of the disk, and of the disks of other stores.</summary>
     public DiskHealth Disk { get; }

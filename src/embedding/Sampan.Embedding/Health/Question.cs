@@ -11,4 +11,7 @@ internal enum Question : byte
 
     /// <summary>The sender begins or cancels the removal of a member.</summary>
     Removal = 3,
+
+    /// <summary>The receiver lists the names of its features.</summary>
+    Features = 4,
 }

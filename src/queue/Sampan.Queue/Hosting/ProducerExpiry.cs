@@ -1,7 +1,6 @@
 using Sampan.Composition;
-using Sampan.Model;
+using Sampan.Health;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Sessions;
 
 namespace Sampan.Queue.Hosting;
 
@@ -16,8 +15,6 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _warningInterval = TimeSpan.FromHours(1);
 
-    // The members whose last answer showed that they can apply the command.
-    private readonly HashSet<StoreId> _upgraded = [];
     private (string? Text, long Time) _warning;
 
     /// <summary>A job of the store.</summary>
@@ -39,22 +36,22 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
             machine => machine.State.Producers.PlanForgetting(queue.RegionProducersMax, idleBeforeTicks),
             (machine, command) => (machine.Group, Command: command)).ToArray();
 
-        // Members are asked in advance, because they may be down later, and again, because they may be rolled back.
-        var members = queue.Catalog.Status?.Configuration.Members.ToArray().Select(one => one.Store).ToArray() ?? [];
-        foreach (var member in members.Where(member => plan.Length > 0 || !_upgraded.Contains(member)))
-        {
-            await AskAsync(member, stopping).ConfigureAwait(false);
-        }
-
-        if (plan.Length == 0 || members.Length == 0)
+        if (queue.Catalog.Status?.Configuration is not { } members)
         {
             return;
         }
 
-        if (members.Except(_upgraded).ToArray() is [var other, ..])
+        if (plan.Length == 0)
         {
-            Warn("the queue cannot forget idle producers, because member "
-                + $"{queue.Regions.Replicas.State.NameOf(other.Value)} runs an earlier release or does not answer");
+            await host.Features.PrepareAsync(Feature.ProducerExpiry, members, stopping).ConfigureAwait(false);
+            return;
+        }
+
+        var state = queue.Regions.Replicas.State;
+        if (await host.Features.FindObstacleAsync(Feature.ProducerExpiry, members, state.NameOf, stopping)
+            .ConfigureAwait(false) is { } obstacle)
+        {
+            Warn(obstacle.Message);
             return;
         }
 
@@ -70,29 +67,6 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
             {
                 // The next check plans again.
             }
-        }
-    }
-
-    private async Task AskAsync(StoreId member, CancellationToken stopping)
-    {
-        if (!queue.IsConnected(member.Value) || host.Groups is not { } groups)
-        {
-            return;
-        }
-
-        using var limit = new CancellationTokenSource(queue.Options.RequestTimeout, queue.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stopping);
-        var query = RequestFormat.EncodeQuery("can-forget-producers"u8, "{}"u8);
-        Task read = groups.ReadReplicaAsync(member, CatalogAccess.Id, query, either.Token).AsTask();
-        await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        stopping.ThrowIfCancellationRequested();
-        if (read.IsCompletedSuccessfully)
-        {
-            _upgraded.Add(member);
-        }
-        else if (read.Exception?.InnerException is RaftException { Code: RaftErrorCode.ReadFailed })
-        {
-            _upgraded.Remove(member);
         }
     }
 

@@ -1,5 +1,6 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -9,11 +10,7 @@ using Sampan.Sessions;
 
 namespace Sampan.Regions;
 
-/// <summary>
-/// Allows the second set of region commands when every store has shown that it knows them. Such a command would stop
-/// the region on a store of an earlier release. Any thread.
-/// </summary>
-/// <remarks>The engine's check of command names covers neither learners nor stores that it has not seen.</remarks>
+/// <summary>Records in the placement group that <see cref="Feature.KeyExpiry"/> is in use. Any thread.</summary>
 internal sealed class RegionUpgrade(RegionReplicas replicas)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
@@ -31,6 +28,16 @@ internal sealed class RegionUpgrade(RegionReplicas replicas)
         }
     }
 
+    private static async Task<bool?> ProbeAsync(StoreHost host, StoreId store)
+    {
+        using var limit = new CancellationTokenSource(_timeout, host.Time);
+        var query = RequestFormat.EncodeQuery("read-upgrade"u8, "{}"u8);
+        Task? read = host.Groups?.ReadReplicaAsync(store, RegionNumber.Placement, query, limit.Token).AsTask();
+        await (read ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var isEarlier = read?.Exception?.InnerException is RaftException { Code: RaftErrorCode.ReadFailed };
+        return read?.IsCompletedSuccessfully == true || isEarlier ? !isEarlier : null;
+    }
+
     private async Task AttemptAsync(StoreHost host)
     {
         var channel = new LocalChannel(RegionNumber.Placement, host);
@@ -45,33 +52,21 @@ internal sealed class RegionUpgrade(RegionReplicas replicas)
                 }
             }
 
-            var members = channel.Group.Status.Configuration.Members.ToArray();
-            await Task.WhenAll(members.Select(member => AskAsync(host, member.Store))).ConfigureAwait(false);
+            var members = channel.Group.Status.Configuration;
+            var obstacle = await host.Features.FindObstacleAsync(
+                Feature.KeyExpiry, members, replicas.State.NameOf, default, store => ProbeAsync(host, store))
+                .ConfigureAwait(false);
+            if (obstacle is not null)
+            {
+                throw obstacle;
+            }
+
             await client.ProposeAsync(new UpgradeRegions(), term: null, default).ConfigureAwait(false);
         }
         catch (RaftException failure) when (failure.Outcome == RequestOutcome.Unknown)
         {
             // The caller's own command was not sent.
             throw new RaftException(failure.Code, RequestOutcome.NotApplied, failure.Message, failure);
-        }
-    }
-
-    private async Task AskAsync(StoreHost host, StoreId store)
-    {
-        using var limit = new CancellationTokenSource(_timeout, host.Time);
-        var query = RequestFormat.EncodeQuery("read-upgrade"u8, "{}"u8);
-        Task? read = host.Groups?.ReadReplicaAsync(store, RegionNumber.Placement, query, limit.Token).AsTask();
-        await (read ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (read?.IsCompletedSuccessfully != true)
-        {
-            // A store without an answer may be starting, so the caller retries.
-            var isEarlier = read?.Exception?.InnerException is RaftException { Code: RaftErrorCode.ReadFailed };
-            throw new RaftException(
-                isEarlier ? RaftErrorCode.UnknownCommand : RaftErrorCode.Unavailable,
-                RequestOutcome.NotApplied,
-                "keys that expire and backups are possible after all members have run this release together, but "
-                + $"member {replicas.State.NameOf(store.Value)} "
-                + (isEarlier ? "runs an earlier release: upgrade it" : "does not answer: start or remove it"));
         }
     }
 }

@@ -1,23 +1,20 @@
-using Microsoft.Extensions.Logging;
-using Sampan.Composition;
 using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
-using Sampan.MultiRaft.Abstractions;
-using Sampan.Queue.Hosting;
 using Sampan.Receivers;
 using Sampan.Sending;
 using Sampan.Server.Discovery;
-using Sampan.Server.Health;
 using Sampan.Server.Options;
+using Sampan.Server.Parts;
 
 namespace Sampan.Server.Alarms;
 
 /// <summary>
 /// The alarms of a store: their keys, the receivers, and the job that sends them while the store leads.
 /// </summary>
-internal sealed class AlarmHosting : IAsyncDisposable
+internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
 {
+    private readonly ServerMember _member;
     private readonly ReceiverList _receivers;
     private readonly AlarmFile? _file;
     private readonly AlarmSender _sender;
@@ -26,13 +23,10 @@ internal sealed class AlarmHosting : IAsyncDisposable
     private readonly TimeProvider _time;
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
-    public AlarmHosting(
-        ServerOptions options,
-        Func<IGroupDirectory?> groups,
-        TimeSpan requestTimeout,
-        ILoggerFactory logs,
-        TimeProvider time)
+    public AlarmHosting(ServerMember member, TimeSpan requestTimeout)
     {
+        (_member, var options, var logs, var time) = (member, member.Options, member.Logs, member.Time);
+        var groups = () => member.Host.Groups;
         _time = time;
         var logger = logs.CreateLogger("Sampan.Alarms");
         _receivers = new ReceiverList(OriginOf(options), logger, time);
@@ -52,11 +46,12 @@ internal sealed class AlarmHosting : IAsyncDisposable
     public IRevisionObserver Changes { get; }
 
     /// <summary>Reads the receivers. Throws a <see cref="ServerFailedException"/> if their file is wrong.</summary>
-    public void Open() => _file?.Open();
+    public override void Listen() => _file?.Open();
 
     /// <summary>Starts the jobs.</summary>
-    public void Start(StoreJobs jobs, StoreHost host, QueueStore queue, HealthHosting health)
+    public override Task StartAsync(CancellationToken cancellation)
     {
+        var (jobs, host, queue, health) = (_member.Host.Jobs, _member.Host, _member.Queue.Store, _member.Cluster);
         _lost.Start();
         _ = jobs.Start(
             "send alarms",
@@ -75,6 +70,8 @@ internal sealed class AlarmHosting : IAsyncDisposable
         {
             jobs.StartPeriodic("read the receivers of alarms", AlarmFile.Interval, _file.CheckAsync);
         }
+
+        return Task.CompletedTask;
     }
 
     /// <inheritdoc/>

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Sampan.Discovery.Server.Consul;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Options;
+using Sampan.Server.Parts;
 
 namespace Sampan.Server.Discovery;
 
@@ -14,7 +15,7 @@ namespace Sampan.Server.Discovery;
 /// Lets clients of Consul use this store, at an address of their own. It is a client of the store's API, so all limits
 /// of that API apply.
 /// </summary>
-internal sealed class StoreConsul : IAsyncDisposable
+internal sealed class StoreConsul : ServerPart, IDisposable
 {
     private readonly IPEndPoint _endpoint;
     private readonly ILoggerFactory _logs;
@@ -32,10 +33,10 @@ internal sealed class StoreConsul : IAsyncDisposable
     }
 
     /// <summary>Takes the address. Throws <see cref="ServerFailedException"/> if that fails.</summary>
-    public void Listen() => _sockets.Listen([_endpoint], "Consul client", ConsulAddress.Setting);
+    public override void Listen() => _sockets.Listen([_endpoint], "Consul client", ConsulAddress.Setting);
 
     /// <summary>Begins to answer.</summary>
-    public async Task StartAsync(CancellationToken cancellation)
+    public override async Task StartAsync(CancellationToken cancellation)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(_logs);
@@ -55,7 +56,7 @@ internal sealed class StoreConsul : IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    public override async Task StopAsync()
     {
         if (_web is not null)
         {
@@ -64,6 +65,8 @@ internal sealed class StoreConsul : IAsyncDisposable
         }
 
         await _api.DisposeAsync().ConfigureAwait(false);
-        _sockets.Dispose();
     }
+
+    /// <inheritdoc/>
+    public void Dispose() => _sockets.Dispose();
 }

@@ -1,12 +1,12 @@
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 using Sampan.Discovery.Server;
 using Sampan.Discovery.Server.Dns;
 using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Users;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Options;
+using Sampan.Server.Parts;
 
 namespace Sampan.Server.Discovery;
 
@@ -14,7 +14,7 @@ namespace Sampan.Server.Discovery;
 /// Lets programs without .NET packages follow the registry of services in this store: by DNS, if the settings have an
 /// address for it, and by the HTTP discovery of Prometheus.
 /// </summary>
-internal sealed class StoreDiscovery : IAsyncDisposable
+internal sealed class StoreDiscovery : ServerPart, IAsyncDisposable
 {
     private readonly ServerOptions _options;
     private readonly RegistryFollower _registry;
@@ -23,17 +23,17 @@ internal sealed class StoreDiscovery : IAsyncDisposable
     private readonly DnsServer? _dns;
 
     /// <summary>Creates it for the registry of a store. It reads nothing until there is a request.</summary>
-    public StoreDiscovery(
-        ServerOptions options, IRegistrySource source, HttpReaders readers, TimeProvider time, ILogger logger)
+    public StoreDiscovery(ServerMember member, IRegistrySource source)
     {
-        (_options, _readers) = (options, readers);
+        var (options, etcd, time, logger) = (_options = member.Options, member.Etcd, member.Time, member.Logger);
+        _readers = new HttpReaders(etcd.Options, etcd.Observers.Users, etcd.Audit, options.AreCertificatesUsers, time);
         _registry = new RegistryFollower(source, StoreRegistry.Root, time, logger);
         _targets = new PrometheusTargets(_registry, time) { Check = CheckAsync };
         _dns = options.DnsEndpoint is { } endpoint ? new DnsServer(_registry, endpoint, time, logger) : null;
     }
 
     /// <summary>Takes the address for DNS. Throws <see cref="ServerFailedException"/> if that fails.</summary>
-    public void Listen()
+    public override void Listen()
     {
         try
         {
@@ -47,10 +47,14 @@ internal sealed class StoreDiscovery : IAsyncDisposable
     }
 
     /// <summary>Begins to answer DNS queries, if the settings have an address for them.</summary>
-    public void Start() => _dns?.Start();
+    public override Task StartAsync(CancellationToken cancellation)
+    {
+        _dns?.Start();
+        return Task.CompletedTask;
+    }
 
     /// <summary>Answers the requests of Prometheus, and passes others on.</summary>
-    public RequestDelegate Before(RequestDelegate next) => http =>
+    public override RequestDelegate Before(RequestDelegate next) => http =>
         string.Equals(http.Request.Path.Value, PrometheusTargets.Path, StringComparison.Ordinal)
             ? _targets.AnswerAsync(http)
             : next(http);

@@ -54,7 +54,7 @@ internal sealed class ProblemList(TimeProvider time)
         text.Family("sampan_problems", "Problems of the cluster that `sampan status` shows.", "gauge");
         foreach (var ((code, severity), count) in Current.CountBy(problem => (problem.Code, problem.SeverityName)))
         {
-            text.Sample("sampan_problems", $"{{code=\"{code}\",severity=\"{severity}\"}}", count);
+            text.Sample("sampan_problems", count, ("code", code), ("severity", severity));
         }
     }
 }

@@ -1,6 +1,4 @@
 using Sampan.Answers;
-using Sampan.Composition;
-using Sampan.Etcd.Users;
 using Sampan.GroupAccess;
 using Sampan.Grpc;
 using Sampan.Model;
@@ -8,6 +6,7 @@ using Sampan.Placement;
 using Sampan.Queue.Hosting;
 using Sampan.Regions;
 using Sampan.Server.Health;
+using Sampan.Server.Parts;
 
 namespace Sampan.Server.KeyValues;
 
@@ -15,22 +14,24 @@ namespace Sampan.Server.KeyValues;
 /// The groups of the key-value store: its regions, and the placement group that knows them. The cluster creates them
 /// when a client uses the store for the first time, so others pay nothing for it.
 /// </summary>
-internal static class KeyValueGroups
+internal sealed class KeyValueGroups : ServerPart
 {
-    /// <summary>Creates what the regions of a store share. Its database is opened with the first key.</summary>
-    public static RegionStore CreateStore(MemoryBudget memory, string storeName, string zone) =>
-        new(new KeyValueOptions { MemoryBytes = memory.RegionBytes, StoreName = storeName, Zone = zone });
+    private readonly ServerMember _member;
+    private KeyValueMetrics? _metrics;
 
-    /// <summary>Declares the groups of a store.</summary>
-    public static IReadOnlyList<HostedGroup> Create(RegionStore store)
+    /// <summary>Declares the groups. The database is opened with the first key.</summary>
+    public KeyValueGroups(ServerMember member)
     {
+        (_member, var options) = (member, member.Options);
+        var store = Store = new RegionStore(
+            new() { MemoryBytes = member.Memory.RegionBytes, StoreName = options.Name, Zone = options.Zone });
         var placement = new TypedRange<PlacementState>(
             RegionNumber.Placement.Value,
             RegionNumber.Placement.Value,
             PlacementCommands.CreateSet(),
             isDynamic: false);
         var regions = new RegionRange(store);
-        return
+        Groups =
         [
             new HostedGroup
             {
@@ -55,15 +56,20 @@ internal static class KeyValueGroups
         ];
     }
 
+    /// <summary>What the regions of the member share.</summary>
+    public RegionStore Store { get; }
+
+    /// <summary>
+    /// Why this member cannot run its part of the key-value store; null if it can, or if the cluster has never used it.
+    /// </summary>
+    public string? Problem => RegionReplicas.HasKeys(Store.Replicas.State, _member.Host.Groups) ? Store.Problem : null;
+
     /// <summary>Builds the services of these groups, and of others that clients may use.</summary>
-    /// <param name="host">The store.</param>
-    /// <param name="queue">Its message queue.</param>
-    /// <param name="rights">Checks the rights of callers.</param>
-    /// <param name="users">The users, to whom sessions belong.</param>
-    /// <param name="requestTimeout">How long a request may take, with all its repetitions.</param>
-    public static IEnumerable<GrpcServiceDefinition> BuildServices(
-        StoreHost host, QueueStore queue, KeyRights rights, UserDirectory users, TimeSpan requestTimeout)
+    public override IEnumerable<GrpcServiceDefinition> BuildServices()
     {
+        var (host, queue, etcd) = (_member.Host, _member.Queue.Store, _member.Etcd);
+        var (rights, users) = (new KeyRights(etcd.Users), etcd.Observers.Users);
+        _metrics = new KeyValueMetrics(Store, _member.Directory);
         var requests = new GroupRequests(
             host,
             queue.StoreId,
@@ -71,10 +77,9 @@ internal static class KeyValueGroups
             group => Has(group) ? RegionChannel.Open(group, host)
                 : group == CatalogAccess.Id ? new CatalogChannel(queue, host)
                 : new LocalChannel(group, host));
-        Base.Invariant.Holds(host.Groups is not null);
-        var parts = new ServerParts(host, host.Groups, queue);
+        var parts = new ServerParts(host, _member.Directory, queue);
         queue.Regions.ServerParts = parts;
-        var keys = SampanKeyValueExtensions.KeyValues(host, requestTimeout);
+        var keys = SampanKeyValueExtensions.KeyValues(host, etcd.Options.RequestTimeout);
         return
         [
             new GroupService(requests, rights, new UserSessions(users, host), parts).Build(),
@@ -82,34 +87,30 @@ internal static class KeyValueGroups
         ];
     }
 
-    /// <summary>What the regions of a store share.</summary>
-    public static RegionStore? StoreOf(StoreHost host) =>
-        host.Find(RegionNumber.ToGroup(RegionNumber.First))?.Shared as RegionStore;
-
-    /// <summary>
-    /// Returns why this member cannot run its part of the key-value store; null if it can, or if the cluster has never
-    /// used that store.
-    /// </summary>
-    public static string? ProblemOf(StoreHost? host) =>
-        host is not null && StoreOf(host) is { } store && RegionReplicas.HasKeys(store.Replicas.State, host.Groups)
-            ? store.Problem
-            : null;
-
-    /// <summary>Returns the problems of the regions on the member with this name.</summary>
-    public static IEnumerable<Problem> FindProblems(StoreHost host, string name)
+    /// <inheritdoc/>
+    public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
     {
-        if (ProblemOf(host) is { } reason)
+        _metrics?.Write(text);
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public override IEnumerable<Problem> FindProblems()
+    {
+        var (host, name) = (_member.Host, _member.Options.Name);
+        if (Problem is { } reason)
         {
             yield return new(
                 "part_missing", Severity.Critical, name, $"On member {name}, {reason.TrimEnd('.')}.",
                 "Then restart the member.");
         }
 
-        if (StoreOf(host)?.Space.Warning?.Split(": ", 2) is [var warning, var advice])
+        if (Store.Space.Warning?.Split(": ", 2) is [var warning, var advice])
         {
             yield return new(
                 "disk_low", host.IsShortOfSpace ? Severity.Critical : Severity.Warning, name,
-                $"On member {name}, {warning}.", $"{char.ToUpperInvariant(advice[0])}{advice[1..]}.");
+                $"On member {name}, {warning}.{_member.Queue.DescribeLargestTopic()}",
+                $"{char.ToUpperInvariant(advice[0])}{advice[1..]}.");
         }
     }
 

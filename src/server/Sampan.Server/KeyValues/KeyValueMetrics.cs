@@ -33,6 +33,7 @@ internal sealed class KeyValueMetrics
     /// <summary>Writes the metrics with their current values.</summary>
     public void Write(MetricsText text)
     {
+        AddRegions(text);
         var hasNoLeader = _groups.TryGet(RegionNumber.Placement, out var placement)
             && placement.Status.Leader == ReplicaId.None;
         text.Gauge(
@@ -53,22 +54,43 @@ internal sealed class KeyValueMetrics
             foreach (var key in _kinds.SelectMany(kind => RegionRequest.Failures.Select(reason => (kind, reason))))
             {
                 text.Sample(
-                    Failures, $"{{kind=\"{key.kind}\",reason=\"{key.reason}\"}}", _failures.GetValueOrDefault(key));
+                    Failures, _failures.GetValueOrDefault(key), ("kind", key.kind), ("reason", key.reason));
             }
         }
 
-        var all = _kinds.Zip(_durations, (kind, times) => (Label: $"kind=\"{kind}\"", Times: times.Read())).ToArray();
+        var all = _kinds.Zip(_durations, (kind, times) => (Label: ("kind", kind), Times: times.Read())).ToArray();
         text.Family(Requests, "Requests of clients to regions, including retries.", "counter");
         foreach (var (label, times) in all)
         {
-            text.Sample(Requests, $"{{{label}}}", times.Counts.Sum());
+            text.Sample(Requests, times.Counts.Sum(), label);
         }
 
         text.Family(Durations, "Duration of requests to regions.", "histogram");
         foreach (var (label, times) in all)
         {
-            text.Buckets(Durations, label, _durations[0].BoundsSeconds, times.Counts, times.SumSeconds);
+            text.Buckets(Durations, _durations[0].BoundsSeconds, times.Counts, times.SumSeconds, label);
         }
+    }
+
+    private void AddRegions(MetricsText text)
+    {
+        var regions = _groups.List().Where(group => RegionNumber.Of(group.Id) > 0).ToArray();
+        text.Gauge("sampan_regions", "Regions of keys and messages that this member has.", regions.Length);
+        text.Gauge(
+            "sampan_regions_led", "Regions that this member leads.", regions.Count(region => region.Status.IsLeader));
+
+        // From the last reports of the regions that this member leads, so the sum of all members is the cluster's.
+        var state = _store.Replicas.State;
+        var led = regions.Where(region => region.Status.IsLeader)
+            .Select(region => state.Regions.GetValueOrDefault(RegionNumber.Of(region.Id))).ToArray();
+        text.Gauge("sampan_regions_led_bytes", "Their estimated size.", led.Sum(one => one?.Report?.Bytes ?? 0));
+        text.Gauge(
+            "sampan_regions_led_requests_per_second",
+            "Their reads and writes.",
+            led.Sum(one => one?.Report?.RequestsPerSecond ?? 0));
+        text.Gauge(
+            "sampan_regions_led_changing", "Those that split, merge or move.", led.Count(one => one?.Goal is not null));
+        text.Gauge("sampan_regions_warnings", "Warnings that `sampan region list` shows.", state.Warnings.Length);
     }
 
     private void Count(RegionRequest request)

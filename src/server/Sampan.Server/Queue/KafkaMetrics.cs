@@ -30,24 +30,24 @@ internal sealed class KafkaMetrics(TimeProvider time)
             }
 
             var all = _durations
-                .Select(pair => (Label: LabelOf(pair.Key), pair.Value.BoundsSeconds, Times: pair.Value.Read()))
+                .Select(pair => (Label: ("request", pair.Key), pair.Value.BoundsSeconds, Times: pair.Value.Read()))
                 .ToArray();
             text.Family(Requests, "Requests of Kafka clients, including retries.", "counter");
             foreach (var (label, _, times) in all)
             {
-                text.Sample(Requests, $"{{{label}}}", times.Counts.Sum());
+                text.Sample(Requests, times.Counts.Sum(), label);
             }
 
             text.Family(Failures, "Requests whose response has an error, by the first error.", "counter");
             foreach (var ((key, error), count) in _failures)
             {
-                text.Sample(Failures, $"{{{LabelOf(key)},error=\"{error}\"}}", count);
+                text.Sample(Failures, count, ("request", key), ("error", error));
             }
 
             text.Family(Durations, "Duration of requests. Fetch, JoinGroup and SyncGroup can wait long.", "histogram");
             foreach (var (label, bounds, times) in all)
             {
-                text.Buckets(Durations, label, bounds, times.Counts, times.SumSeconds);
+                text.Buckets(Durations, bounds, times.Counts, times.SumSeconds, label);
             }
         }
     }
@@ -87,8 +87,6 @@ internal sealed class KafkaMetrics(TimeProvider time)
             }
         }
     }
-
-    private static string LabelOf(string request) => $"request=\"{request}\"";
 
     /// <summary>Returns the name of a kind of request.</summary>
     public static string NameOf(short key) => key switch

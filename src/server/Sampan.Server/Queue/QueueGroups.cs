@@ -1,9 +1,14 @@
 using Sampan.Etcd;
+using Sampan.Grpc;
+using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
+using Sampan.Server.Health;
 using Sampan.Server.Options;
+using Sampan.Server.Parts;
 
 namespace Sampan.Server.Queue;
 
@@ -11,10 +16,69 @@ namespace Sampan.Server.Queue;
 /// The groups of the message queue: its catalog and its regions. Every member hosts them, also one without a port for
 /// Kafka clients. The cluster creates them when a client uses the queue for the first time.
 /// </summary>
-internal static class QueueGroups
+internal sealed class QueueGroups : ServerPart, IDisposable
 {
     // A remembered producer needs about 250 bytes, so all of them get an eighth of the memory.
     private const int MemoryBytesPerProducer = 2048;
+
+    private readonly ServerMember _member;
+    private StoreKafka? _kafka;
+
+    /// <summary>Declares the groups. No file is created before the first topic.</summary>
+    public QueueGroups(ServerMember member, EtcdServiceOptions services, IFileSystem files)
+    {
+        (_member, var time) = (member, member.Time);
+        var own = OptionsOf(member.Options, services, new QueueLog(member.Logger, time));
+        Store = new QueueStore(own, member.KeyValues.Store, files, member.Options.DataPath, () => member.Host, time);
+        Groups = Create(Store);
+    }
+
+    /// <summary>The queue, as request handlers use it.</summary>
+    public QueueStore Store { get; }
+
+    /// <inheritdoc/>
+    public override void Listen()
+    {
+        if (_member is { Options.KafkaEndpoint: { } endpoint, Etcd: var etcd })
+        {
+            var users = new KafkaUsers(etcd.Observers.Users, etcd.Users, etcd.CatchUpAsync);
+            _kafka = new StoreKafka(_member.Options, endpoint, Store, users, _member.Memory.TotalBytes, _member.Logger);
+            _kafka.Listen();
+        }
+    }
+
+    /// <inheritdoc/>
+    public override Task StartAsync(CancellationToken cancellation)
+    {
+        new QueueJobs(Store, _member.Host).Start();
+        _ = _member.Host.Jobs.Start("deliver delayed messages", new DelayJob(Store, _member.Logger).RunAsync);
+        _kafka?.Start(_member.Host, _member.Tls);
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka));
+
+    /// <inheritdoc/>
+    public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
+    {
+        _kafka?.Metrics.Write(text);
+        return new QueueMetrics(Store, _kafka).WriteAsync(text, cancellation);
+    }
+
+    /// <summary>Returns a further sentence for a problem of the disk; nothing if no topic has a megabyte.</summary>
+    public string DescribeLargestTopic()
+    {
+        var (id, bytes) = Store.Machines.Machines.SelectMany(machine => machine.GetPartitions())
+            .AggregateBy(status => status.Partition.Topic, 0L, (sum, status) => sum + status.SizeBytes)
+            .DefaultIfEmpty().MaxBy(topic => topic.Value);
+        return bytes >> 20 > 0 && Store.Catalog.View.FindTopic(id) is { } largest
+            ? $" Its largest topic is {largest.Name}, with {bytes >> 20} MiB."
+            : string.Empty;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _kafka?.Dispose();
 
     /// <summary>Returns the settings of the queue.</summary>
     public static QueueStoreOptions OptionsOf(ServerOptions options, EtcdServiceOptions services, QueueLog log) => new()
@@ -39,8 +103,7 @@ internal static class QueueGroups
     /// <summary>Whether a group belongs to the queue.</summary>
     public static bool Has(GroupId group) => group == CatalogAccess.Id || RegionNumber.IsQueue(RegionNumber.Of(group));
 
-    /// <summary>Declares the groups of a store.</summary>
-    public static IReadOnlyList<HostedGroup> Create(QueueStore queue) =>
+    private static IReadOnlyList<HostedGroup> Create(QueueStore queue) =>
     [
         new HostedGroup
         {

@@ -42,7 +42,7 @@ internal sealed class QueueMetrics(QueueStore queue, StoreKafka? kafka = null)
             .SelectMany(machine => machine.GetPartitions()).ToLookup(status => status.Partition.Topic);
         var topics = view.Topics
             .Select(topic => (
-                Labels: $"topic=\"{topic.Name}\"",
+                Labels: new[] { ("topic", topic.Name) },
                 Bytes: led[topic.Id].Sum(status => status.SizeBytes),
                 Messages: led[topic.Id].Sum(status => status.CountFrom(0))))
             .OrderByDescending(topic => topic.Bytes).Take(SeriesMax).ToArray();
@@ -57,21 +57,21 @@ internal sealed class QueueMetrics(QueueStore queue, StoreKafka? kafka = null)
             text.Family(name, help, "gauge");
             foreach (var limit in limits)
             {
-                text.Sample(name, $"{{limit=\"{limit.Name}\"}}", valueOf(limit));
+                text.Sample(name, valueOf(limit), ("limit", limit.Name));
             }
         }
 
-        void Add(string name, string help, IEnumerable<(string Labels, long Value)> samples)
+        void Add(string name, string help, IEnumerable<((string, string)[] Labels, long Value)> samples)
         {
             text.Family($"sampan_queue_{name}", $"{help}, in the partitions that this member leads.", "gauge");
             foreach (var (labels, value) in samples)
             {
-                text.Sample($"sampan_queue_{name}", $"{{{labels}}}", value);
+                text.Sample($"sampan_queue_{name}", value, labels);
             }
         }
     }
 
-    private static IEnumerable<(string Labels, long Lag, long Offset)> FindLags(
+    private static IEnumerable<((string, string)[] Labels, long Lag, long Offset)> FindLags(
         ConsumerGroupSummary[] groups, CatalogView view, ILookup<long, PartitionStatus> led)
     {
         foreach (var (group, read) in groups.SelectMany(group => group.Topics, (group, read) => (group.Name, read)))
@@ -85,16 +85,12 @@ internal sealed class QueueMetrics(QueueStore queue, StoreKafka? kafka = null)
 
                 // Clients can commit any number, so the sum could otherwise overflow.
                 yield return (
-                    $"group=\"{Escape(group)}\",topic=\"{topic.Name}\"",
+                    [("group", group), ("topic", topic.Name)],
                     partitions.Sum(one => one.Status.CountFrom(one.Offset)),
                     partitions.Sum(one => Math.Clamp(one.Offset, 0, one.Status.EndOffset)));
             }
         }
     }
-
-    // The name of a consumer group has no control characters.
-    private static string Escape(string name) =>
-        name.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
 
     private async Task<ConsumerGroupSummary[]> ReadGroupsAsync(CancellationToken cancellation)
     {

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Sampan.Composition;
 using Sampan.Etcd;
 using Sampan.Etcd.Machine;
@@ -8,38 +7,49 @@ using Sampan.Etcd.Runtime.Maintenance;
 using Sampan.Etcd.Runtime.Members;
 using Sampan.Etcd.Runtime.Watches;
 using Sampan.Etcd.Users;
+using Sampan.Grpc;
+using Sampan.Health;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Server.Health;
 using Sampan.Server.Options;
+using Sampan.Server.Parts;
 
 namespace Sampan.Server.Stores;
 
 /// <summary>
 /// The group that stores etcd's keys, its services, and what this store knows of its leases, watchers and users.
 /// </summary>
-internal sealed class EtcdHosting : IRecordObserver
+internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
 {
-    /// <summary>
-    /// Creates the group of a store, whose data is compared with that of the others at this interval, if any. The
-    /// observer gets the changes of keys.
-    /// </summary>
+    private readonly ServerMember _member;
+    private EtcdProblems? _problems;
+
+    /// <summary>Creates the group, which also records the other groups. The observer gets all changes.</summary>
     public EtcdHosting(
-        EtcdServiceOptions options,
-        TimeSpan? hashInterval,
-        IRevisionObserver changes,
-        ILoggerFactory logs,
-        TimeProvider time)
+        ServerMember member, EtcdServiceOptions services, HostedGroup[] others, IRevisionObserver changes)
     {
+        (_member, var time) = (member, member.Time);
+        var options = Options = services with
+        {
+            FindDiversion = isWrite => member.Host.Disk.FindDiversion(isWrite ? DiskState.Full : DiskState.Stopped),
+            GuardRemovalAsync = (id, remove, ended) => member.Cluster.Removals.RunAsync(id, remove, ended),
+            FindProblem = () => member.KeyValues.Problem,
+            MoreGroups = [.. others.Select(group => group.Id)],
+            GroupsWithAllMembers = [.. others.Where(group => group.CopiesMembers).Select(group => group.Id)],
+        };
         var observers = new EtcdObservers
         {
             Leases = new LeaseClock(time),
-            Hashes = hashInterval is { } interval
+            Hashes = member.Options.HashInterval is { } interval
                 ? new HashComparison(options.MemberId, interval, options.RequestTimeout, time)
                 : null,
             Watches = new EtcdWatches(new WatchOptions { Seed = RandomBits.Next() }),
         };
-        var audit = new AuditLog(logs.CreateLogger("Sampan.Audit"), time);
+        var audit = new AuditLog(member.Logs.CreateLogger("Sampan.Audit"), time);
         (Observers, Audit) = (observers, audit);
         Expiry = new LeaseExpiry(observers.Leases, options.RequestTimeout, time);
-        Group = new HostedGroup
+        Users = new GrpcUsers(options, observers.Users, audit, time);
+        var group = new HostedGroup
         {
             Id = EtcdGroup.Id,
             Machines = new EtcdMachineFactory(
@@ -53,10 +63,14 @@ internal sealed class EtcdHosting : IRecordObserver
             BuildServices = groups => EtcdServices.Build(options, groups, observers, audit, time),
             LeaderJob = new VoterPromotion(time).RunAsync,
         };
+        Groups = [group];
     }
 
-    /// <summary>The group with its services.</summary>
-    public HostedGroup Group { get; }
+    /// <summary>The options of the services.</summary>
+    public EtcdServiceOptions Options { get; }
+
+    /// <summary>Identifies the callers of other parts.</summary>
+    public GrpcUsers Users { get; }
 
     /// <summary>The leases, watchers and users of this store.</summary>
     public EtcdObservers Observers { get; }
@@ -72,6 +86,60 @@ internal sealed class EtcdHosting : IRecordObserver
 
     /// <inheritdoc/>
     public void OnRecord() => Records.Raise();
+
+    /// <summary>Creates a client of the group, after the store was opened.</summary>
+    public GroupClient CreateClient() => new(EtcdGroup.Id, _member.Directory, Options.RequestTimeout, _member.Time);
+
+    /// <summary>Waits until this member has applied everything that was committed before the call.</summary>
+    public async Task CatchUpAsync(CancellationToken cancellation) => await CreateClient().ReadAsync(
+        EtcdCodec.Encode(EtcdQueryKind.Status, []), ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    public override Task StartAsync(CancellationToken cancellation)
+    {
+        var (jobs, directory, time) = (_member.Host.Jobs, _member.Directory, _member.Time);
+        var watch = new StoreWatch(
+            _member.Groups, directory, _member.Host.Events, _member.Options.QuotaBytes, time, _member.Logger)
+        {
+            Quota = Observers.Quota,
+        };
+        _problems = new EtcdProblems(Observers, _member.Options, () => watch.DataBytes);
+        jobs.StartPeriodic("watch the store", StoreWatch.Interval, watch.CheckAsync);
+        jobs.StartPeriodic(
+            "end expired leases", LeaseExpiry.Interval, stopping => Expiry.CheckAsync(directory, stopping));
+        if (_member.Options.Retention is { } retention)
+        {
+            var compaction = new AutoCompaction(retention, Options.RequestTimeout, time);
+            jobs.StartPeriodic(
+                "compact the history",
+                compaction.Interval,
+                stopping => compaction.CheckAsync(directory, stopping));
+        }
+
+        if (Observers.Hashes is { } hashes)
+        {
+            jobs.StartPeriodic("compare the data of members", HashComparison.Interval, async stopping =>
+            {
+                if (await hashes.CheckAsync(directory, stopping).ConfigureAwait(false) is { } difference)
+                {
+                    _member.Host.Events.FailGroup(EtcdGroup.Id, difference);
+                }
+            });
+        }
+
+        _ = jobs.Start("serve watches", stopping => Observers.Watches.RunAsync(directory, time, stopping));
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public override IEnumerable<Problem> FindProblems() => _problems?.Find() ?? [];
+
+    /// <inheritdoc/>
+    public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation) =>
+        new EtcdMetrics(_member, Observers).WriteAsync(text, cancellation);
+
+    /// <inheritdoc/>
+    public void Dispose() => Users.Dispose();
 
     /// <summary>Returns the options of etcd's services.</summary>
     public static EtcdServiceOptions ServiceOptionsOf(ServerOptions options) => new()

@@ -1,3 +1,4 @@
+using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog.Commands;
@@ -101,17 +102,17 @@ public sealed class AbandonedClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Producers_are_forgotten_only_after_each_member_has_shown_that_it_knows_the_command()
+    public async Task Producers_are_forgotten_only_if_all_members_know_the_command_and_it_is_not_held_back()
     {
         await using var cluster = await TestCluster.StartAsync(
             [.. QueueMembers.OptionsOf(3, _folder).Select(options => options with { KafkaProducersMax = 1 })]);
-        var (first, running) = (cluster.Stores[0].Server.Queue, cluster.Stores.Take(2).ToArray());
+        var (first, running) = (cluster.Stores[0].Server.Queue, cluster.Stores);
+        running[2].Server.Host.Questions.Answer(Question.Features, _ => []);
         await Task.WhenAll(cluster.Stores.Select(member => member.Server.Queue.EnsureAsync(None)));
         var topic = (await first.CreateTopicAsync("t", 1, [], isDryRun: false, None)).Topic;
         Assert.NotNull(topic);
         var (region, later) = (new GroupId(topic.Regions[0]), first.Time.GetUtcNow().AddHours(1));
-        var informed = CreateJobs();
-        await CheckAsync(informed);
+        var jobs = running.Select(member => new ProducerExpiry(member.Server.Queue, member.Server.Host)).ToArray();
         var append = QueueCommands.Append(new PartitionBatch(new(topic.Id, 0), KafkaFrames.BatchOf(5, 0)));
         var proposal = Task.CompletedTask;
         await QueueMembers.UntilAsync(() =>
@@ -121,31 +122,33 @@ public sealed class AbandonedClientTests : IDisposable
         });
         await proposal.ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        await cluster.Stores[2].DisposeAsync();
 
-        await UntilAsync(CreateJobs(), () => running.SelectMany(member => member.Lines.All)
-            .Any(line => line.Contains("cannot forget idle producers", StringComparison.Ordinal)));
+        await UntilAsync(() => IsLogged("runs an earlier release"));
+        await running[0].PutAsync(FeatureTable.HoldKey, "key-expiry");
+        running[2].Server.Host.Questions.Answer(Question.Features, _ => FeatureTable.Answer());
+        await UntilAsync(() => IsLogged("new formats are held back"));
         Assert.True(HaveProducers(1));
-        await UntilAsync(informed, () => HaveProducers(0));
+        await running[0].PutAsync(FeatureTable.HoldKey, "key-expiry, producer-expiry");
+        await UntilAsync(() => HaveProducers(0));
 
-        ProducerExpiry[] CreateJobs() =>
-            [.. running.Select(member => new ProducerExpiry(member.Server.Queue, member.Server.Host))];
+        bool IsLogged(string text) =>
+            running.SelectMany(member => member.Lines.All).Any(line => line.Contains(text, StringComparison.Ordinal));
 
-        Task CheckAsync(ProducerExpiry[] jobs) => Task.WhenAll(jobs.Select(job => job.CheckAsync(later, None)));
+        Task CheckAsync() => Task.WhenAll(jobs.Select(job => job.CheckAsync(later, None)));
 
         bool HaveProducers(int count) =>
             running.All(member => member.Server.Queue.Machines.Find(region)?.State.Producers.GetUse().Count == count);
 
         // The region can change its leader.
-        async Task UntilAsync(ProducerExpiry[] jobs, Func<bool> condition)
+        async Task UntilAsync(Func<bool> condition)
         {
             var check = Task.CompletedTask;
             await QueueMembers.UntilAsync(() =>
             {
-                check = check.IsCompletedSuccessfully ? CheckAsync(jobs) : check;
+                check = check.IsCompleted ? CheckAsync() : check;
                 return condition();
             });
-            await check;
+            await Task.WhenAny(check);
         }
     }
 

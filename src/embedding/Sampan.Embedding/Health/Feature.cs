@@ -1,0 +1,16 @@
+namespace Sampan.Health;
+
+/// <summary>A format that an earlier release cannot read, so that its first use prevents a rollback.</summary>
+/// <param name="Name">Identifies it between stores, and in a hold.</param>
+/// <param name="Purpose">What needs it, in a sentence.</param>
+internal sealed record Feature(string Name, string Purpose)
+{
+    /// <summary>The second set of region commands.</summary>
+    public static readonly Feature KeyExpiry = new("key-expiry", "keys that expire and backups");
+
+    /// <summary>The command that makes a queue region forget idle producers.</summary>
+    public static readonly Feature ProducerExpiry = new("producer-expiry", "forgetting idle producers");
+
+    /// <summary>The features of this release, the oldest first.</summary>
+    public static IReadOnlyList<Feature> All => [KeyExpiry, ProducerExpiry];
+}

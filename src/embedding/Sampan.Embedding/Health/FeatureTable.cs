@@ -1,0 +1,100 @@
+using System.Text;
+using Sampan.Composition;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+
+namespace Sampan.Health;
+
+/// <summary>
+/// Decides whether the cluster may begin to use a <see cref="Feature"/>: every member must know it, and the
+/// administrator must not hold it back. Any thread.
+/// </summary>
+/// <remarks>The engine's check of command names covers neither learners nor stores that it has not seen.</remarks>
+internal sealed class FeatureTable(StoreHost host)
+{
+    /// <summary>The etcd key of a hold. Its value lists the features that stay allowed, with commas.</summary>
+    public const string HoldKey = "/sampan/upgrade/hold";
+
+    // Guards the last answer of each member. It counts while that member is down.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(StoreId Member, Feature Feature), bool> _knows = [];
+
+    /// <summary>Reads the value of <see cref="HoldKey"/>; null without a hold. Set before the store starts.</summary>
+    public Func<CancellationToken, Task<string?>> ReadHoldAsync { get; set; } = _ => Task.FromResult<string?>(null);
+
+    /// <summary>Answers <see cref="Question.Features"/>.</summary>
+    public static byte[] Answer() => Encoding.UTF8.GetBytes(string.Join(',', Feature.All.Select(one => one.Name)));
+
+    /// <summary>
+    /// Returns why the members of a group cannot use a feature now; null if they can. A feature that is older than
+    /// <see cref="Question.Features"/> has its own <paramref name="probe"/> of a member.
+    /// </summary>
+    public async Task<RaftException?> FindObstacleAsync(
+        Feature feature,
+        Configuration group,
+        Func<ulong, string> nameOf,
+        CancellationToken cancellation,
+        Func<StoreId, Task<bool?>>? probe = null)
+    {
+        // Members that have answered before are asked again, because they may have been rolled back.
+        var members = Array.ConvertAll(group.Members.ToArray(), member => member.Store);
+        probe ??= member => AskAsync(member, feature, cancellation);
+        await Task.WhenAll(members.Select(member => RecordAsync(member, feature, probe(member)))).ConfigureAwait(false);
+        if (Array.Find(members, member => Knows(member, feature) == false) is { Value: > 0 and var old })
+        {
+            return Refuse(RaftErrorCode.UnknownCommand, $"member {nameOf(old)} runs an earlier release: upgrade it");
+        }
+
+        // A member without an answer may be starting, so callers retry after this code.
+        if (Array.Find(members, member => Knows(member, feature) is null) is { Value: > 0 and var silent })
+        {
+            return Refuse(RaftErrorCode.Unavailable, $"member {nameOf(silent)} does not answer: start or remove it");
+        }
+
+        if (members.Length == 0)
+        {
+            return Refuse(RaftErrorCode.Unavailable, "this member does not know the others yet");
+        }
+
+        return await ReadHoldAsync(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature)
+            ? Refuse(RaftErrorCode.UnknownCommand, "new formats are held back: run `sampan upgrade finish`")
+            : null;
+
+        RaftException Refuse(RaftErrorCode code, string reason) =>
+            new(code, RequestOutcome.NotApplied, $"the format for {feature.Purpose} cannot be used, because {reason}");
+    }
+
+    /// <summary>Asks the members in advance, so that a feature can also be used while one of them is down.</summary>
+    public Task PrepareAsync(Feature feature, Configuration group, CancellationToken cancellation) => Task.WhenAll(
+        group.Members.ToArray().Select(member => member.Store).Where(member => Knows(member, feature) != true)
+            .Select(member => RecordAsync(member, feature, AskAsync(member, feature, cancellation))));
+
+    private static bool Lists(string names, Feature feature) =>
+        names.Split(',', StringSplitOptions.TrimEntries).Contains(feature.Name, StringComparer.Ordinal);
+
+    private bool? Knows(StoreId member, Feature feature)
+    {
+        lock (_gate)
+        {
+            return _knows.TryGetValue((member, feature), out var knows) ? knows : null;
+        }
+    }
+
+    private async Task<bool?> AskAsync(StoreId member, Feature feature, CancellationToken cancellation)
+    {
+        var answers = await host.Questions.AskAsync([member.Value], Question.Features, [], cancellation)
+            .ConfigureAwait(false);
+        return answers.TryGetValue(member.Value, out var names) ? Lists(Encoding.UTF8.GetString(names), feature) : null;
+    }
+
+    private async Task RecordAsync(StoreId member, Feature feature, Task<bool?> answer)
+    {
+        if (await answer.ConfigureAwait(false) is { } knows)
+        {
+            lock (_gate)
+            {
+                _knows[(member, feature)] = knows;
+            }
+        }
+    }
+}

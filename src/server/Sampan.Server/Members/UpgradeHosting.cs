@@ -1,0 +1,56 @@
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using Sampan.Etcd.Machine;
+using Sampan.GroupAccess;
+using Sampan.Health;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Server.Parts;
+
+namespace Sampan.Server.Members;
+
+/// <summary>Connects the table of features with the hold of <c>sampan upgrade</c>, and shows it. Any thread.</summary>
+internal sealed class UpgradeHosting : ServerPart
+{
+    private readonly ServerMember _member;
+
+    /// <summary>Creates it for a store that has not started.</summary>
+    public UpgradeHosting(ServerMember member)
+    {
+        _member = member;
+        member.Host.Features.ReadHoldAsync = async cancellation =>
+        {
+            await member.Etcd.CatchUpAsync(cancellation).ConfigureAwait(false);
+            return await member.Alarms.Keys.ReadAsync(FeatureTable.HoldKey, cancellation).ConfigureAwait(false);
+        };
+    }
+
+    /// <inheritdoc/>
+    public override RequestDelegate Before(RequestDelegate next) =>
+        http => http.Request is { Method: "GET", Path.Value: "/features" } ? AnswerAsync(http) : next(http);
+
+    private async Task AnswerAsync(HttpContext http)
+    {
+        try
+        {
+            var features = await Task.WhenAll(Feature.All.Select(one => DescribeAsync(one, http.RequestAborted)))
+                .ConfigureAwait(false);
+            http.Response.ContentType = "application/json";
+            await http.Response.WriteAsync(new JsonArray(features).ToJsonString(), http.RequestAborted)
+                .ConfigureAwait(false);
+        }
+        catch (RaftException)
+        {
+            http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        }
+    }
+
+    private async Task<JsonNode?> DescribeAsync(Feature feature, CancellationToken cancellation)
+    {
+        var members = new LocalChannel(EtcdGroup.Id, _member.Host).Group.Status.Configuration;
+        var obstacle = feature == Feature.KeyExpiry && _member.KeyValues.Store.Replicas.State.AreRegionsUpgraded
+            ? null
+            : await _member.Host.Features.FindObstacleAsync(feature, members, _member.Text.NameOf, cancellation)
+                .ConfigureAwait(false);
+        return new JsonObject { ["name"] = feature.Name, ["obstacle"] = obstacle?.Message };
+    }
+}

@@ -1,0 +1,39 @@
+using Microsoft.AspNetCore.Http;
+using Sampan.Grpc;
+using Sampan.Server.Health;
+
+namespace Sampan.Server.Parts;
+
+/// <summary>
+/// Something that a member serves, such as the message queue. The server calls these methods in their order, and
+/// disposes the part after its jobs have ended, also if the start has failed.
+/// </summary>
+internal abstract class ServerPart
+{
+    /// <summary>The groups of the part. They are read before the store exists.</summary>
+    public IReadOnlyList<HostedGroup> Groups { get; protected init; } = [];
+
+    /// <summary>Takes its addresses and checks its files, or throws a <see cref="ServerFailedException"/>.</summary>
+    public virtual void Listen()
+    {
+        // Most parts use the client port.
+    }
+
+    /// <summary>Builds its services for the client port, after the store has started.</summary>
+    public virtual IEnumerable<GrpcServiceDefinition> BuildServices() => [];
+
+    /// <summary>Answers its plain HTTP requests on the client port, and passes the others on.</summary>
+    public virtual RequestDelegate Before(RequestDelegate next) => next;
+
+    /// <summary>Starts its jobs and listeners, after the client port.</summary>
+    public virtual Task StartAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>Returns its problems on this member. Any thread calls it, and it must not use the disk.</summary>
+    public virtual IEnumerable<Problem> FindProblems() => [];
+
+    /// <summary>Writes its metrics. Any thread calls it.</summary>
+    public virtual Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>Ends what needs the client port, which closes next.</summary>
+    public virtual Task StopAsync() => Task.CompletedTask;
+}

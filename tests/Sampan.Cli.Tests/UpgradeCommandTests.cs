@@ -1,0 +1,36 @@
+using static System.StringComparison;
+
+namespace Sampan.Cli.Tests;
+
+/// <summary>Purpose: no new format is used between <c>sampan upgrade hold</c> and <c>finish</c>.</summary>
+public sealed class UpgradeCommandTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-cli-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_hold_keeps_what_is_allowed_and_a_second_one_allows_nothing_more()
+    {
+        await using var store = await RunningStore.StartAsync(Path.Combine(_folder, "data"));
+        Assert.EndsWith(
+            "finish`.\nkey-expiry: allowed\nproducer-expiry: allowed\n", await RunAsync("upgrade hold"), Ordinal);
+        Assert.StartsWith("New formats are not held back.", await RunAsync("upgrade finish"), Ordinal);
+
+        // This is the hold of a release without these features.
+        using var etcd = new EtcdConnection(new() { Endpoints = [store.Endpoint] });
+        await etcd.WriteAsync(new EtcdTransaction().Put("/sampan/upgrade/hold", "", 0), CancellationToken.None);
+        Assert.DoesNotContain("allowed", await RunAsync("upgrade hold"), Ordinal);
+        Assert.Contains("run `sampan upgrade finish`", await RunAsync("kv put a 1 --ttl 1h", code: 1), Ordinal);
+
+        await RunAsync("upgrade finish");
+        await RunAsync("kv put a 1 --ttl 1h");
+
+        async Task<string> RunAsync(string command, int code = 0)
+        {
+            var run = await CommandRun.OfAsync([.. command.Split(' '), "--endpoints", store.Endpoint]);
+            Assert.True(run.Code == code, run.Error);
+            return run.Output + run.Error;
+        }
+    }
+}

@@ -1,0 +1,15 @@
+using Sampan.Queue.Hosting;
+using Sampan.Server.Health;
+
+namespace Sampan.Server.Tests;
+
+/// <summary>What tests often need of a server.</summary>
+internal static class ServerShortcuts
+{
+    extension(StoreServer server)
+    {
+        public QueueStore Queue => server.Member.Queue.Store;
+
+        public HealthHosting Cluster => server.Member.Cluster;
+    }
+}
