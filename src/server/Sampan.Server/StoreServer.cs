@@ -471,6 +471,7 @@ public sealed class StoreServer : IAsyncDisposable
 
         _cluster.Add(new MemberProblems(_host, _options.Name, _syncs).Find);
         _cluster.Add(new EtcdProblems(_etcd.Observers, _options, () => watch.DataBytes).Find);
+        _cluster.Add(new RoleProblems(_host, _etcd.Observers.Users).Find);
         _cluster.Add(() => KeyValueGroups.FindProblems(_host, _options.Name));
         _cluster.Add(() => QueueLimits.FindProblems(QueueLimits.Get(_queue, _kafka)));
         _ = _jobs.Start("find problems", _cluster.RunAsync);
