@@ -318,6 +318,9 @@ internal sealed partial class Log : IStoreLog
     public static partial void BatchRefused(
         ILogger logger, LogLevel level, string topic, int partition, string client, string reason);
 
+    [LoggerMessage(8180, LogLevel.Warning, "the alarms under {Root} are not sent: add this root to --alarm-roots")]
+    public static partial void RootUnwatched(ILogger logger, string root);
+
     [LoggerMessage(8069, LogLevel.Information, "events of the queue that were too frequent to log: {Count}")]
     public static partial void QueueEventsOmitted(ILogger logger, long count);
 

@@ -9,6 +9,12 @@ internal sealed class AlarmKeys(string root)
 
     private const int NameLengthMax = 128;
 
+    /// <summary>The prefix of all keys of the packages.</summary>
+    public string Root => root;
+
+    /// <summary>What a command of the CLI needs at its end to use this root; empty for the default.</summary>
+    public string RootOption => root is "/sampan" ? string.Empty : $" --root {root}";
+
     /// <summary>The beginning of all items.</summary>
     public string Items { get; } = $"{root}/alarms/";
 

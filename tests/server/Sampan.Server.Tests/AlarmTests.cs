@@ -35,30 +35,49 @@ public sealed class AlarmTests : IDisposable
         Assert.DoesNotContain(lines, line => line.Contains("Alarm backup", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task The_leader_reports_services_and_sagas_without_instances()
+    [Theory]
+    [InlineData("/sampan")]
+    [InlineData("/shop")]
+    public async Task The_leader_reports_services_and_sagas_without_instances(string root)
     {
         var time = new AdvancedTime();
-        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0], time: time).StartAsync();
-        await store.PutAsync("/sampan/sagas/transfer/open/1", "{}");
-        await store.PutAsync("/sampan/services/orders/10.0.0.7:80", "{\"uris\":{\"http\":\"http://10.0.0.7:80\"}}");
-        await store.PutAsync("/sampan/alarms/services.orders/instances", "No instance");
-        while (await store.GetAsync("/sampan/alarms/services.orders/instances") is not null)
+        var options = TestStore.OptionsOf(1, _folder, ("alarm-roots", root))[0];
+        await using var store = await new TestStore(options, time: time).StartAsync();
+        await store.PutAsync($"{root}/sagas/transfer/open/1", "{}");
+        await store.PutAsync($"{root}/services/orders/10.0.0.7:80", "{\"uris\":{\"http\":\"http://10.0.0.7:80\"}}");
+        await store.PutAsync($"{root}/alarms/services.orders/instances", "No instance");
+        while (await store.GetAsync($"{root}/alarms/services.orders/instances") is not null)
         {
             // The leader ends the alarm when it has seen the instance.
         }
 
         await store.CallAsync<DeleteRangeRequest, DeleteRangeResponse>(
-            new DeleteRangeRequest { Key = ByteString.CopyFromUtf8("/sampan/services/orders/10.0.0.7:80") });
+            new DeleteRangeRequest { Key = ByteString.CopyFromUtf8($"{root}/services/orders/10.0.0.7:80") });
         foreach (var alarm in (string[])["services.orders", "sagas.transfer"])
         {
-            while (await store.GetAsync($"/sampan/alarms/{alarm}/instances") is null)
+            while (await store.GetAsync($"{root}/alarms/{alarm}/instances") is null)
             {
                 time.Advance(TimeSpan.FromSeconds(10));
             }
 
             await store.Lines.WhenAsync($"Alarm {alarm}: ");
         }
+    }
+
+    [Fact]
+    public async Task A_root_whose_alarms_are_not_sent_is_a_problem()
+    {
+        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        await store.PutAsync("/sampan/alarms/backup/nas1", "No backup");
+        await store.PutAsync("/sampan/sagas/alarms/open/1", "{}");
+        await store.PutAsync("/other/services/orders/1", "of other software");
+        Assert.DoesNotContain(await store.Server.Cluster.ReadProblemsAsync(default), one => one.Subject is "alarms");
+
+        await store.PutAsync("/shop/eu/alarms/backup/nas1", "No backup");
+
+        Assert.Contains(await store.Server.Cluster.ReadProblemsAsync(default), one => one.Code is "root_unwatched");
+        await store.Lines.WhenAsync("the alarms under /shop/eu are not sent");
+        Assert.Throws<SettingException>(() => TestStore.From(("alarm-roots", "/shop/")));
     }
 
     [Fact]

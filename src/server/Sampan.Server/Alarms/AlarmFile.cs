@@ -15,12 +15,12 @@ internal sealed class AlarmFile
     private const int BytesMax = 1024 * 1024;
 
     private readonly string _path;
-    private readonly ReceiverList _receivers;
+    private readonly ReceiverList[] _receivers;
     private readonly ILogger _logger;
     private string _seen = string.Empty;
 
     /// <summary>Creates it for a file and the receivers that it changes.</summary>
-    public AlarmFile(string path, ReceiverList receivers, ILogger logger) =>
+    public AlarmFile(string path, ReceiverList[] receivers, ILogger logger) =>
         (_path, _receivers, _logger) = (path, receivers, logger);
 
     /// <summary>Reads the file at the start. Throws a <see cref="ServerFailedException"/> if it is wrong.</summary>
@@ -85,7 +85,7 @@ internal sealed class AlarmFile
         try
         {
             var found = ReceiverFile.Parse(text);
-            _receivers.Use(found);
+            Array.ForEach(_receivers, list => list.Use(found));
             Log.AlarmFileUsed(_logger, string.Join(", ", found.Keys.Prepend("log")));
             return null;
         }

@@ -1,12 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Sampan.Composition;
-using Sampan.Discovery.Server.Registry;
-using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
 using Sampan.Receivers;
-using Sampan.Sending;
 using Sampan.Server.Discovery;
 using Sampan.Server.Health;
 using Sampan.Server.Options;
@@ -18,11 +15,11 @@ namespace Sampan.Server.Alarms;
 /// </summary>
 internal sealed class AlarmHosting : IAsyncDisposable
 {
-    private readonly ReceiverList _receivers;
+    // The first root is the default, which also has the alarms about the cluster itself.
+    private readonly RootAlarms[] _roots;
+    private readonly UnwatchedRoots _unwatched;
     private readonly AlarmFile? _file;
-    private readonly AlarmSender _sender;
-    private readonly LostServices _lost;
-    private readonly ServiceChecks _services;
+    private readonly string _member;
     private readonly TimeProvider _time;
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
@@ -33,20 +30,16 @@ internal sealed class AlarmHosting : IAsyncDisposable
         ILoggerFactory logs,
         TimeProvider time)
     {
-        _time = time;
+        (_time, _member) = (time, options.Name);
         var logger = logs.CreateLogger("Sampan.Alarms");
-        _receivers = new ReceiverList(OriginOf(options), logger, time);
-        _file = options.AlarmFilePath.Length > 0 ? new AlarmFile(options.AlarmFilePath, _receivers, logger) : null;
-        Keys = new StoreAlarms(groups, requestTimeout, time);
-        _sender = new AlarmSender(StoreAlarms.Keys, Keys, () => _receivers.All, time, logger) { IsOfCluster = true };
-        var registry = new StoreRegistry(groups, time);
-        _lost = new LostServices(registry, StoreRegistry.Root, time, logger);
-        _services = new ServiceChecks(_lost);
-        Changes = new RevisionObservers(Keys, registry, _services);
+        string[] roots = [.. options.MoreAlarmRoots.Prepend(StoreRegistry.Root).Distinct(StringComparer.Ordinal)];
+        _roots = Array.ConvertAll(
+            roots, root => new RootAlarms(root, OriginOf(options), groups, requestTimeout, logger, time));
+        _unwatched = new UnwatchedRoots(roots, logger);
+        var receivers = Array.ConvertAll(_roots, root => root.Receivers);
+        _file = options.AlarmFilePath.Length > 0 ? new AlarmFile(options.AlarmFilePath, receivers, logger) : null;
+        Changes = new RevisionObservers([_unwatched, .. _roots.Select(root => root.Changes)]);
     }
-
-    /// <summary>The keys of alarms.</summary>
-    public StoreAlarms Keys { get; }
 
     /// <summary>Must get all changes of etcd's group.</summary>
     public IRevisionObserver Changes { get; }
@@ -57,20 +50,13 @@ internal sealed class AlarmHosting : IAsyncDisposable
     /// <summary>Starts the jobs.</summary>
     public void Start(StoreJobs jobs, StoreHost host, QueueStore queue, HealthHosting health)
     {
-        _lost.Start();
-        _ = jobs.Start(
-            "send alarms",
-            stopping => host.LeadAsync(
-                EtcdGroup.Id,
-                term => _sender.RunAsync(
-                    [
-                        new ProblemAlarms(health.Problems, health.IsUnreported, _time),
-                        _services, new SagaChecks(Keys.ReadViewAsync, _time),
-                        new ConfigurationChecks(Keys.ReadViewAsync, _time), new DeadLetterChecks(queue),
-                        new BackupChecks(Keys.ReadAsync, _time),
-                    ],
-                    term.Ended),
-                stopping));
+        _roots[0].Start(host, () =>
+        [
+            new ProblemAlarms(health.Problems, health.IsUnreported, _time), new DeadLetterChecks(queue),
+            new BackupChecks(_roots[0].Store.ReadAsync, _time),
+        ]);
+        Array.ForEach(_roots[1..], root => root.Start(host, () => []));
+        health.Add(() => _unwatched.FindProblems(_member));
         if (_file is not null)
         {
             jobs.StartPeriodic("read the receivers of alarms", AlarmFile.Interval, _file.CheckAsync);
@@ -80,8 +66,10 @@ internal sealed class AlarmHosting : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _lost.DisposeAsync().ConfigureAwait(false);
-        _receivers.Dispose();
+        foreach (var root in _roots)
+        {
+            await root.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private static AlarmOrigin OriginOf(ServerOptions options)

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Sampan.Base;
 using Sampan.Mvcc;
 using Sampan.Sending;
-using Sampan.Server.Discovery;
 
 namespace Sampan.Server.Alarms;
 
@@ -11,18 +10,17 @@ namespace Sampan.Server.Alarms;
 /// Raises an alarm while instances reject the release of a configuration document, for example because they cannot
 /// decrypt a secret. They keep running with their earlier values, so nothing else fails. For one term of the leader.
 /// </summary>
-internal sealed class ConfigurationChecks(Func<CancellationToken, Task<MvccView>> readKeys, TimeProvider time)
-    : IAlarmChecks
+internal sealed class ConfigurationChecks(
+    AlarmKeys keys, Func<CancellationToken, Task<MvccView>> readKeys, TimeProvider time) : IAlarmChecks
 {
     private const int InstancesMax = 10_000;
     private const int DocumentsMax = 100;
 
     // A rejection must be seen twice, because the person who published the release usually corrects it at once.
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(30);
-    private static readonly string _prefix = StoreAlarms.Keys.ItemsOf("config.rejected");
-    private static readonly KeyRange _records =
-        KeyRange.Prefix(Encoding.UTF8.GetBytes($"{StoreRegistry.Root}/applied/"));
 
+    private readonly string _prefix = keys.ItemsOf("config.rejected");
+    private readonly KeyRange _records = KeyRange.Prefix(Encoding.UTF8.GetBytes($"{keys.Root}/applied/"));
     private long? _checkedAt;
     private HashSet<string> _seen = [];
 
@@ -52,9 +50,9 @@ internal sealed class ConfigurationChecks(Func<CancellationToken, Task<MvccView>
     }
 
     // The reason can quote a value, so it is not sent to the receivers of alarms.
-    private static string TextOf(string document) =>
+    private string TextOf(string document) =>
         $"Instances reject the newest release of {document}, and keep their earlier values. "
-        + $"`sampan config status {document}` shows the reason.";
+        + $"`sampan config status {document}{keys.RootOption}` shows the reason.";
 
     private static string[] RejectedBy(ReadOnlyMemory<byte> record)
     {

@@ -3,7 +3,6 @@ using System.Text;
 using Sampan.Base;
 using Sampan.Mvcc;
 using Sampan.Sending;
-using Sampan.Server.Discovery;
 
 namespace Sampan.Server.Alarms;
 
@@ -24,9 +23,10 @@ internal sealed class SagaChecks : IAlarmChecks
 
     // People are told after about a minute: the checks need up to 4 seconds, and another message can delay this one.
     private static readonly TimeSpan _absence = TimeSpan.FromSeconds(55);
-    private static readonly string _prefix = $"{StoreAlarms.Keys.Items}sagas.";
-    private static readonly byte[] _sagas = Encoding.UTF8.GetBytes($"{StoreRegistry.Root}/sagas/");
 
+    private readonly AlarmKeys _keys;
+    private readonly string _prefix;
+    private readonly byte[] _sagas;
     private readonly Func<CancellationToken, Task<MvccView>> _readKeys;
     private readonly TimeProvider _time;
     private long? _checkedAt;
@@ -35,8 +35,11 @@ internal sealed class SagaChecks : IAlarmChecks
     private Dictionary<string, long> _waitingSince = new(StringComparer.Ordinal);
 
     /// <summary>Creates the checks. The function returns a view of the keys, which they dispose.</summary>
-    public SagaChecks(Func<CancellationToken, Task<MvccView>> readKeys, TimeProvider time) =>
-        (_readKeys, _time) = (readKeys, time);
+    public SagaChecks(AlarmKeys keys, Func<CancellationToken, Task<MvccView>> readKeys, TimeProvider time)
+    {
+        (_keys, _readKeys, _time) = (keys, readKeys, time);
+        (_prefix, _sagas) = ($"{keys.Items}sagas.", Encoding.UTF8.GetBytes($"{keys.Root}/sagas/"));
+    }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<KeyValuePair<string, string>>> FindChangesAsync(
@@ -55,7 +58,8 @@ internal sealed class SagaChecks : IAlarmChecks
             saga => string.Create(
                 CultureInfo.InvariantCulture,
                 $"Open sagas of {saga.Name}: {saga.Open}. "
-                + $"They wait, because no instance of their program runs: start one. `sampan sagas` lists them."),
+                + $"They wait, because no instance of their program runs: start one. "
+                + $"`sampan sagas{_keys.RootOption}` lists them."),
             StringComparer.Ordinal);
         _waitingSince = waiting.Keys.ToDictionary(
             key => key, key => _waitingSince.GetValueOrDefault(key, now), StringComparer.Ordinal);
@@ -67,12 +71,12 @@ internal sealed class SagaChecks : IAlarmChecks
     }
 
     // The name of a saga has no dot, and those of the alarms of its steps have one.
-    private static bool IsOwn(string key) =>
+    private bool IsOwn(string key) =>
         key.StartsWith(_prefix, StringComparison.Ordinal) && key.EndsWith(Item, StringComparison.Ordinal)
             && !key[_prefix.Length..].Contains('.', StringComparison.Ordinal);
 
     // Returns the names with open sagas and without instances. Reads only the first key of each name.
-    private static IEnumerable<(string Name, long Open)> FindWaiting(MvccView view)
+    private IEnumerable<(string Name, long Open)> FindWaiting(MvccView view)
     {
         var end = KeyRange.Prefix(_sagas).End;
         var rest = KeyRange.Between(_sagas, end);

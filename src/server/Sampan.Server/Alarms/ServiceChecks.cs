@@ -16,13 +16,18 @@ internal sealed class ServiceChecks : IRevisionObserver, IAlarmChecks
     private const string Names = "services.", Item = "instances";
 
     private static readonly TimeSpan _absence = TimeSpan.FromMinutes(1);
-    private static readonly string _prefix = $"{StoreAlarms.Keys.Items}{Names}";
-    private static readonly KeyRange _alarms = KeyRange.Prefix(Encoding.UTF8.GetBytes(_prefix));
 
+    private readonly AlarmKeys _keys;
+    private readonly string _prefix;
+    private readonly KeyRange _alarms;
     private readonly LostServices _services;
 
     /// <summary>Creates the checks.</summary>
-    public ServiceChecks(LostServices services) => _services = services;
+    public ServiceChecks(AlarmKeys keys, LostServices services)
+    {
+        (_keys, _services, _prefix) = (keys, services, $"{keys.Items}{Names}");
+        _alarms = KeyRange.Prefix(Encoding.UTF8.GetBytes(_prefix));
+    }
 
     /// <inheritdoc/>
     public void OnReset(long revision)
@@ -55,12 +60,12 @@ internal sealed class ServiceChecks : IRevisionObserver, IAlarmChecks
             $"{_prefix}{service.Name}/{Item}",
             $"{service.Name} has no instance: the last one, {service.Instance}, has disappeared without an orderly "
             + "stop. Start one, or if the service is no longer needed, run "
-            + $"`sampan alarms end {Names}{service.Name}`."));
+            + $"`sampan alarms end {Names}{service.Name}{_keys.RootOption}`."));
         return Task.FromResult<IReadOnlyList<KeyValuePair<string, string>>>([.. ended, .. begun]);
     }
 
     // Returns the service that an alarm of these checks is about, or null.
-    private static string? ServiceOf(string key) =>
+    private string? ServiceOf(string key) =>
         key.StartsWith(_prefix, StringComparison.Ordinal) && key.EndsWith($"/{Item}", StringComparison.Ordinal)
             && key.Length > _prefix.Length + Item.Length + 1
             ? key[_prefix.Length..^(Item.Length + 1)]

@@ -18,16 +18,10 @@ namespace Sampan.Server.Alarms;
 /// </summary>
 internal sealed class StoreAlarms : IRevisionObserver, IAlarmStore
 {
-    /// <summary>The keys of alarms.</summary>
+    /// <summary>The keys of alarms under the default root, which has those of the cluster itself.</summary>
     public static readonly AlarmKeys Keys = new(StoreRegistry.Root);
 
-    private static readonly KeyRange[] _ranges =
-    [
-        KeyRange.Prefix(Encoding.UTF8.GetBytes(Keys.Items)),
-        KeyRange.Prefix(Encoding.UTF8.GetBytes(Keys.Acknowledgements)),
-        KeyRange.Prefix(Encoding.UTF8.GetBytes(Keys.Tests)),
-    ];
-
+    private readonly KeyRange[] _ranges;
     private readonly Func<IGroupDirectory?> _groups;
     private readonly TimeSpan _requestTimeout;
     private readonly TimeProvider _time;
@@ -37,8 +31,10 @@ internal sealed class StoreAlarms : IRevisionObserver, IAlarmStore
     private IReadOnlyList<KeyValuePair<string, string>> _last = [];
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
-    public StoreAlarms(Func<IGroupDirectory?> groups, TimeSpan requestTimeout, TimeProvider time)
+    public StoreAlarms(AlarmKeys keys, Func<IGroupDirectory?> groups, TimeSpan requestTimeout, TimeProvider time)
     {
+        _ranges = Array.ConvertAll(
+            [keys.Items, keys.Acknowledgements, keys.Tests], prefix => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)));
         (_groups, _requestTimeout, _time) = (groups, requestTimeout, time);
         _changed.Writer.TryWrite(true);
     }

@@ -19,14 +19,14 @@ internal sealed class StoreRegistry : IRevisionObserver, IRegistrySource
     /// <summary>The beginning of the keys of Sampan's packages, by default.</summary>
     public const string Root = "/sampan";
 
-    /// <summary>The keys of the instances.</summary>
+    /// <summary>The keys of the instances under the default root.</summary>
     public static readonly KeyRange Services = KeyRange.Prefix(Encoding.UTF8.GetBytes($"{Root}/services/"));
-
-    private static readonly KeyRange _disabled = KeyRange.Prefix(Encoding.UTF8.GetBytes($"{Root}/disabled/"));
 
     // The store has no leader, or no usable state yet. An election takes about a second.
     private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(100);
 
+    private readonly KeyRange _services;
+    private readonly KeyRange _disabled;
     private readonly Func<IGroupDirectory?> _groups;
     private readonly TimeProvider _time;
     private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(
@@ -37,7 +37,12 @@ internal sealed class StoreRegistry : IRevisionObserver, IRegistrySource
     private long _next;
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
-    public StoreRegistry(Func<IGroupDirectory?> groups, TimeProvider time) => (_groups, _time) = (groups, time);
+    public StoreRegistry(Func<IGroupDirectory?> groups, TimeProvider time, string root = Root)
+    {
+        (_groups, _time) = (groups, time);
+        _services = KeyRange.Prefix(Encoding.UTF8.GetBytes($"{root}/services/"));
+        _disabled = KeyRange.Prefix(Encoding.UTF8.GetBytes($"{root}/disabled/"));
+    }
 
     /// <inheritdoc/>
     public void OnReset(long revision) => _changed.Writer.TryWrite(true);
@@ -47,7 +52,7 @@ internal sealed class StoreRegistry : IRevisionObserver, IRegistrySource
     {
         foreach (var change in changes.Span)
         {
-            if (Services.Contains(change.Version.Key.Span) || _disabled.Contains(change.Version.Key.Span))
+            if (_services.Contains(change.Version.Key.Span) || _disabled.Contains(change.Version.Key.Span))
             {
                 _changed.Writer.TryWrite(true);
                 return;
@@ -116,7 +121,7 @@ internal sealed class StoreRegistry : IRevisionObserver, IRegistrySource
     private List<RegistryChange>? ReadChanges(MvccView view)
     {
         var changes = new List<RegistryChange>();
-        foreach (var range in new[] { Services, _disabled })
+        foreach (var range in new[] { _services, _disabled })
         {
             var versions = new List<KeyVersion>();
             var limits = new ChangeLimits(int.MaxValue, long.MaxValue / 4);
@@ -134,7 +139,7 @@ internal sealed class StoreRegistry : IRevisionObserver, IRegistrySource
     private List<RegistryChange> ReadAll(MvccView view)
     {
         var versions = new List<KeyVersion>();
-        view.Range(Services, view.Revision, limit: 0, versions, out _);
+        view.Range(_services, view.Revision, limit: 0, versions, out _);
         view.Range(_disabled, view.Revision, limit: 0, versions, out _);
         versions.RemoveAll(version => !HasTextKey(version));
         var missing = _known.Except(versions.Select(KeyOf), StringComparer.Ordinal).ToList();

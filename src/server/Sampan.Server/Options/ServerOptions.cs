@@ -145,6 +145,9 @@ public sealed record ServerOptions
     /// <summary>The file that names the receivers of alarms; empty: alarms are only logged.</summary>
     public string AlarmFilePath { get; init; } = string.Empty;
 
+    /// <summary>The roots whose alarms are sent in addition to those of the default root.</summary>
+    internal IReadOnlyList<string> MoreAlarmRoots { get; init; } = [];
+
     /// <summary>The name of the cluster in alarm messages; empty: its ID.</summary>
     public string ClusterName { get; init; } = string.Empty;
 
@@ -245,6 +248,7 @@ public sealed record ServerOptions
             Origins = reader.Origins("cors"),
             HasPage = reader.Switch("enable-ui"),
             AlarmFilePath = settings["alarm-file"],
+            MoreAlarmRoots = AlarmRoots.Read(settings, reader),
             ClusterName = ClusterNameOf(settings),
             WatchProgressInterval = WatchProgressOf(settings, reader),
             TokenLifetime = reader.Seconds("auth-token-ttl", 0, int.MaxValue) is > 0 and var seconds

@@ -165,6 +165,11 @@ public sealed class Settings
         },
         new()
         {
+            Name = AlarmRoots.Name, Default = "",
+            Help = "Key prefixes besides /sampan whose alarms are sent, for applications that set another Root.",
+        },
+        new()
+        {
             Name = "cluster-name", Default = "",
             Help = "Name of the cluster in alarm messages; the cluster ID by default.",
         },

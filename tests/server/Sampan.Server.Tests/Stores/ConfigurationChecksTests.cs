@@ -17,7 +17,7 @@ public sealed class ConfigurationChecksTests
     private readonly MvccStore _keys = new();
     private readonly ConfigurationChecks _checks;
 
-    public ConfigurationChecksTests() => _checks = new(_ => Task.FromResult(_keys.Freeze()), _time);
+    public ConfigurationChecksTests() => _checks = new(StoreAlarms.Keys, _ => Task.FromResult(_keys.Freeze()), _time);
 
     [Fact]
     public async Task A_rejection_that_lasts_is_an_alarm_until_it_ends()

@@ -67,7 +67,7 @@ public sealed class SagaChecksTests
         Assert.Equal(["/sampan/alarms/sagas.z/instances"], await RunAsync(seconds: 100));
     }
 
-    private SagaChecks Lead() => new(_ => Task.FromResult(_keys.Freeze()), _time);
+    private SagaChecks Lead() => new(StoreAlarms.Keys, _ => Task.FromResult(_keys.Freeze()), _time);
 
     private void Put(params string[] keys)
     {

@@ -23,7 +23,7 @@ public sealed class ServiceChecksTests : IAsyncDisposable
     public ServiceChecksTests()
     {
         _lost = new LostServices(_registry, "/sampan", _time, NullLogger.Instance);
-        _checks = new ServiceChecks(_lost);
+        _checks = new ServiceChecks(StoreAlarms.Keys, _lost);
         _lost.Start();
     }
 

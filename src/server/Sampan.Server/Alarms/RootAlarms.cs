@@ -1,0 +1,76 @@
+using Microsoft.Extensions.Logging;
+using Sampan.Composition;
+using Sampan.Discovery.Server.Registry;
+using Sampan.Etcd.Machine;
+using Sampan.Etcd.Machine.Watches;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Receivers;
+using Sampan.Sending;
+using Sampan.Server.Discovery;
+
+namespace Sampan.Server.Alarms;
+
+/// <summary>Checks the applications under one root, and sends their alarms while this store leads.</summary>
+internal sealed class RootAlarms : IAsyncDisposable
+{
+    private readonly AlarmKeys _keys;
+    private readonly AlarmSender _sender;
+    private readonly LostServices _lost;
+    private readonly ServiceChecks _services;
+    private readonly TimeProvider _time;
+
+    /// <summary>Creates it for the groups of a store, which can be built later.</summary>
+    public RootAlarms(
+        string root,
+        AlarmOrigin origin,
+        Func<IGroupDirectory?> groups,
+        TimeSpan requestTimeout,
+        ILogger logger,
+        TimeProvider time)
+    {
+        (_keys, _time) = (new AlarmKeys(root), time);
+
+        // Two roots can have alarms with the same name, and the page shows only the default root.
+        origin = root is StoreRegistry.Root ? origin : new(origin.Cluster + root, origin.Options + _keys.RootOption);
+        Receivers = new ReceiverList(origin, logger, time);
+        Store = new StoreAlarms(_keys, groups, requestTimeout, time);
+        _sender = new AlarmSender(_keys, Store, () => Receivers.All, time, logger) { IsOfCluster = true };
+        var registry = new StoreRegistry(groups, time, root);
+        _lost = new LostServices(registry, root, time, logger);
+        _services = new ServiceChecks(_keys, _lost);
+        Changes = new RevisionObservers(Store, registry, _services);
+    }
+
+    /// <summary>The receivers.</summary>
+    public ReceiverList Receivers { get; }
+
+    /// <summary>The keys of alarms.</summary>
+    public StoreAlarms Store { get; }
+
+    /// <summary>Must get all changes of etcd's group.</summary>
+    public IRevisionObserver Changes { get; }
+
+    /// <summary>Starts the job. The function creates further checks for each term.</summary>
+    public void Start(StoreHost host, Func<IAlarmChecks[]> createChecks)
+    {
+        _lost.Start();
+        _ = host.Jobs.Start(
+            "send alarms",
+            stopping => host.LeadAsync(
+                EtcdGroup.Id,
+                term => _sender.RunAsync(
+                    [
+                        .. createChecks(), _services, new SagaChecks(_keys, Store.ReadViewAsync, _time),
+                        new ConfigurationChecks(_keys, Store.ReadViewAsync, _time),
+                    ],
+                    term.Ended),
+                stopping));
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _lost.DisposeAsync().ConfigureAwait(false);
+        Receivers.Dispose();
+    }
+}
