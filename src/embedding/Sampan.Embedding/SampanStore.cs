@@ -42,7 +42,7 @@ public sealed class SampanStore : IAsyncDisposable
         _events = new StoreEvents(_log, new ProposalStages(_instruments));
         Meter = new RequestMeter(_instruments, time);
         var timed = new TimedFileSystem(files, StoreInstruments.AddSyncs(_instruments), time);
-        Host = new StoreHost(settings, groups, _events, timed, time);
+        Host = new StoreHost(settings, groups, _events, timed, new Health.StoreClock(time));
         StoreInstruments.Add(_instruments, this, _events);
         foreach (var range in groups.Ranges)
         {

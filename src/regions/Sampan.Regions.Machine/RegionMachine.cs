@@ -65,6 +65,9 @@ internal sealed class RegionMachine : IStateMachine
     /// <summary>The range, the version and the open move, on the thread that applies commands.</summary>
     public RegionReport Report => _state.Report;
 
+    /// <summary>The time of the last command, on the thread that applies commands.</summary>
+    public long TimeTicks => _state.TimeTicks;
+
     /// <summary>What needs a command after some time, on the thread that applies commands.</summary>
     public RegionDeadlines Deadlines => new(_state.NextExpiryTicks, _backups.ViewEndTicks, _state.Hold);
 

@@ -96,6 +96,7 @@ public sealed class StoreServer : IAsyncDisposable
     {
         options.Validate();
         _options = options;
+        time = new StoreClock(time);
         var services = _memory.Fit(EtcdHosting.ServiceOptionsOf(options)) with
         {
             IsConnected = member => _host?.Transport?.IsConnected(new StoreId(member)) == true,
@@ -471,6 +472,7 @@ public sealed class StoreServer : IAsyncDisposable
 
         _cluster.Add(new MemberProblems(_host, _options.Name, _syncs).Find);
         _cluster.Add(new EtcdProblems(_etcd.Observers, _options, () => watch.DataBytes).Find);
+        _cluster.Add(new ClockProblems(_host, _options.Name).Find);
         _cluster.Add(new RoleProblems(_host, _etcd.Observers.Users).Find);
         _cluster.Add(() => KeyValueGroups.FindProblems(_host, _options.Name));
         _cluster.Add(() => QueueLimits.FindProblems(QueueLimits.Get(_queue, _kafka)));

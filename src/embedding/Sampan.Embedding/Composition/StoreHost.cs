@@ -26,6 +26,7 @@ internal sealed class StoreHost : IDisposable
     private readonly StoreEvents _events;
     private readonly IFileSystem _files;
     private readonly TimeProvider _time;
+    private readonly ClockComparison? _clocks;
 
     /// <summary>Creates a host for these groups. Opens nothing.</summary>
     public StoreHost(
@@ -41,6 +42,11 @@ internal sealed class StoreHost : IDisposable
         Disk = new DiskHealth(this, options.Store.ElectionTimeout);
         Questions = new StoreQuestions(this);
         Questions.Answer(Question.Disk, Disk.Answer);
+        if (time is StoreClock clock)
+        {
+            _clocks = new ClockComparison(this, clock);
+            Questions.Answer(Question.Clock, _ => _clocks.Answer());
+        }
     }
 
     /// <summary>The state of the disk, and of the disks of other stores.</summary>
@@ -190,6 +196,11 @@ internal sealed class StoreHost : IDisposable
     public void StartJobs()
     {
         Jobs.StartPeriodic("watch the disk", Disk.Interval, Disk.CheckAsync);
+        if (_clocks is not null)
+        {
+            Jobs.StartPeriodic("compare the clocks", Disk.Interval, _clocks.CheckAsync);
+        }
+
         foreach (var job in _declared.Jobs)
         {
             _ = Jobs.Start(job.Name, stopping => job.Run(this, stopping));

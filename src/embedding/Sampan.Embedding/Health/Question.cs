@@ -11,4 +11,7 @@ internal enum Question : byte
 
     /// <summary>The sender begins or cancels the removal of a member.</summary>
     Removal = 3,
+
+    /// <summary>The receiver reports the time of its system clock.</summary>
+    Clock = 20,
 }

@@ -14,6 +14,7 @@ internal sealed class DurableRegion : IDurableStateMachine
     private readonly RegionLoad _load = new();
     private RegionReport _report;
     private RegionDeadlines _deadlines;
+    private long _timeTicks;
     private ulong _written;
     private ulong _durable;
 
@@ -23,7 +24,7 @@ internal sealed class DurableRegion : IDurableStateMachine
         _machine = machine;
         _written = machine.WrittenIndex;
         _durable = machine.WrittenIndex;
-        (_report, _deadlines) = (machine.Report, machine.Deadlines);
+        (_report, _deadlines, _timeTicks) = (machine.Report, machine.Deadlines, machine.TimeTicks);
     }
 
     /// <inheritdoc/>
@@ -61,6 +62,18 @@ internal sealed class DurableRegion : IDurableStateMachine
             lock (_gate)
             {
                 return _report;
+            }
+        }
+    }
+
+    /// <summary>The time of the last command. Any thread.</summary>
+    public long TimeTicks
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _timeTicks;
             }
         }
     }
@@ -120,7 +133,7 @@ internal sealed class DurableRegion : IDurableStateMachine
             }
 
             _written = _machine.WrittenIndex;
-            (_report, _deadlines) = (_machine.Report, _machine.Deadlines);
+            (_report, _deadlines, _timeTicks) = (_machine.Report, _machine.Deadlines, _machine.TimeTicks);
         }
 
         return applied;
@@ -146,7 +159,7 @@ internal sealed class DurableRegion : IDurableStateMachine
         lock (_gate)
         {
             _written = _machine.WrittenIndex;
-            (_report, _deadlines) = (_machine.Report, _machine.Deadlines);
+            (_report, _deadlines, _timeTicks) = (_machine.Report, _machine.Deadlines, _machine.TimeTicks);
         }
     }
 

@@ -1,0 +1,53 @@
+namespace Sampan.Health;
+
+/// <summary>
+/// The time of a store. When the system clock jumps, this clock continues evenly until <see cref="ClockComparison"/>
+/// sets it. One log entry with a time in the future would expire keys, and the time of a log never goes back.
+/// Any thread.
+/// </summary>
+internal sealed class StoreClock(TimeProvider system) : TimeProvider
+{
+    /// <summary>Clocks that differ by at most this much agree.</summary>
+    public static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
+
+    // Only the comparison replaces it.
+    private volatile Reading _checked = new(system.GetUtcNow(), system.GetTimestamp());
+
+    /// <summary>The time of the system clock.</summary>
+    public DateTimeOffset SystemNow => system.GetUtcNow();
+
+    /// <summary>How far the system clock is ahead of this clock; zero while this clock follows it.</summary>
+    public TimeSpan SystemError
+    {
+        get
+        {
+            var now = SystemNow;
+            return now - Limit(now);
+        }
+    }
+
+    /// <inheritdoc/>
+    public override long TimestampFrequency => system.TimestampFrequency;
+
+    /// <summary>Sets the time that it was at a timestamp.</summary>
+    public void Set(DateTimeOffset utc, long timestamp) => _checked = new Reading(utc, timestamp);
+
+    /// <inheritdoc/>
+    public override DateTimeOffset GetUtcNow() => Limit(SystemNow);
+
+    /// <inheritdoc/>
+    public override long GetTimestamp() => system.GetTimestamp();
+
+    /// <inheritdoc/>
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        system.CreateTimer(callback, state, dueTime, period);
+
+    private DateTimeOffset Limit(DateTimeOffset now)
+    {
+        var (utc, timestamp) = _checked;
+        var expected = utc + GetElapsedTime(timestamp);
+        return (now - expected).Duration() <= Tolerance ? now : expected;
+    }
+
+    private sealed record Reading(DateTimeOffset Utc, long Timestamp);
+}

@@ -1,0 +1,31 @@
+using Sampan.Composition;
+using Sampan.Health;
+using Sampan.Server.KeyValues;
+
+namespace Sampan.Server.Health;
+
+/// <summary>Finds a wrong system clock, and regions that a wrong clock has left in the future. Any thread.</summary>
+internal sealed class ClockProblems(StoreHost host, string name)
+{
+    /// <summary>Returns the problems.</summary>
+    public IEnumerable<Problem> Find()
+    {
+        if (host.Time is StoreClock { SystemError: { Ticks: not 0 } error })
+        {
+            yield return new(
+                "clock", Severity.Warning, name,
+                $"The system clock of member {name} is {error.Duration().TotalSeconds:0} s "
+                + $"{(error.Ticks > 0 ? "ahead" : "behind")}, so the member ignores it.",
+                "Synchronize the clocks of all members, for example with NTP.");
+        }
+
+        var latest = KeyValueGroups.StoreOf(host)?.Machines.All.Max(region => (long?)region.Value.TimeTicks);
+        if (latest > host.Time.GetUtcNow().UtcTicks + TimeSpan.TicksPerMinute)
+        {
+            yield return new(
+                "expiry_paused", Severity.Warning, "regions",
+                $"A clock was ahead, so some keys do not expire until {new DateTime(latest.Value):u}.",
+                "Synchronize the clocks, and delete the keys that must not last until then.");
+        }
+    }
+}
