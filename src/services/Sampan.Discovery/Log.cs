@@ -34,4 +34,10 @@ internal static partial class Log
         "the cluster refuses the record of {Service} at {Instance}, so callers do not find it: {Reason}. Leader "
         + "services and jobs start without it, and the record is written when the cluster accepts it")]
     public static partial void RecordRefused(ILogger logger, string service, string instance, string reason);
+
+    [LoggerMessage(15008, LogLevel.Warning, "the cluster does not answer, so calls to {Service} use saved addresses")]
+    public static partial void UsesSaved(ILogger logger, string service);
+
+    [LoggerMessage(15009, LogLevel.Warning, "the file {Path} for the addresses of services cannot be used: {Reason}")]
+    public static partial void FileFailed(ILogger logger, string path, string reason);
 }

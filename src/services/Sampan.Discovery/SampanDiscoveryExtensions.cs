@@ -64,6 +64,11 @@ public static class SampanDiscoveryExtensions
             .AddSingleton<IHttpMessageHandlerBuilderFilter, CallObserverFilter>()
             .AddSingleton<IHttpMessageHandlerBuilderFilter, RefusalObserverFilter>()
             .AddHealthChecks().AddCheck<ServiceRegistry>("sampan-discovery");
+        if (options.LastGoodFile is not null)
+        {
+            services.AddHostedService(provider => provider.GetRequiredService<ServiceRegistry>());
+        }
+
         if (options.Register is { } name)
         {
             services.AddSingleton<InstanceLifetime>().AddSingleton(provider => Register(provider, options, name))

@@ -41,6 +41,12 @@ public sealed record SampanDiscoveryOptions
     public int Connections { get; set; } = 25;
 
     /// <summary>
+    /// The file with a copy of the registry, for services that are first called while the cluster is unavailable. With
+    /// an empty path, the copy is only in memory. With null, which is the default, there is no copy.
+    /// </summary>
+    public string? LastGoodFile { get; set; }
+
+    /// <summary>
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.
     /// </summary>
     public void Validate()

@@ -50,6 +50,7 @@ public static class SampanServicesExtensions
         var cluster = new EtcdClientOptions();
         settings.Apply(cluster);
         var session = new EtcdSharedSession(new EtcdConnection(cluster));
+        var discovery = new SampanDiscoveryOptions();
 
         // Before the registration, so that the first requests of callers have spans.
         builder.Services.AddEtcdClient(session)
@@ -58,7 +59,7 @@ public static class SampanServicesExtensions
             .AddSampanLocks()
             // The last filter is the innermost one: the registry observes the addresses that this one has found.
             .AddSingleton<IHttpMessageHandlerBuilderFilter, ServiceDiscoveryFilter>()
-            .AddSampanDiscovery(settings.Apply)
+            .AddSampanDiscovery(options => settings.Apply(discovery = options))
             .ConfigureHttpClientDefaults(
                 // Each service has its own circuit breaker.
                 http => http.AddStandardResilienceHandler(ResilienceRules.Apply)
@@ -74,6 +75,7 @@ public static class SampanServicesExtensions
         {
             settings.Apply(options);
             configure?.Invoke(options);
+            discovery.LastGoodFile = settings.RegistryFileOf(options.LastGoodFile);
             options.Session = options.Cluster.IsSameAs(cluster) ? session : null;
         });
         return builder;

@@ -155,8 +155,8 @@ public sealed class SampanServicesTests(SharedClusters clusters) : IClassFixture
         using var http = new HttpClient { BaseAddress = program.Address };
         Assert.Equal("Degraded", await http.GetStringAsync("/health"));
         Assert.Equal($"{program.Address.Port}", await http.GetStringAsync("/"));
-        link.Open();
         Directory.Delete(folder, recursive: true);
+        link.Open();
     }
 
     [Theory]

@@ -39,10 +39,12 @@ internal sealed class LastGoodFile(string path, string? service, ILogger logger)
         }
     }
 
-    /// <summary>
-    /// The default path: in the state directory of the systemd unit, or in the application data of the user.
-    /// </summary>
-    public static string DefaultPath(string service, string instance)
+    /// <summary>The default path.</summary>
+    public static string DefaultPath(string service, string instance) =>
+        System.IO.Path.Combine(DefaultFolder(), $"configuration-{service}-{instance.Replace(':', '-')}.json");
+
+    /// <summary>The state directory of the systemd unit, or a folder in the application data of the user.</summary>
+    public static string DefaultFolder()
     {
         var folder = (Environment.GetEnvironmentVariable(StateVariable) ?? string.Empty).Split(':')[0];
         if (folder.Length == 0)
@@ -53,7 +55,7 @@ internal sealed class LastGoodFile(string path, string? service, ILogger logger)
                 "sampan");
         }
 
-        return System.IO.Path.Combine(folder, $"configuration-{service}-{instance.Replace(':', '-')}.json");
+        return folder;
     }
 
     /// <summary>Whether the program can start with the values of an earlier run.</summary>

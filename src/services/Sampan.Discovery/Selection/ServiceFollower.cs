@@ -29,6 +29,10 @@ internal sealed class ServiceFollower : IAsyncDisposable
     private readonly ServiceCalls _calls;
     private readonly TaskCompletionSource _hasRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    // Gets the saved instances when a request has waited for the cluster in vain.
+    private readonly TaskCompletionSource<InstanceTable> _fallback =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     // Has an element if an instance has refused a connection since the last list.
     private readonly Channel<bool> _refusals = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -55,6 +59,12 @@ internal sealed class ServiceFollower : IAsyncDisposable
     /// <summary>The zone that the requests name, as in <c>http://_a.cart</c>. It replaces that of the caller.</summary>
     public string? NamedZone { get; init; }
 
+    /// <summary>The name of the service.</summary>
+    public string Service => _service;
+
+    /// <summary>The instances to use if the cluster does not answer the first read.</summary>
+    public SavedRegistry? Saved { get; init; }
+
     /// <summary>The number of instances that get requests.</summary>
     public int InstancesInUse
     {
@@ -73,11 +83,18 @@ internal sealed class ServiceFollower : IAsyncDisposable
 
     /// <summary>Returns the newest list. Waits for the first one.</summary>
     /// <exception cref="EtcdException">The cluster has not answered yet.</exception>
-    public async Task<InstanceList> GetAsync(CancellationToken cancellation)
+    public Task<InstanceList> GetAsync(CancellationToken cancellation) => GetAsync(Saved, cancellation);
+
+    private async Task<InstanceList> GetAsync(SavedRegistry? saved, CancellationToken cancellation)
     {
         try
         {
             await _hasRead.Task.WaitAsync(_firstReadTimeout, _time, cancellation).ConfigureAwait(false);
+        }
+        catch (TimeoutException) when (saved?.Find(_service, _time.GetElapsedTime(0)) is { } table)
+        {
+            _fallback.TrySetResult(table);
+            return await GetAsync(saved: null, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException exception)
         {
@@ -117,7 +134,7 @@ internal sealed class ServiceFollower : IAsyncDisposable
         var disabled = _disabled.ReadNextAsync(end.Token);
         try
         {
-            await Task.WhenAll(records, disabled).ConfigureAwait(false);
+            await UseSavedUntilAsync(Task.WhenAll(records, disabled), end.Token).ConfigureAwait(false);
             var (isOutdated, pause) = (true, Task.CompletedTask);
             while (true)
             {
@@ -163,6 +180,24 @@ internal sealed class ServiceFollower : IAsyncDisposable
     {
         await _records.DisposeAsync().ConfigureAwait(false);
         await _disabled.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task UseSavedUntilAsync(Task read, CancellationToken stop)
+    {
+        if (!_hasRead.Task.IsCompleted && await Task.WhenAny(read, _fallback.Task).ConfigureAwait(false) != read)
+        {
+            Log.UsesSaved(_logger, _service);
+            _table = await _fallback.Task.ConfigureAwait(false);
+            while (!read.IsCompleted && !stop.IsCancellationRequested)
+            {
+                await PublishAsync().ConfigureAwait(false);
+                await WaitAsync([read], stop).ConfigureAwait(false);
+            }
+
+            _table = new InstanceTable();
+        }
+
+        await read.ConfigureAwait(false);
     }
 
     private void Apply(IReadOnlyList<EtcdChange> changes)

@@ -1,11 +1,12 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Sampan.Connections;
 
 namespace Sampan.Selection;
 
 /// <summary>The services that this program calls. Each is followed from its first call on.</summary>
-internal sealed class ServiceRegistry : IHealthCheck, IAsyncDisposable
+internal sealed class ServiceRegistry : IHealthCheck, IHostedService, IAsyncDisposable
 {
     /// <summary>The largest number of services, because each one needs two watches of the cluster.</summary>
     public const int ServicesMax = 1_000;
@@ -15,6 +16,7 @@ internal sealed class ServiceRegistry : IHealthCheck, IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly BackgroundLoops _loops;
+    private readonly SavedRegistry? _saved;
 
     // Guards the fields below.
     private readonly Lock _gate = new();
@@ -26,8 +28,24 @@ internal sealed class ServiceRegistry : IHealthCheck, IAsyncDisposable
     {
         (_connection, _options, _time, _logger) = (connection, options, time, logger);
         _loops = new BackgroundLoops(time, logger);
+        _saved = options.LastGoodFile is { } path ? new SavedRegistry(connection, path, logger) : null;
         RegistryMetrics.Add(connection.Meter, ReadServices);
     }
+
+    /// <summary>Begins to save the registry, if the options ask for that.</summary>
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (_saved is not null)
+        {
+            _ = _loops.Start("save the registry", stop => _saved.RunAsync(
+                () => ReadServices().Select(pair => pair.Value.Service).Distinct(StringComparer.Ordinal), stop));
+        }
+
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Does nothing, because other services still make calls while they stop.</summary>
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Returns the newest instances of a service that get requests.</summary>
     /// <exception cref="EtcdException">The cluster has not answered yet.</exception>
@@ -50,7 +68,11 @@ internal sealed class ServiceRegistry : IHealthCheck, IAsyncDisposable
                         $"{name} cannot be called: the application already calls {ServicesMax} services.");
                 }
 
-                follower = new ServiceFollower(_connection, service, _options, _time, _logger) { NamedZone = zone };
+                follower = new ServiceFollower(_connection, service, _options, _time, _logger)
+                {
+                    NamedZone = zone,
+                    Saved = _saved,
+                };
                 _services.Add(name, follower);
                 _ = _loops.Start($"instances of {name}", follower.FollowAsync);
             }

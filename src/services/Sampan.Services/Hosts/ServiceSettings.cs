@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Sampan.Base;
+using Sampan.Following;
 
 namespace Sampan.Hosts;
 
@@ -59,7 +60,16 @@ internal sealed class ServiceSettings
         options.Advertise = _section[nameof(options.Advertise)];
         options.Zone = _section[nameof(options.Zone)];
         options.DrainTime = ReadTime(nameof(options.DrainTime), options.DrainTime);
+        options.LastGoodFile = RegistryFileOf(_section[nameof(options.LastGoodFile)]);
     }
+
+    /// <summary>Returns the path of the saved registry, which is next to the saved configuration.</summary>
+    public string RegistryFileOf(string? configurationFile) => configurationFile switch
+    {
+        null => Path.Combine(LastGoodFile.DefaultFolder(), $"registry-{_service}.json"),
+        "" => string.Empty,
+        _ => $"{configurationFile}.registry",
+    };
 
     /// <summary>Changes the settings of the configuration source.</summary>
     public void Apply(SampanConfigurationOptions options)
