@@ -113,7 +113,7 @@ internal static class ExportCommand
                     yield return KeyFile.ExpiryFormatLine;
                 }
 
-                yield return KeyFile.ExpiryStart + end.ToString("O", CultureInfo.InvariantCulture);
+                yield return KeyFile.ExpiryLineOf(end);
             }
 
             yield return KeyLine.Of(found);

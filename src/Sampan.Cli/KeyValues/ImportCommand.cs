@@ -57,13 +57,13 @@ internal static class ImportCommand
             {
                 await console.Error.WriteLineAsync(
                     $"{parsed.GetValue(path)} has no last line with the number of keys, so it may be incomplete."
-                    + " The output of `kv scan` also lacks expiry times.")
+                    + (file.HasExpiry ? null : " Its keys never expire; `kv scan --with-expiry` keeps expiry times."))
                     .ConfigureAwait(false);
             }
 
             var progress = new KeyProgress(console.Error, file.Keys, _time);
             await progress.ShowAsync(KeyWriter.RunAsync(
-                client.KeyValues(), file.Read().ToAsyncEnumerable(), WritesMax, progress, cancellation))
+                client.KeyValues(), file.Read().ToAsyncEnumerable(), WritesMax, progress, _time, cancellation))
                 .ConfigureAwait(false);
             await console.Output.WriteLineAsync($"Wrote {progress}.").ConfigureAwait(false);
             return 0;

@@ -67,6 +67,13 @@ internal sealed class KeyFile : IDisposable
     /// <summary>Whether the number of keys follows the last key, after <see cref="Check"/>.</summary>
     public bool IsComplete { get; private set; }
 
+    /// <summary>Whether the file has an expiry time, after <see cref="Check"/>.</summary>
+    public bool HasExpiry { get; private set; }
+
+    /// <summary>Returns the line that precedes a key that expires.</summary>
+    public static string ExpiryLineOf(DateTimeOffset end) =>
+        ExpiryStart + end.ToString("O", CultureInfo.InvariantCulture);
+
     /// <summary>Returns the last line of an export.</summary>
     public static string LastLineOf(long keys) => $"# {KeyProgress.Count(keys)}";
 
@@ -151,6 +158,7 @@ internal sealed class KeyFile : IDisposable
         }
         else if (line.StartsWith(ExpiryStart, StringComparison.Ordinal))
         {
+            HasExpiry = true;
             var text = line.AsSpan(ExpiryStart.Length);
             _expiry = DateTimeOffset.TryParse(
                 text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)

@@ -3,6 +3,8 @@ namespace Sampan.Cli.KeyValues;
 /// <summary>Writes many keys, several at a time.</summary>
 internal static class KeyWriter
 {
+    private static readonly TimeSpan _delayMax = TimeSpan.FromSeconds(1);
+
     /// <summary>
     /// Writes all keys, and counts them. A key that appears twice gets its last value. After a failure, some of the
     /// later keys may be written.
@@ -11,12 +13,14 @@ internal static class KeyWriter
     /// <param name="keys">The keys with their values.</param>
     /// <param name="writesMax">The largest number of open writes.</param>
     /// <param name="progress">Counts them.</param>
+    /// <param name="time">The clock.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public static async Task RunAsync(
         KeyValueStore store,
         IAsyncEnumerable<KeyValue> keys,
         int writesMax,
         KeyProgress progress,
+        TimeProvider time,
         CancellationToken cancellation)
     {
         var open = new Dictionary<Bytes, Task<Bytes>>();
@@ -35,15 +39,28 @@ internal static class KeyWriter
 
         async Task<Bytes> PutAsync(KeyValue pair)
         {
-            var (put, life) = (KeyWrite.Put(pair.Key, pair.Value), pair.ExpiresAt - Commands.Durations.Now);
-            if (life is not { Ticks: <= 0 })
+            var begun = time.GetUtcNow();
+            if (pair.ExpiresAt <= begun)
             {
-                put = life is { } left ? put.ExpireAfter(new(Math.Min(left.Ticks, KeyWrite.TimeToLiveMax.Ticks))) : put;
-                await store.WriteAsync([put], cancellation).ConfigureAwait(false);
-                progress.Add();
+                return pair.Key;
             }
 
+            var put = Expiring(KeyWrite.Put(pair.Key, pair.Value), pair.ExpiresAt - begun);
+            var written = await store.WriteAsync([put], cancellation).ConfigureAwait(false);
+
+            // A time to live begins when the write is applied, which an election or a move can delay.
+            var now = time.GetUtcNow();
+            if (pair.ExpiresAt is { } end && now - begun > _delayMax)
+            {
+                var correction = Expiring(KeyWrite.Append(pair.Key, default).IfRevision(written.Revision), end - now);
+                await store.WriteAsync([correction], cancellation).ConfigureAwait(false);
+            }
+
+            progress.Add();
             return pair.Key;
         }
     }
+
+    private static KeyWrite Expiring(KeyWrite write, TimeSpan? life) =>
+        life is { } left ? write.ExpireAfter(new(Math.Clamp(left.Ticks, 1, KeyWrite.TimeToLiveMax.Ticks))) : write;
 }

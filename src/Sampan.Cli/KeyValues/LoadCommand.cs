@@ -46,7 +46,8 @@ internal static class LoadCommand
         {
             var (count, beginning) = (parsed.GetValue(keys), parsed.GetValue(prefix));
             var (valueBytes, random) = (parsed.GetValue(size), new Prng(1));
-            var progress = new KeyProgress(parsed.InvocationConfiguration.Error, count, new BootTimeProvider());
+            var time = new BootTimeProvider();
+            var progress = new KeyProgress(parsed.InvocationConfiguration.Error, count, time);
             var all = Enumerable.Range(0, count).Select(i =>
             {
                 var number = (i * Step % count).ToString("D10", CultureInfo.InvariantCulture);
@@ -55,7 +56,7 @@ internal static class LoadCommand
                 return new KeyValue($"{beginning}{number}", value, Revision: 0);
             });
             await progress.ShowAsync(KeyWriter.RunAsync(
-                store, all.ToAsyncEnumerable(), parsed.GetValue(clients), progress, cancellation))
+                store, all.ToAsyncEnumerable(), parsed.GetValue(clients), progress, time, cancellation))
                 .ConfigureAwait(false);
             await parsed.InvocationConfiguration.Output.WriteLineAsync($"Wrote {progress}.").ConfigureAwait(false);
             return 0;

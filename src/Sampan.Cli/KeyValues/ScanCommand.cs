@@ -17,6 +17,10 @@ internal static class ScanCommand
         var limit = Numbers.Option(
             "--limit", "The maximum number of keys. With 0, there is no limit.", 0, (0, int.MaxValue));
         var isKeysOnly = new Option<bool>("--keys-only") { Description = "Prints only the keys." };
+        var hasExpiry = new Option<bool>("--with-expiry")
+        {
+            Description = "Prints a line with the expiry time before each key that expires, which `import` reads.",
+        };
         var command = new ExplainedCommand(
             "scan",
             "Lists keys and values in key order.",
@@ -29,17 +33,17 @@ internal static class ScanCommand
               sampan kv scan --from order/5 --to order/6 --limit 100 --keys-only
             """)
         {
-            prefix, from, to, limit, isKeysOnly,
+            prefix, from, to, limit, isKeysOnly, hasExpiry,
         };
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
             var (start, end) = Narrow(parsed.GetValue(prefix), parsed.GetValue(from), parsed.GetValue(to));
-            var keys = parsed.GetValue(isKeysOnly)
+            var keys = parsed.GetValue(isKeysOnly) && !parsed.GetValue(hasExpiry)
                 ? store.ScanKeysAsync(start, end, cancellation: cancellation).Select(key => new KeyValue(key, "", 0))
                 : store.ScanAsync(start, end, cancellation: cancellation);
             await WriteAsync(
-                keys, parsed.GetValue(limit), parsed.GetValue(isKeysOnly), parsed.InvocationConfiguration)
-                .ConfigureAwait(false);
+                keys, parsed.GetValue(limit), parsed.GetValue(isKeysOnly), parsed.GetValue(hasExpiry),
+                parsed.InvocationConfiguration).ConfigureAwait(false);
             return 0;
         }));
         return command;
@@ -55,7 +59,7 @@ internal static class ScanCommand
     }
 
     private static async Task WriteAsync(
-        IAsyncEnumerable<KeyValue> keys, int limit, bool isKeysOnly, InvocationConfiguration console)
+        IAsyncEnumerable<KeyValue> keys, int limit, bool isKeysOnly, bool hasExpiry, InvocationConfiguration console)
     {
         var written = 0;
         await foreach (var found in keys.ConfigureAwait(false))
@@ -66,6 +70,11 @@ internal static class ScanCommand
                     $"More keys follow; continue with --from {Shell.Current.Quote(KeyLine.Of(found.Key))}.")
                     .ConfigureAwait(false);
                 return;
+            }
+
+            if (hasExpiry && found.ExpiresAt is { } end)
+            {
+                await console.Output.WriteLineAsync(KeyFile.ExpiryLineOf(end)).ConfigureAwait(false);
             }
 
             await console.Output.WriteLineAsync(isKeysOnly ? KeyLine.Of(found.Key) : KeyLine.Of(found))

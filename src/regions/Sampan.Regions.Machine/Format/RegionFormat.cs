@@ -236,6 +236,11 @@ internal static class RegionFormat
     public static bool NeedsSpace(ReadOnlySpan<byte> command) => OperationsOf(command.ToArray())
         ?.Exists(one => one.Kind is not (OperationKind.Delete or OperationKind.DeleteRange)) == true;
 
+    /// <summary>Whether a command only sets the expiry times of keys that exist.</summary>
+    public static bool IsRenewal(ReadOnlySpan<byte> command) => OperationsOf(command.ToArray())?.TrueForAll(
+        one => one is { Kind: OperationKind.Append, Operand.IsEmpty: true, LifeMilliseconds: > 0 }
+            and { Condition: ConditionKind.Revision, Revision: > 0 }) == true;
+
     /// <summary>
     /// Returns the kind of a command or query; 0 if no version of Sampan writes such bytes, and 255 for a later
     /// version.

@@ -102,7 +102,10 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>Returns why the disk has no space for a command of a client; null if it can be proposed.</summary>
     public RaftException? ObjectionTo(ReadOnlySpan<byte> command) =>
-        Space.Objection() is { } objection && RegionFormat.NeedsSpace(command) ? objection : null;
+        Space.Objection() is { } objection && RegionFormat.NeedsSpace(command)
+            && !(Space.FreePart >= DiskSpace.RenewalsFreePartMin && RegionFormat.IsRenewal(command))
+            ? objection
+            : null;
 
     /// <summary>
     /// A job of the store: reports regions, changes them as the placement group has decided, and makes them durable.

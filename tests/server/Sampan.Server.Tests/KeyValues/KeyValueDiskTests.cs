@@ -45,7 +45,7 @@ public sealed class KeyValueDiskTests : IDisposable
         var regions = KeyValueGroups.StoreOf(host)!;
         regions.Space = new DiskSpace(_ => free);
         var keys = SampanKeyValueExtensions.KeyValues(host, limit);
-        await keys.PutAsync("a", "1");
+        var revision = await keys.PutAsync("a", "1");
 
         free = 0.04;
         await store.Lines.WhenAsync("less than 5 % of the disk is free");
@@ -69,8 +69,16 @@ public sealed class KeyValueDiskTests : IDisposable
         await Health.HealthCalls.UntilAsync(store, "/metrics", "problems{code=\"disk_low\",severity=\"critical\"} 1");
         Assert.StartsWith("On member store0, less than 5 %", await store.GetAsync(AlarmKey), StringComparison.Ordinal);
 
+        // A cache still renews its entries, but the same kind of write cannot add a key.
+        await RenewAsync("a", revision);
+        Assert.NotNull((await keys.GetAsync("a"))?.ExpiresAt);
+        await Assert.ThrowsAsync<RaftException>(() => RenewAsync("new", 0));
+
         free = 0.5;
         await store.Lines.WhenAsync("the disk has enough free space");
         Assert.DoesNotContain(await store.Server.Cluster.ReadProblemsAsync(default), one => one.Code is "disk_low");
+
+        Task RenewAsync(string key, ulong known) =>
+            keys.WriteAsync([KeyWrite.Append(key, "").IfRevision(known).ExpireAfter(TimeSpan.FromDays(1))]).AsTask();
     }
 }

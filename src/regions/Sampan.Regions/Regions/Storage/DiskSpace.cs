@@ -16,6 +16,9 @@ internal sealed class DiskSpace
     /// <summary>The part that messages leave free, so that a growing topic does not stop the key-value store.</summary>
     public const double MessagesFreePartMin = 0.07;
 
+    /// <summary>The part that renewals of keys leave free. They need space only until the next compaction.</summary>
+    public const double RenewalsFreePartMin = 0.03;
+
     // The warning ends later than it begins, so that it does not come and go.
     private const double LowBeginPart = 0.10, LowEndPart = 0.12;
 
