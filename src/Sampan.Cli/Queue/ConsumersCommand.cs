@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -16,7 +15,6 @@ namespace Sampan.Cli.Queue;
 /// <summary><c>sampan consumers</c>: shows how far consumer groups are behind, and changes their offsets.</summary>
 internal static class ConsumersCommand
 {
-    private const string Earliest = "earliest", Latest = "latest";
     private const int DeletionsMax = 50;
 
     /// <summary>Creates the command.</summary>
@@ -130,7 +128,8 @@ internal static class ConsumersCommand
         var name = TopicsCommand.Name();
         var to = new Option<string>("--to")
         {
-            Description = "Where the group continues: earliest, latest, or an offset.",
+            Description = "Where the group continues: earliest, latest, an offset, a date in UTC such as 2030-01-31, "
+                + "a time such as 2030-01-31T09:00+08:00, or an age such as 2h.",
             HelpName = "position",
             Required = true,
         };
@@ -149,6 +148,7 @@ internal static class ConsumersCommand
             var (queue, consumers) = (new QueueAccess(client, cancellation), parsed.GetRequiredValue(group));
             var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
             await queue.ReadPartitionsAsync([topic]).ConfigureAwait(false);
+            var position = new ResetPosition(parsed.GetRequiredValue(to));
             var (offsets, lag) = (new List<CommittedOffset>(), 0L);
             foreach (var partition in PartitionsOf(topic, parsed.GetValue(only)))
             {
@@ -157,7 +157,8 @@ internal static class ConsumersCommand
                     return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
                 }
 
-                offsets.Add(new(partition, FindOffset(parsed.GetRequiredValue(to), partition, status), string.Empty));
+                var offset = await position.FindAsync(queue, topic, partition, status).ConfigureAwait(false);
+                offsets.Add(new(partition, offset, string.Empty));
                 lag += LagOf(offsets[^1], status);
             }
 
@@ -234,15 +235,6 @@ internal static class ConsumersCommand
         only is not { } partition ? Enumerable.Range(0, topic.Partitions)
         : partition < topic.Partitions ? [partition]
         : throw new CommandException($"--partition is {partition}; it must be 0 to {topic.Partitions - 1}");
-
-    private static long FindOffset(string position, int partition, PartitionStatus status) =>
-        position is Earliest ? status.StartOffset
-        : position is Latest ? status.EndOffset
-        : long.TryParse(position, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
-            && offset >= status.StartOffset && offset <= status.EndOffset ? offset
-        : throw new CommandException(
-            $"--to is '{position}'; for partition {partition} it must be {Earliest}, {Latest}, or an offset from "
-            + $"{status.StartOffset} to {status.EndOffset}");
 
     private static void Require(ConsumerError[] outcomes)
     {

@@ -8,8 +8,10 @@ using Sampan.Placement.Queries;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Queries;
 using Sampan.Queue.Hosting;
+using Sampan.Queue.Kafka.Requests;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Machine.Records;
 
 namespace Sampan.Cli.Queue;
 
@@ -95,6 +97,33 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
         return Math.Max(read.NextOffset, read.StartOffset) is var next && next > offset
             ? (next, batches)
             : throw new CommandException($"Partition {number} of {topic.Name} was deleted or moved during the read");
+    }
+
+    /// <summary>Finds the first message that is not before a time. Returns the end offset if there is none.</summary>
+    public async Task<long> FindOffsetAsync(Topic topic, int number, PartitionStatus status, DateTimeOffset time)
+    {
+        var timestamp = Math.Max(0, time.ToUnixTimeMilliseconds());
+        for (var from = status.StartOffset; from < status.EndOffset;)
+        {
+            var query = QueueQueries.Timestamp(status.Partition, timestamp, from);
+            var answer = await client.Group(topic.Regions[number]).ReadAsync(query, cancellation).ConfigureAwait(false);
+            var start = QueueQueries.ParseOffset(answer.Span);
+            if (start < 0)
+            {
+                break;
+            }
+
+            (from, var batches) = await ReadBatchesAsync(topic, number, start).ConfigureAwait(false);
+            foreach (var batch in BatchParser.Split(batches))
+            {
+                if (OffsetRequests.FindInBatch(batch, timestamp, start) is { } message)
+                {
+                    return message.Offset;
+                }
+            }
+        }
+
+        return status.EndOffset;
     }
 
     /// <summary>Sends a command for a topic, and returns the topic. A refusal throws.</summary>

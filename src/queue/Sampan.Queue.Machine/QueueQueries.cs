@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 
@@ -15,6 +16,7 @@ internal static class QueueQueries
 
     private const byte PartitionsKind = 1;
     private const byte BatchesKind = 2;
+    private const byte TimestampKind = 8;
     private const int StatusBytes = 44;
     private const int ReadBytes = 25;
 
@@ -30,6 +32,21 @@ internal static class QueueQueries
         writer.Int64(topic);
         return query;
     }
+
+    /// <summary>Asks for the result of <see cref="QueueMachine.FindTimestamp"/>.</summary>
+    public static byte[] Timestamp(PartitionId partition, long timestamp, long fromOffset)
+    {
+        var query = new byte[29];
+        var writer = new FieldWriter(query);
+        writer.Byte(TimestampKind);
+        writer.Partition(partition);
+        writer.Int64(timestamp);
+        writer.Int64(fromOffset);
+        return query;
+    }
+
+    /// <summary>Decodes the answer to <see cref="Timestamp"/>.</summary>
+    public static long ParseOffset(ReadOnlySpan<byte> answer) => BinaryPrimitives.ReadInt64LittleEndian(answer);
 
     /// <summary>Decodes the answer to <see cref="Partitions"/>.</summary>
     public static PartitionStatus[] ParsePartitions(ReadOnlySpan<byte> answer)
@@ -87,10 +104,18 @@ internal static class QueueQueries
         return (reader.Byte(), query.Length) switch
         {
             (_, 0) => ReadOnlyMemory<byte>.Empty,
+            (TimestampKind, 29) => Encode(machine.FindTimestamp(reader.Partition(), reader.Int64(), reader.Int64())),
             (PartitionsKind, 9) => AnswerPartitions(machine, reader.Int64()),
             (BatchesKind, 25) => AnswerBatches(machine, reader.Partition(), reader.Int64(), reader.Int32()),
             _ => throw new InvalidDataException("a queue region does not know this query"),
         };
+    }
+
+    private static byte[] Encode(long offset)
+    {
+        var answer = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(answer, offset);
+        return answer;
     }
 
     private static byte[] AnswerPartitions(QueueMachine machine, long topic)

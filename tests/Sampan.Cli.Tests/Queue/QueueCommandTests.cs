@@ -59,9 +59,12 @@ public sealed partial class QueueCommandTests : IDisposable
         await RunAsync("topics create orders --partitions 2");
         var client = new ProducerConfig { BootstrapServers = _kafka };
         using var producer = new ProducerBuilder<Null, string>(client).Build();
+        var now = TimeProvider.System.GetUtcNow();
         foreach (var (partition, value) in ((int, string)[])[(0, "a"), (0, "b"), (0, "c"), (1, "d")])
         {
-            await producer.ProduceAsync(new TopicPartition("orders", partition), new() { Value = value });
+            var time = new Timestamp(now.AddDays(value is "a" or "c" ? -3 : -1));
+            await producer.ProduceAsync(
+                new TopicPartition("orders", partition), new() { Value = value, Timestamp = time });
         }
 
         Assert.Contains("orders 2 4 ", await RunAsync("topics"));
@@ -87,7 +90,13 @@ public sealed partial class QueueCommandTests : IDisposable
             consumer.Close();
         }
 
-        Assert.EndsWith("orders is 4.", await RunAsync("consumers reset shipping orders --to earliest"));
+        (string, int)[] positions = [("2d", 3), ($"{now.AddDays(-2):O}", 3), ("2020-01-31", 4), ("1h", 0)];
+        foreach (var (to, lag) in positions.Append(("Earliest", 4)))
+        {
+            Assert.EndsWith($"orders is {lag}.", await RunAsync($"consumers reset shipping orders --to {to}"));
+        }
+
+        Assert.Contains("an age such as 2h", await FailAsync("consumers reset shipping orders --to 09:00:00"));
         Assert.Equal(
             "Reset shipping. Its lag in orders is 0.", await RunAsync("consumers reset shipping orders --to latest"));
         Assert.Equal("Deleted the consumer group shipping.", await RunAsync("consumers delete shipping"));

@@ -91,8 +91,11 @@ internal static class DelayedTopic
     private static long? ParseDelay(string text) =>
         Quantities.ParseDuration(text) is { Ticks: >= 0 } delay ? (long)Math.Ceiling(delay.TotalMilliseconds) : null;
 
-    // A time without a zone is refused, because the producer's zone is unknown. Stored messages can have 12 digits.
-    private static long? ParseTime(string text)
+    /// <summary>
+    /// Returns a time in Unix milliseconds. A time without a zone is refused, because the producer's zone is unknown.
+    /// Stored messages can have 12 digits.
+    /// </summary>
+    public static long? ParseTime(string text)
     {
         const string Minutes = "yyyy-MM-dd'T'HH:mm";
         const string Seconds = Minutes + ":ss.FFFFFFF";

@@ -113,7 +113,8 @@ internal sealed class OffsetRequests(QueueStore store)
         return Task.CompletedTask;
     }
 
-    private static (long Offset, long Timestamp)? FindInBatch(ReadOnlyMemory<byte> batch, long timestamp, long from)
+    /// <summary>Finds the first message of a batch that is not before a timestamp and an offset.</summary>
+    public static (long Offset, long Timestamp)? FindInBatch(ReadOnlyMemory<byte> batch, long timestamp, long from)
     {
         try
         {
