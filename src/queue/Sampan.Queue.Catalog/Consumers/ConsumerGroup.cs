@@ -20,8 +20,8 @@ internal sealed class ConsumerGroup
     public bool IsUnused() => Membership.Members.Length == 0 && Offsets.Count == 0;
 
     /// <summary>Whether the group has had no member and no commit for so long that it is to be deleted.</summary>
-    public bool HasExpired(DateTimeOffset now) =>
-        Membership.Members.Length == 0 && now - UsedAt >= ConsumerLimits.IdleTimeMax;
+    public bool HasExpired(DateTimeOffset now, TimeSpan? retention = null) =>
+        Membership.Members.Length == 0 && now - UsedAt >= (retention ?? ConsumerLimits.IdleTimeMax);
 
     /// <summary>Returns the offset of a partition, or null if none is committed.</summary>
     public CommittedOffset? FindOffset(string topic, int partition) =>

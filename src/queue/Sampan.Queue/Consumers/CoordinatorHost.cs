@@ -7,7 +7,7 @@ using Sampan.Queue.Hosting;
 namespace Sampan.Queue.Consumers;
 
 /// <summary>Runs the coordinator of all consumer groups while this member leads the catalog. Any thread.</summary>
-internal sealed class CoordinatorHost(CatalogAccess catalog, IQueueEvents events, TimeProvider time)
+internal sealed class CoordinatorHost(CatalogAccess catalog, QueueStoreOptions options, TimeProvider time)
 {
     private static readonly TimeSpan _loadTimeMax = TimeSpan.FromSeconds(1);
 
@@ -70,7 +70,7 @@ internal sealed class CoordinatorHost(CatalogAccess catalog, IQueueEvents events
             var stored = await catalog
                 .ReadAsync(ConsumerCoordinator.CopyMemberships, ReadConsistency.Linearizable, term.Ended)
                 .ConfigureAwait(false);
-            var coordinator = new CoordinatorTerm(catalog, term with { Ended = ended.Token }, stored, events, time);
+            var coordinator = new CoordinatorTerm(catalog, term with { Ended = ended.Token }, stored, options, time);
             SetCurrent(coordinator);
             await coordinator.RunAsync().ConfigureAwait(false);
         }

@@ -33,19 +33,19 @@ internal sealed class CoordinatorTerm
         CatalogAccess catalog,
         LeaderTerm term,
         KeyValuePair<string, Membership>[] stored,
-        IQueueEvents events,
+        QueueStoreOptions options,
         TimeProvider time)
     {
         _catalog = catalog;
         _term = term;
-        _events = events;
+        _events = options.Events;
         _time = time;
         _startTimestamp = time.GetTimestamp();
 
         // The term alone would repeat member IDs after the cluster was restored from a backup.
         var run = ((ulong)time.GetUtcNow().ToUnixTimeMilliseconds() << 16) | (term.Token & 0xFFFF);
         _coordinator = new ConsumerCoordinator(stored, run, Instant.Zero);
-        Capacity = new GroupCapacity(this, catalog, events);
+        Capacity = new GroupCapacity(this, catalog, options.Events, options.GroupRetention);
     }
 
     /// <summary>Admits commits, and deletes unused groups.</summary>
@@ -160,27 +160,7 @@ internal sealed class CoordinatorTerm
         while (true)
         {
             await Task.Delay(_expiryInterval, _time, _term.Ended).ConfigureAwait(false);
-            foreach (var name in await FindExpiredAsync(_time.GetUtcNow()).ConfigureAwait(false))
-            {
-                await DeleteAsync(new DeleteConsumerGroup(name, IfExpired: true), _term.Ended).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private async Task<List<string>> FindExpiredAsync(DateTimeOffset now)
-    {
-        try
-        {
-            return await _catalog.ReadAsync(
-                state => state.Consumers.Groups.Where(pair => pair.Value.HasExpired(now))
-                    .Select(pair => pair.Key)
-                    .ToList(),
-                ReadConsistency.Local,
-                _term.Ended).ConfigureAwait(false);
-        }
-        catch (RaftException)
-        {
-            return [];
+            await Capacity.ExpireAsync(_time.GetUtcNow(), _term.Ended).ConfigureAwait(false);
         }
     }
 

@@ -5,7 +5,7 @@ using Sampan.Queue.Hosting;
 
 namespace Sampan.Queue.Consumers;
 
-/// <summary>Keeps room for new consumer groups during one term, without deleting any offset. Any thread.</summary>
+/// <summary>Keeps room for new consumer groups during one term. Only expiry deletes offsets. Any thread.</summary>
 /// <remarks>
 /// The command that deletes a group also deletes its offsets, so no commit may come between the check and the command:
 /// <list type="number">
@@ -14,7 +14,8 @@ namespace Sampan.Queue.Consumers;
 /// <item>The mark stays until the deletion is proposed, so later commits follow it in the log.</item>
 /// </list>
 /// </remarks>
-internal sealed class GroupCapacity(CoordinatorTerm term, CatalogAccess catalog, IQueueEvents events)
+internal sealed class GroupCapacity(
+    CoordinatorTerm term, CatalogAccess catalog, IQueueEvents events, TimeSpan retention)
 {
     private const int KeptGroups = ConsumerLimits.GroupsMax / 2;
     private const int DeletionsMax = 100;
@@ -60,13 +61,35 @@ internal sealed class GroupCapacity(CoordinatorTerm term, CatalogAccess catalog,
                 ended).ConfigureAwait(false);
             foreach (var names in unused.Chunk(DeletionsMax))
             {
-                await DeleteUnusedAsync(names, ended).ConfigureAwait(false);
+                await DeleteAsync(names, group => group.IsUnused(), ifExpired: false, ended).ConfigureAwait(false);
             }
         }
         catch (RaftException)
         {
             // A later check continues.
         }
+    }
+
+    /// <summary>Deletes the groups that have had no member and no commit for the retention time.</summary>
+    public async Task ExpireAsync(DateTimeOffset now, CancellationToken ended)
+    {
+        try
+        {
+            var expired = await ReadAsync(
+                table => table.Groups.Where(pair => IsDue(pair.Value)).Select(pair => pair.Key).ToArray(), ended)
+                .ConfigureAwait(false);
+            foreach (var names in expired.Chunk(DeletionsMax))
+            {
+                // All releases apply the command, so its own check is always for seven days.
+                await DeleteAsync(names, IsDue, retention >= ConsumerLimits.IdleTimeMax, ended).ConfigureAwait(false);
+            }
+        }
+        catch (RaftException)
+        {
+            // A later check continues.
+        }
+
+        bool IsDue(ConsumerGroup group) => group.HasExpired(now, retention);
     }
 
     /// <summary>Stores offsets if there is room. Throws a <see cref="RaftException"/> if the proposal fails.</summary>
@@ -115,7 +138,8 @@ internal sealed class GroupCapacity(CoordinatorTerm term, CatalogAccess catalog,
             events.OnGroupEvent(new(ConsumerGroupEventKind.CommitRefused, command.Group, Consumer: null, reason));
     }
 
-    private async Task DeleteUnusedAsync(string[] names, CancellationToken ended)
+    private async Task DeleteAsync(
+        string[] names, Func<ConsumerGroup, bool> isDue, bool ifExpired, CancellationToken ended)
     {
         string[] marked;
         lock (_gate)
@@ -126,9 +150,9 @@ internal sealed class GroupCapacity(CoordinatorTerm term, CatalogAccess catalog,
         try
         {
             var unused = await ReadAsync(
-                table => Array.FindAll(marked, name => table.Find(name)?.IsUnused() == true), ended)
+                table => Array.FindAll(marked, name => table.Find(name) is { } group && isDue(group)), ended)
                 .ConfigureAwait(false);
-            await Task.WhenAll(unused.Select(name => term.DeleteAsync(new DeleteConsumerGroup(name), ended)))
+            await Task.WhenAll(unused.Select(name => term.DeleteAsync(new DeleteConsumerGroup(name, ifExpired), ended)))
                 .ConfigureAwait(false);
         }
         finally

@@ -47,7 +47,7 @@ internal sealed class QueueStore
         _retries = new RequestRetries(options.RequestTimeout, time);
         _leaderless = new LeaderlessRegions(options.ElectionTimeout, time);
         Catalog = new CatalogAccess(options, host, time);
-        Consumers = new CoordinatorHost(Catalog, options.Events, time);
+        Consumers = new CoordinatorHost(Catalog, options, time);
         Disk = new DiskWait(time, warning => host().Events.OnRemark(warning));
         Machines = new QueueMachineFactory(
             files,

@@ -24,6 +24,9 @@ internal sealed record QueueStoreOptions
     /// <summary>How long the first rebalance of a consumer group waits for another consumer.</summary>
     public TimeSpan InitialRebalanceDelay { get; init; }
 
+    /// <summary>The time after which a consumer group without members and commits is deleted.</summary>
+    public TimeSpan GroupRetention { get; init; } = Catalog.Consumers.ConsumerLimits.IdleTimeMax;
+
     /// <summary>How long a request may wait for a group, including the wait for its leader.</summary>
     public required TimeSpan RequestTimeout { get; init; }
 

@@ -32,6 +32,9 @@ public static class KafkaSettings
     /// <summary>The setting with the time for which a new consumer group waits for further consumers.</summary>
     internal const string RebalanceDelay = "kafka-initial-rebalance-delay";
 
+    /// <summary>The setting with the time after which an unused consumer group is deleted.</summary>
+    internal const string GroupRetention = "kafka-group-retention";
+
     private const string RequestLimit = "max-request-bytes";
 
     // Batches of 1 MiB, the commands that move delayed messages, and large consumer groups must fit into a log entry.
@@ -47,6 +50,12 @@ public static class KafkaSettings
         : Quantities.ParseBytes(settings[RequestLimit]) < RequestBytesMin
             ? throw settings.Wrong(RequestLimit, $"at least {RequestBytesMin} on a member with --{Listen}")
         : endpoint;
+
+    /// <summary>Returns the retention of groups. The lower limit also refuses 6M, which can mean months.</summary>
+    internal static TimeSpan ReadGroupRetention(Settings settings) =>
+        Quantities.ParseDuration(settings[GroupRetention]) is { TotalHours: >= 1, TotalDays: <= 36_500 } time
+            ? time
+            : throw settings.Wrong(GroupRetention, "a time such as 12h or 30d, from 1h to 36500d");
 
     /// <summary>Returns the address to which clients connect; null if it is not given.</summary>
     internal static DnsEndPoint? ReadAdvertised(Settings settings)

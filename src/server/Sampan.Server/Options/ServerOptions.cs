@@ -73,6 +73,9 @@ public sealed record ServerOptions
     /// <summary>How long the first rebalance of a consumer group waits for another consumer.</summary>
     internal TimeSpan KafkaRebalanceDelay { get; init; }
 
+    /// <summary>The time after which a consumer group without members and commits is deleted.</summary>
+    internal TimeSpan KafkaGroupRetention { get; init; } = TimeSpan.FromDays(7);
+
     /// <summary>The most producers that all partitions remember together; 0: it depends on the memory.</summary>
     internal long KafkaProducersMax { get; init; }
 
@@ -220,6 +223,7 @@ public sealed record ServerOptions
             ConsulEndpoint = ConsulAddress.Read(settings, clientUrls),
             KafkaEndpoint = KafkaSettings.ReadEndpoint(settings, [.. peers, .. clients, .. metrics.All]),
             KafkaAdvertised = KafkaSettings.ReadAdvertised(settings),
+            KafkaGroupRetention = KafkaSettings.ReadGroupRetention(settings),
             KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
             KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
             KafkaRebalanceDelay =

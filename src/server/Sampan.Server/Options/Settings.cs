@@ -86,6 +86,11 @@ public sealed class Settings
         },
         new()
         {
+            Name = KafkaSettings.GroupRetention, Default = "7d",
+            Help = "Time after which a consumer group without members and commits is deleted, with its offsets.",
+        },
+        new()
+        {
             Name = KafkaSettings.Producers, Default = "0",
             Help = "Idempotent producers that all partitions remember together. With 0, it depends on the memory.",
         },

@@ -28,6 +28,7 @@ internal static class QueueGroups
             ? options.KafkaProducersMax
             : MemoryBudget.OfProcess().TotalBytes / MemoryBytesPerProducer,
         InitialRebalanceDelay = options.KafkaRebalanceDelay,
+        GroupRetention = options.KafkaGroupRetention,
         RequestTimeout = services.RequestTimeout,
         IsConnected = services.IsConnected,
         ElectionTimeout = options.ElectionTimeout,

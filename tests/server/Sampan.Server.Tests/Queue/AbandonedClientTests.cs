@@ -19,9 +19,11 @@ public sealed class AbandonedClientTests : IDisposable
     private static CancellationToken None => CancellationToken.None;
 
     [Fact]
-    public async Task Only_groups_without_members_and_offsets_are_deleted()
+    public async Task Only_groups_without_members_and_offsets_are_deleted_before_their_retention_ends()
     {
-        await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
+        var retention = TestStore.From(("kafka-group-retention", "2d")).KafkaGroupRetention;
+        var options = QueueMembers.OptionsOf(1, _folder)[0] with { KafkaGroupRetention = retention };
+        await using var member = await new TestStore(options).StartAsync();
         using var socket = new KafkaSocket(member);
         await socket.CreateTopicAsync("t");
         var queue = member.Server.Queue;
@@ -44,6 +46,13 @@ public sealed class AbandonedClientTests : IDisposable
         Assert.Equal("stopped", Assert.Single(groups).Name);
         Assert.Equal(1, term.Call((coordinator, _) => coordinator.Count));
         Assert.Equal(ConsumerError.None, await CommitAsync(socket, "probe"));
+
+        foreach (var (days, left) in ((int, int)[])[(1, 2), (3, 0)])
+        {
+            await term.Capacity.ExpireAsync(queue.Time.GetUtcNow().AddDays(days), None);
+            groups = await queue.Catalog.ReadAsync(new ListConsumerGroups().Read, ReadConsistency.Local, None);
+            Assert.Equal(left, groups.Length);
+        }
     }
 
     [Fact]

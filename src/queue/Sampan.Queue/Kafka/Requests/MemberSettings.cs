@@ -38,7 +38,7 @@ internal static class MemberSettings
         Of("max.incremental.fetch.session.cache.slots", 0),
         Of("num.partitions", Math.Max(1, options.DefaultPartitions)),
         Of("offset.metadata.max.bytes", ConsumerLimits.MetadataLengthMax),
-        Of("offsets.retention.minutes", (int)ConsumerLimits.IdleTimeMax.TotalMinutes),
+        Of("offsets.retention.minutes", (int)options.GroupRetention.TotalMinutes),
         Of("request.timeout.ms", (int)options.RequestTimeout.TotalMilliseconds),
         new("sasl.enabled.mechanisms", SettingKind.List, "PLAIN"),
         Of("sasl.server.max.receive.size", KafkaConnection.SmallRequestBytesMax),
