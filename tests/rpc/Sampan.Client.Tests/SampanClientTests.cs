@@ -60,6 +60,21 @@ public sealed class SampanClientTests
             failure.Message);
     }
 
+    [Fact]
+    public async Task A_read_whose_answer_is_too_large_has_no_effect()
+    {
+        using var handler = new StatusHandler(new() { ["a"] = (1, 1) });
+        await using var client = new SampanClient(
+            new SampanClientOptions
+            {
+                Addresses = { "http://a:1" },
+                Channel = channel => (channel.HttpHandler, channel.MaxReceiveMessageSize) = (handler, 1),
+            },
+            new ManualTime());
+        var failure = await Assert.ThrowsAsync<RaftException>(() => client.Group(1).ReadStatusAsync());
+        Assert.Equal((RaftErrorCode.TooLarge, RequestOutcome.NotApplied), (failure.Code, failure.Outcome));
+    }
+
     [Theory]
     [InlineData(2, 2)]
     [InlineData(0, 1)]

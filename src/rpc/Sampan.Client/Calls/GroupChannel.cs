@@ -252,6 +252,11 @@ internal sealed class GroupChannel : IGroupChannel
 
                 failures.Add(exception);
             }
+            catch (RaftException exception) when (!hasEffect && exception.Outcome == RequestOutcome.Unknown)
+            {
+                // A read changes nothing, also if its answer is too large.
+                throw Join([exception]);
+            }
         }
 
         // All stores give the same final answer about a region, so those that cannot be reached do not matter.
