@@ -94,8 +94,8 @@ export async function pollAlarms() {
     shownVersion = null;
     const isRefused = /user name is empty|invalid auth token|permission denied/.test(message);
     page.alarms = isRefused
-      ? { problems: [], sentence: 'The alarms are unknown without a user who may read them.' }
-      : { ...page.alarms, sentence: 'The alarms cannot be read.' };
+      ? { problems: [], areUnknown: true, sentence: 'The alarms are unknown without a user who may read them.' }
+      : { ...page.alarms, areUnknown: true, sentence: 'The alarms cannot be read.' };
     if (isRefused) {
       refusedToken = token;
       showTable('alarm', []);

@@ -46,7 +46,8 @@ function showProblems(problems) {
       'li', { className: `problem ${one.level}` }, element('strong', {}, one.text), one.advice)));
   }
 
-  document.title = serious > 0 ? `${serious} problem${serious > 1 ? 's' : ''} – Sampan` : 'OK – Sampan';
+  const calm = page.alarms.areUnknown ? 'Alarms unknown' : 'OK';
+  document.title = serious > 0 ? `${serious} problem${serious > 1 ? 's' : ''} – Sampan` : `${calm} – Sampan`;
 }
 
 function showAge() {
