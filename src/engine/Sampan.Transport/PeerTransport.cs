@@ -58,6 +58,12 @@ public sealed class PeerTransport : ITransport, IDisposable
         _time = time;
         _prng = prng;
         _events = new GuardedPeerEvents(events);
+        Addresses = new ReportedAddresses(options.AdvertisedAddress, (store, addresses) =>
+        {
+            var schedule = ScheduleOf(store);
+            schedule.Report(addresses);
+            StartDialing(store, schedule);
+        });
         SetPeers(options.Peers);
         _pending = new PendingConnections(options.LobbyMax);
         _warnings = new RateLimitedWarnings(time, _events);
@@ -78,6 +84,9 @@ public sealed class PeerTransport : ITransport, IDisposable
 
     /// <summary>The certificates of this store; null without TLS.</summary>
     internal CertificateSource? Certificates => _certificates;
+
+    /// <summary>The addresses that groups report.</summary>
+    internal ReportedAddresses Addresses { get; }
 
     private string? OwnHost =>
         AdvertisedAddress is { } text && StoreAddress.TryParse(text, out var address) ? address.Host : null;
@@ -107,21 +116,7 @@ public sealed class PeerTransport : ITransport, IDisposable
     }
 
     /// <inheritdoc/>
-    public void SetAddresses(StoreId store, IReadOnlyList<string> addresses)
-    {
-        var parsed = new List<StoreAddress>();
-        foreach (var text in addresses)
-        {
-            if (StoreAddress.TryParse(text, out var address))
-            {
-                parsed.Add(address);
-            }
-        }
-
-        var schedule = ScheduleOf(store);
-        schedule.Report([.. parsed]);
-        StartDialing(store, schedule);
-    }
+    public void SetAddresses(StoreId store, IReadOnlyList<string> addresses) => Addresses.Report(store, addresses);
 
     /// <summary>Whether a connection to a store is open.</summary>
     public bool IsConnected(StoreId store) => _peers.TryGetValue(store, out var peer) && peer.Current is not null;

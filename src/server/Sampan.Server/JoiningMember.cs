@@ -141,7 +141,9 @@ public sealed class JoiningMember
                 + "--data-dir to the directory of the member.");
         }
 
-        var others = members.Where(one => one.Key != self.Key).Select(one => Describe(one, answers));
+        // Regions can still name the member that had this address before.
+        var others = members.Where(one => one.Key != self.Key && !one.All(IsHere))
+            .Select(one => Describe(one, answers));
         return With(
             answers[0].Members?.ClusterId ?? 0,
             _options.Self with { Id = self.Key.Value },

@@ -128,6 +128,7 @@ internal sealed class MemberWatch
         // Otherwise this store would always try to connect to former members, whose URLs others may have now. The
         // transport learns the addresses of new members from the group.
         _transport.SetPeers(StoreSettings.PeersOf(_options, current.Contains));
+        _transport.Addresses.SetMembers(configuration.Members.ToArray());
         _known = areNamed ? configuration : null;
     }
 

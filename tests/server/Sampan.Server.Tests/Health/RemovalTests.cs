@@ -41,6 +41,7 @@ public sealed class RemovalTests : IDisposable
         Assert.Equal(Groups, CountReplicas(third));
         await HealthCalls.UntilAsync(second, "/safe-to-stop", "store1 is safe to stop");
         await third.Server.Published;
+        Assert.DoesNotContain(third.Lines.All, line => line.Contains("connected to itself", StringComparison.Ordinal));
         await HostedStores.RemoveAsync(first, options[1]);
 
         static int CountReplicas(TestStore member) => member.Server.Host.Groups!.List().Select(group => group.Status)
