@@ -7,6 +7,7 @@ using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Grpc;
+using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -66,7 +67,7 @@ public sealed class StoreServer : IAsyncDisposable
         IReadOnlyList<HostedGroup>? moreGroups = null)
     {
         options.Validate();
-        Member = new ServerMember(options, files, time, logs, moreGroups ?? []);
+        Member = new ServerMember(options, files, new StoreClock(time), logs, moreGroups ?? []);
         (_options, _time, _logger) = (options, time, Member.Logger);
         (_host, _events, _jobs) = (Member.Host, Member.Host.Events, Member.Host.Jobs);
     }

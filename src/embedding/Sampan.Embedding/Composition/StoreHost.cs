@@ -26,6 +26,7 @@ internal sealed class StoreHost : IDisposable
     private readonly StoreEvents _events;
     private readonly IFileSystem _files;
     private readonly TimeProvider _time;
+    private readonly ClockComparison? _clocks;
 
     /// <summary>Creates a host for these groups. Opens nothing.</summary>
     public StoreHost(
@@ -43,6 +44,11 @@ internal sealed class StoreHost : IDisposable
         Questions.Answer(Question.Disk, Disk.Answer);
         Features = new FeatureTable(this);
         Questions.Answer(Question.Features, _ => FeatureTable.Answer());
+        if (time is StoreClock clock)
+        {
+            _clocks = new ClockComparison(this, clock);
+            Questions.Answer(Question.Clock, _ => _clocks.Answer());
+        }
     }
 
     /// <summary>Decides when new formats may be used.</summary>
@@ -195,6 +201,11 @@ internal sealed class StoreHost : IDisposable
     public void StartJobs()
     {
         Jobs.StartPeriodic("watch the disk", Disk.Interval, Disk.CheckAsync);
+        if (_clocks is not null)
+        {
+            Jobs.StartPeriodic("compare the clocks", Disk.Interval, _clocks.CheckAsync);
+        }
+
         foreach (var job in _declared.Jobs)
         {
             _ = Jobs.Start(job.Name, stopping => job.Run(this, stopping));

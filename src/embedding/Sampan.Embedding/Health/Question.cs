@@ -14,4 +14,7 @@ internal enum Question : byte
 
     /// <summary>The receiver lists the names of its features.</summary>
     Features = 4,
+
+    /// <summary>The receiver reports the time of its system clock.</summary>
+    Clock = 20,
 }

@@ -1,9 +1,7 @@
-using Sampan.Discovery.Server.Registry;
-using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Receivers;
-using Sampan.Sending;
 using Sampan.Server.Discovery;
+using Sampan.Server.Health;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
 
@@ -14,33 +12,29 @@ namespace Sampan.Server.Alarms;
 /// </summary>
 internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
 {
-    private readonly ServerMember _member;
-    private readonly ReceiverList _receivers;
+    // The first root is the default, which also has the alarms about the cluster itself.
+    private readonly RootAlarms[] _roots;
+    private readonly UnwatchedRoots _unwatched;
     private readonly AlarmFile? _file;
-    private readonly AlarmSender _sender;
-    private readonly LostServices _lost;
-    private readonly ServiceChecks _services;
-    private readonly TimeProvider _time;
+    private readonly ServerMember _member;
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
     public AlarmHosting(ServerMember member, TimeSpan requestTimeout)
     {
-        (_member, var options, var logs, var time) = (member, member.Options, member.Logs, member.Time);
+        (_member, var options, var time) = (member, member.Options, member.Time);
         var groups = () => member.Host.Groups;
-        _time = time;
-        var logger = logs.CreateLogger("Sampan.Alarms");
-        _receivers = new ReceiverList(OriginOf(options), logger, time);
-        _file = options.AlarmFilePath.Length > 0 ? new AlarmFile(options.AlarmFilePath, _receivers, logger) : null;
-        Keys = new StoreAlarms(groups, requestTimeout, time);
-        _sender = new AlarmSender(StoreAlarms.Keys, Keys, () => _receivers.All, time, logger) { IsOfCluster = true };
-        var registry = new StoreRegistry(groups, time);
-        _lost = new LostServices(registry, StoreRegistry.Root, time, logger);
-        _services = new ServiceChecks(_lost);
-        Changes = new RevisionObservers(Keys, registry, _services);
+        var logger = member.Logs.CreateLogger("Sampan.Alarms");
+        string[] roots = [.. options.MoreAlarmRoots.Prepend(StoreRegistry.Root).Distinct(StringComparer.Ordinal)];
+        _roots = Array.ConvertAll(
+            roots, root => new RootAlarms(root, OriginOf(options), groups, requestTimeout, logger, time));
+        _unwatched = new UnwatchedRoots(roots, logger);
+        var receivers = Array.ConvertAll(_roots, root => root.Receivers);
+        _file = options.AlarmFilePath.Length > 0 ? new AlarmFile(options.AlarmFilePath, receivers, logger) : null;
+        Changes = new RevisionObservers([_unwatched, .. _roots.Select(root => root.Changes)]);
     }
 
-    /// <summary>The keys of alarms.</summary>
-    public StoreAlarms Keys { get; }
+    /// <summary>Reads etcd keys on this member.</summary>
+    public StoreAlarms Keys => _roots[0].Store;
 
     /// <summary>Must get all changes of etcd's group.</summary>
     public IRevisionObserver Changes { get; }
@@ -52,20 +46,12 @@ internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
     public override Task StartAsync(CancellationToken cancellation)
     {
         var (jobs, host, queue, health) = (_member.Host.Jobs, _member.Host, _member.Queue.Store, _member.Cluster);
-        _lost.Start();
-        _ = jobs.Start(
-            "send alarms",
-            stopping => host.LeadAsync(
-                EtcdGroup.Id,
-                term => _sender.RunAsync(
-                    [
-                        new ProblemAlarms(health.Problems, health.IsUnreported, _time),
-                        _services, new SagaChecks(Keys.ReadViewAsync, _time),
-                        new ConfigurationChecks(Keys.ReadViewAsync, _time), new DeadLetterChecks(queue),
-                        new BackupChecks(Keys.ReadAsync, _time),
-                    ],
-                    term.Ended),
-                stopping));
+        _roots[0].Start(host, () =>
+        [
+            new ProblemAlarms(health.Problems, health.IsUnreported, host.Time), new DeadLetterChecks(queue),
+            new BackupChecks(Keys.ReadAsync, host.Time),
+        ]);
+        Array.ForEach(_roots[1..], root => root.Start(host, () => []));
         if (_file is not null)
         {
             jobs.StartPeriodic("read the receivers of alarms", AlarmFile.Interval, _file.CheckAsync);
@@ -75,10 +61,15 @@ internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    public override IEnumerable<Problem> FindProblems() => _unwatched.FindProblems(_member.Options.Name);
+
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _lost.DisposeAsync().ConfigureAwait(false);
-        _receivers.Dispose();
+        foreach (var root in _roots)
+        {
+            await root.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private static AlarmOrigin OriginOf(ServerOptions options)

@@ -98,6 +98,11 @@ internal sealed class KeyValueGroups : ServerPart
     public override IEnumerable<Problem> FindProblems()
     {
         var (host, name) = (_member.Host, _member.Options.Name);
+        foreach (var problem in new ClockProblems(host, Store, name).Find())
+        {
+            yield return problem;
+        }
+
         if (Problem is { } reason)
         {
             yield return new(

@@ -73,6 +73,9 @@ public sealed record ServerOptions
     /// <summary>How long the first rebalance of a consumer group waits for another consumer.</summary>
     internal TimeSpan KafkaRebalanceDelay { get; init; }
 
+    /// <summary>The time after which a consumer group without members and commits is deleted.</summary>
+    internal TimeSpan KafkaGroupRetention { get; init; } = TimeSpan.FromDays(7);
+
     /// <summary>The most producers that all partitions remember together; 0: it depends on the memory.</summary>
     internal long KafkaProducersMax { get; init; }
 
@@ -144,6 +147,9 @@ public sealed record ServerOptions
 
     /// <summary>The file that names the receivers of alarms; empty: alarms are only logged.</summary>
     public string AlarmFilePath { get; init; } = string.Empty;
+
+    /// <summary>The roots whose alarms are sent in addition to those of the default root.</summary>
+    internal IReadOnlyList<string> MoreAlarmRoots { get; init; } = [];
 
     /// <summary>The name of the cluster in alarm messages; empty: its ID.</summary>
     public string ClusterName { get; init; } = string.Empty;
@@ -217,6 +223,7 @@ public sealed record ServerOptions
             ConsulEndpoint = ConsulAddress.Read(settings, clientUrls),
             KafkaEndpoint = KafkaSettings.ReadEndpoint(settings, [.. peers, .. clients, .. metrics.All]),
             KafkaAdvertised = KafkaSettings.ReadAdvertised(settings),
+            KafkaGroupRetention = KafkaSettings.ReadGroupRetention(settings),
             KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
             KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
             KafkaRebalanceDelay =
@@ -245,6 +252,7 @@ public sealed record ServerOptions
             Origins = reader.Origins("cors"),
             HasPage = reader.Switch("enable-ui"),
             AlarmFilePath = settings["alarm-file"],
+            MoreAlarmRoots = AlarmRoots.Read(settings, reader),
             ClusterName = ClusterNameOf(settings),
             WatchProgressInterval = WatchProgressOf(settings, reader),
             TokenLifetime = reader.Seconds("auth-token-ttl", 0, int.MaxValue) is > 0 and var seconds

@@ -86,6 +86,11 @@ public sealed class Settings
         },
         new()
         {
+            Name = KafkaSettings.GroupRetention, Default = "7d",
+            Help = "Time after which a consumer group without members and commits is deleted, with its offsets.",
+        },
+        new()
+        {
             Name = KafkaSettings.Producers, Default = "0",
             Help = "Idempotent producers that all partitions remember together. With 0, it depends on the memory.",
         },
@@ -162,6 +167,11 @@ public sealed class Settings
         {
             Name = "alarm-file", Default = "",
             Help = "JSON file that names the receivers of alarms; without one, they are only logged.",
+        },
+        new()
+        {
+            Name = AlarmRoots.Name, Default = "",
+            Help = "Key prefixes besides /sampan whose alarms are sent, for applications that set another Root.",
         },
         new()
         {

@@ -92,6 +92,7 @@ internal sealed class QueueGroups : ServerPart, IDisposable
             ? options.KafkaProducersMax
             : MemoryBudget.OfProcess().TotalBytes / MemoryBytesPerProducer,
         InitialRebalanceDelay = options.KafkaRebalanceDelay,
+        GroupRetention = options.KafkaGroupRetention,
         RequestTimeout = services.RequestTimeout,
         IsConnected = services.IsConnected,
         ElectionTimeout = options.ElectionTimeout,

@@ -132,7 +132,8 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
     }
 
     /// <inheritdoc/>
-    public override IEnumerable<Problem> FindProblems() => _problems?.Find() ?? [];
+    public override IEnumerable<Problem> FindProblems() =>
+        [.. _problems?.Find() ?? [], .. new RoleProblems(_member.Host, Observers.Users).Find()];
 
     /// <inheritdoc/>
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation) =>
