@@ -4,6 +4,7 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine.Files;
+using Sampan.Queue.Machine.Repairs;
 using Sampan.Queue.Machine.State;
 using Sampan.Queue.Machine.Transfers;
 
@@ -20,6 +21,7 @@ namespace Sampan.Queue.Machine;
 internal sealed class QueueMachine : IDurableStateMachine
 {
     private readonly RegionFolder _folder;
+    private readonly QueueOptions _options;
     private readonly Action<PartitionId> _changed;
     private readonly Checkpoints _checkpoints;
     private readonly CommandApplier _applier;
@@ -38,7 +40,7 @@ internal sealed class QueueMachine : IDurableStateMachine
     /// <summary>Reads the last checkpoint. Use <see cref="QueueMachineFactory.Create"/>.</summary>
     public QueueMachine(GroupId group, RegionFolder folder, QueueOptions options, Action<PartitionId> changed)
     {
-        (Group, _folder, _changed) = (group, folder, changed);
+        (Group, _folder, _options, _changed) = (group, folder, options, changed);
 
         // An earlier process may have been killed before the name of its checkpoint was durable.
         folder.SyncNames();
@@ -48,6 +50,7 @@ internal sealed class QueueMachine : IDurableStateMachine
         _checkpoints.Reset(State);
         _applier = new CommandApplier(State, folder, options, _checkpoints);
         _reader = new BatchReader(State, folder);
+        Upkeep = new FileUpkeep(State, folder, _checkpoints);
     }
 
     /// <summary>The region.</summary>
@@ -55,6 +58,9 @@ internal sealed class QueueMachine : IDurableStateMachine
 
     /// <summary>The damage because of which the replica has started without its checkpoint; usually null.</summary>
     public string? StartProblem { get; }
+
+    /// <summary>Finds and lists damaged files.</summary>
+    public FileUpkeep Upkeep { get; }
 
     /// <summary>The state, for the other types of this project.</summary>
     public QueueState State { get; }
@@ -138,11 +144,12 @@ internal sealed class QueueMachine : IDurableStateMachine
         List<PartitionId> changed;
         try
         {
-            if ((_folder.FindUncheckedDamage() ?? _folder.FindIncomplete(state)) is { } problem)
+            if (_folder.FindUncheckedDamage() is { } problem)
             {
                 throw new StorageDamagedException(problem);
             }
 
+            _folder.CheckLengths(state, State);
             lock (_applyGate)
             {
                 BeginChange();
@@ -238,6 +245,26 @@ internal sealed class QueueMachine : IDurableStateMachine
         }
     }
 
+    /// <summary>
+    /// Begins to repair a file from this number of other stores. Waits for the disk. Returns null if the replica no
+    /// longer needs the file, or cannot use it now.
+    /// </summary>
+    public FileRepair? BeginRepair(string name, int sources)
+    {
+        lock (_applyGate)
+        {
+            return !_isIncomplete && State.FindFile(name) is { } file && Upkeep.TryStep(name, Reopen)
+                ? new FileRepair(Upkeep, _folder, file, sources, _options.IndexIntervalBytes)
+                : null;
+        }
+
+        bool Reopen()
+        {
+            _folder.Reopen(name);
+            return true;
+        }
+    }
+
     /// <summary>Refuses further calls, and waits for a checkpoint that is being written.</summary>
     public void Close()
     {
@@ -247,6 +274,7 @@ internal sealed class QueueMachine : IDurableStateMachine
         }
 
         _reader.Close();
+        Upkeep.Close();
         _checkpoints.Close();
     }
 

@@ -37,8 +37,8 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
     /// Called by the apply worker after a partition has changed, when reads already see the change. It must not wait.
     /// </param>
     /// <param name="failed">
-    /// Called on any thread, possibly repeatedly, after damage or a failed call of the file system. It must make the
-    /// store stop, and must not wait for that.
+    /// Called on any thread, possibly repeatedly, after a failed call of the file system. It must make the store stop,
+    /// and must not wait for that.
     /// </param>
     public QueueMachineFactory(
         IFileSystem fileSystem,
@@ -57,6 +57,9 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
     /// for some time, and returns whether to retry. By default, and after false, the write counts as a failure.
     /// </summary>
     public Func<FileSystemException, bool> WaitForDisk { get; init; } = static _ => false;
+
+    /// <summary>Called on any thread, once for each file that is found damaged. The replica continues.</summary>
+    public Action<StorageDamagedException> OnDamage { get; init; } = static _ => { };
 
     /// <summary>The number of state machines.</summary>
     public int Count
@@ -141,6 +144,27 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
     public IAttachedSink? ReceiveAttached(GroupId group, ISnapshotSource snapshot) =>
         new AttachedSink(FolderOf(group), QueueState.Read(snapshot), Find(group)?.State);
 
+    /// <summary>
+    /// Returns a part of a file for the repair on another store, which checks the bytes. So even a replica without a
+    /// state can help. The result is empty if this store cannot read the file.
+    /// </summary>
+    public byte[] ReadCopy(GroupId group, string name, int positionBytes)
+    {
+        try
+        {
+            return positionBytes >= 0 && PartitionFile.ParseName(name) is not null && Find(group) is not null
+                ? FolderOf(group).ReadBatches(name, positionBytes)
+                : [];
+        }
+        catch (FileSystemException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Makes <see cref="Delete"/> move the files of a replica aside, also after a restart.</summary>
+    public void Keep(GroupId group) => FolderOf(group).Keep();
+
     /// <summary>Closes all regions and their files, after the engine has stopped. It writes no checkpoint.</summary>
     public void Dispose()
     {
@@ -181,6 +205,7 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
                 _folders[group] = folder = new RegionFolder(_fileSystem, _cache, Path.Combine(_folder, name), _failed)
                 {
                     WaitForDisk = WaitForDisk,
+                    OnDamage = OnDamage,
                 };
             }
 

@@ -71,6 +71,12 @@ internal static class RecordBatch
     /// <summary>Whether the CRC in the header matches this whole batch.</summary>
     public static bool HasValidCrc(ReadOnlySpan<byte> batch) => Crc32C.Of(batch[CheckedFromBytes..]) == Crc(batch);
 
+    /// <summary>Checks the fields of a stored header that the CRC does not cover.</summary>
+    public static bool IsStoredAt(ReadOnlySpan<byte> header, long offset, int sizeBytesMax) =>
+        header.Length >= HeaderBytes && BaseOffset(header) == offset
+        && SizeBytes(header) >= HeaderBytes && SizeBytes(header) <= Math.Min(sizeBytesMax, SizeBytesMax)
+        && BinaryPrimitives.ReadInt32BigEndian(header[12..]) == LeaderEpoch && header[16] == 2;
+
     /// <summary>Sets the offset of the first message, and the leader epoch. The CRC covers neither.</summary>
     public static void Place(Span<byte> batch, long baseOffset)
     {

@@ -10,4 +10,7 @@ internal static partial class Log
         LogLevel.Warning,
         "{Count} delayed messages were discarded, because their topic was deleted or they are not valid")]
     public static partial void DelayedMessagesDiscarded(ILogger logger, long count);
+
+    [LoggerMessage(22160, LogLevel.Information, "the file {File} of queue region {Region} was repaired")]
+    public static partial void FileRepaired(ILogger logger, string file, string region);
 }

@@ -231,6 +231,12 @@ internal sealed partial class Log : IStoreLog
     [LoggerMessage(8025, LogLevel.Information, "NOSPACE is over: the disk has free space again")]
     public static partial void DiskHasRoom(ILogger logger);
 
+    [LoggerMessage(8160, LogLevel.Warning, "{Path} is damaged: {Problem}. See `sampan status`")]
+    public static partial void FileDamaged(ILogger logger, string path, string problem);
+
+    [LoggerMessage(8161, LogLevel.Warning, "{Damage}. The member tries to repair the file")]
+    public static partial void QueueFileDamaged(ILogger logger, string damage);
+
     [LoggerMessage(
         8024, LogLevel.Warning, "these settings have no effect in this version: {Settings}")]
     public static partial void Ignored(ILogger logger, string settings);

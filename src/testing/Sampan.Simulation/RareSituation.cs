@@ -20,4 +20,7 @@ internal enum RareSituation
 
     /// <summary>A delayed command opened a move after all agents had stopped.</summary>
     LateMove = 4,
+
+    /// <summary>A running replica repaired a file of the queue.</summary>
+    RepairedQueueFile = 5,
 }

@@ -41,7 +41,7 @@ internal static class ProjectTable
         },
         new("Storage", ProjectKind.Worker, ["Base", "Model", "Io", "MultiRaft.Abstractions"], FirstEventId: 4000)
         {
-            Friends = ["Fuzz.Tests"],
+            Friends = ["Server", "Fuzz.Tests"],
         },
         new("Transport", ProjectKind.Async, ["Base", "Model", "MultiRaft.Abstractions"], FirstEventId: 5000)
         {

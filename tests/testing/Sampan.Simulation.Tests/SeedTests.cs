@@ -130,6 +130,7 @@ public sealed class SeedTests
     [Trait("Level", "Nightly")]
     [Trait("Part", "seeds")]
     [InlineData(nameof(RareSituation.DamagedQueueSnapshot), SimulatedWorkload.Queue, 3, 10_000)]
+    [InlineData(nameof(RareSituation.RepairedQueueFile), SimulatedWorkload.Queue, 3, 10_000)]
     [InlineData(nameof(RareSituation.LongBacklog), SimulatedWorkload.Regions, 1, 50_000)]
     [InlineData(nameof(RareSituation.UnreadableSnapshot), SimulatedWorkload.Regions, 3, 10_000)]
     [InlineData(nameof(RareSituation.LateMove), SimulatedWorkload.Regions, 3, 5_000)]

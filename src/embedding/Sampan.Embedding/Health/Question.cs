@@ -11,4 +11,10 @@ internal enum Question : byte
 
     /// <summary>The sender begins or cancels the removal of a member.</summary>
     Removal = 3,
+
+    /// <summary>The receiver sends a part of a file of messages, for the sender's repair.</summary>
+    FilePart = 10,
+
+    /// <summary>The receiver must not delete its files of a queue region. An answer with bytes is a failure.</summary>
+    KeepFiles = 11,
 }

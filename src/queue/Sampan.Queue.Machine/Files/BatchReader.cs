@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine.State;
@@ -144,7 +143,7 @@ internal sealed class BatchReader
             if (rest.Length < RecordBatch.HeaderBytes)
             {
                 rest = window[..Math.Min(WindowBytes, view.BatchBytes - place.PositionBytes)];
-                Fill(view, place.PositionBytes, rest);
+                rest = rest[..ReadSome(view, place.PositionBytes, rest)];
             }
 
             var next = After(view, place, rest);
@@ -163,8 +162,14 @@ internal sealed class BatchReader
     private List<IndexEntry> ReadIndex(in FileView view)
     {
         var trailer = new byte[view.LengthBytes - view.BatchBytes];
-        Fill(view, view.BatchBytes, trailer);
-        return FileIndex.DecodeTrailer(trailer) ?? throw Damaged(view, "its index has a wrong CRC");
+        if (FileIndex.DecodeTrailer(trailer.AsSpan(0, ReadSome(view, view.BatchBytes, trailer))) is { } index)
+        {
+            return index;
+        }
+
+        // Without its index, the file is one long section.
+        _ = Damaged(view, "its index is missing or has a wrong CRC");
+        return [new IndexEntry(view.BaseOffset, 0, long.MaxValue)];
     }
 
     // Copies whole batches, and returns the place after them.
@@ -172,26 +177,27 @@ internal sealed class BatchReader
     {
         var length = Math.Min(Math.Max(maxBytes, RecordBatch.HeaderBytes), view.BatchBytes - first.PositionBytes);
         var rest = into.GetSpan(length)[..length];
-        Fill(view, first.PositionBytes, rest);
+        rest = rest[..ReadSome(view, first.PositionBytes, rest)];
         var firstBytes = After(view, first, rest).PositionBytes - first.PositionBytes;
-        if (firstBytes > length && atLeastOne)
+        if (firstBytes > rest.Length && (atLeastOne || firstBytes <= length))
         {
             rest = into.GetSpan(firstBytes)[..firstBytes];
             Fill(view, first.PositionBytes, rest);
         }
 
+        // The intact batches before a damaged one are returned. The next read begins with that batch, and reports it.
         var place = first;
-        while (rest.Length >= RecordBatch.HeaderBytes)
+        while (RecordBatch.IsStoredAt(rest, place.Offset, rest.Length))
         {
             var next = After(view, place, rest);
             var sizeBytes = next.PositionBytes - place.PositionBytes;
-            if (sizeBytes > rest.Length)
-            {
-                break;
-            }
-
             if (!RecordBatch.HasValidCrc(rest[..sizeBytes]))
             {
+                if (place != first)
+                {
+                    break;
+                }
+
                 throw Damaged(view, $"the batch at byte {place.PositionBytes} has a wrong CRC");
             }
 
@@ -206,10 +212,7 @@ internal sealed class BatchReader
     // Checks the fields of a header that its CRC does not cover, and returns the place of the next batch.
     private Place After(in FileView view, Place place, ReadOnlySpan<byte> header)
     {
-        if (header.Length < RecordBatch.HeaderBytes || RecordBatch.BaseOffset(header) != place.Offset
-            || RecordBatch.SizeBytes(header) is < RecordBatch.HeaderBytes or > RecordBatch.SizeBytesMax
-            || RecordBatch.SizeBytes(header) > view.BatchBytes - place.PositionBytes
-            || BinaryPrimitives.ReadInt32BigEndian(header[12..]) != RecordBatch.LeaderEpoch || header[16] != 2)
+        if (!RecordBatch.IsStoredAt(header, place.Offset, view.BatchBytes - place.PositionBytes))
         {
             throw Damaged(view, $"the batch at byte {place.PositionBytes} has a wrong header");
         }
@@ -220,12 +223,17 @@ internal sealed class BatchReader
 
     private void Fill(in FileView view, int positionBytes, Span<byte> into)
     {
+        if (ReadSome(view, positionBytes, into) != into.Length)
+        {
+            throw Damaged(view, "it is too short");
+        }
+    }
+
+    private int ReadSome(in FileView view, int positionBytes, Span<byte> into)
+    {
         try
         {
-            if (view.Entry.Find()?.Read(positionBytes, into) != into.Length)
-            {
-                throw Damaged(view, "it is missing or too short");
-            }
+            return view.Entry.Find()?.Read(positionBytes, into) ?? throw Damaged(view, "it is missing");
         }
         catch (FileSystemException thrown) when (thrown.Failure == FileFailure.Device && !IsClosed())
         {

@@ -34,6 +34,7 @@ internal sealed class Checkpoints
     private int _changedPartitions;
     private Instant _due = Instant.Never;
     private bool _isUnderWay;
+    private bool _isStoredDamaged;
     private bool _isClosed;
 
     /// <summary>Begins with a stored state that has this index.</summary>
@@ -53,7 +54,7 @@ internal sealed class Checkpoints
     }
 
     private bool IsPossible => !_isUnderWay && !_isClosed && !_folder.HasFailed
-        && (_appliedIndex > _durableIndex || _obsolete.Count > 0);
+        && (_appliedIndex > _durableIndex || _obsolete.Count > 0 || _isStoredDamaged);
 
     /// <summary>Counts applied commands.</summary>
     public void AddApplied(ulong index, long sizeBytes)
@@ -164,6 +165,40 @@ internal sealed class Checkpoints
         }
     }
 
+    /// <summary>Reads the stored state, and makes a checkpoint due if it is damaged. Returns its size.</summary>
+    public int CheckStored()
+    {
+        lock (_writeGate)
+        {
+            if (_isClosed || DurableIndex == 0)
+            {
+                return 0;
+            }
+
+            try
+            {
+                var bytes = new byte[Math.Max(0, _folder.ReadLength(QueueState.FileName))];
+                if (QueueState.HasValidCrc(bytes.AsSpan(0, _folder.ReadByName(QueueState.FileName, 0, bytes))))
+                {
+                    return bytes.Length;
+                }
+
+                _folder.ReportDamage(QueueState.FileName, "it is missing or has a wrong CRC");
+            }
+            catch (FileSystemException thrown)
+            {
+                _folder.ReportDamage(QueueState.FileName, thrown.Message, thrown);
+            }
+
+            lock (_gate)
+            {
+                (_isStoredDamaged, _due) = (true, Instant.Zero);
+            }
+
+            return 0;
+        }
+    }
+
     /// <summary>Waits for a checkpoint that is being written, and refuses further ones.</summary>
     public void Close()
     {
@@ -182,8 +217,8 @@ internal sealed class Checkpoints
         {
             if (!_folder.TrySync(file.Name))
             {
+                // Without checkpoints, a file that cannot be repaired would let the log fill the disk.
                 _folder.ReportDamage(file.Name, "it is missing");
-                return false;
             }
 
             file.SyncedBytes = lengthBytes;
@@ -192,7 +227,7 @@ internal sealed class Checkpoints
         _folder.WriteState(QueueState.Join(state.Parts));
         lock (_gate)
         {
-            _durableIndex = state.AppliedIndex;
+            (_durableIndex, _isStoredDamaged) = (state.AppliedIndex, false);
         }
 
         obsolete.RemoveAll(_folder.TryDelete);

@@ -56,13 +56,14 @@ internal sealed class FileCache
         return true;
     }
 
-    /// <summary>Closes the files of a folder, each after its last user.</summary>
-    public void CloseAll(string folder)
+    /// <summary>Closes the files of a folder, or the one with this name, each after its last user.</summary>
+    public void CloseAll(string folder, string? name = null)
     {
         List<Entry> entries;
         lock (_gate)
         {
             entries = [.. _entries.Values.Where(entry => entry.Folder.Equals(folder, StringComparison.Ordinal))];
+            entries.RemoveAll(entry => name?.Equals(entry.Name, StringComparison.Ordinal) == false);
             entries.ForEach(Remove);
             entries.RemoveAll(entry => entry.Users > 0);
         }

@@ -1,5 +1,6 @@
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Machine.Repairs;
 using Sampan.Queue.Machine.State;
 
 namespace Sampan.Queue.Machine.Files;
@@ -10,9 +11,13 @@ namespace Sampan.Queue.Machine.Files;
 /// </summary>
 internal sealed class RegionFolder
 {
-    /// <summary>While a file with this name exists, the replica starts without its state.</summary>
+    /// <summary>A file with this name shows that the checkpoint was damaged, until the next one is written.</summary>
     public const string DamageMarker = "damaged";
 
+    /// <summary>The size of the parts in which checks and repairs read a file.</summary>
+    public const int PartBytes = 256 * 1024;
+
+    private const string KeepMarker = "keep";
     private const string NewState = "state.new";
 
     private readonly IFileSystem _fileSystem;
@@ -39,13 +44,19 @@ internal sealed class RegionFolder
     /// <summary>See <see cref="QueueMachineFactory.WaitForDisk"/>.</summary>
     public required Func<FileSystemException, bool> WaitForDisk { get; init; }
 
-    /// <summary>Whether this process has found damage or a failure of the disk. It writes no checkpoint then.</summary>
+    /// <summary>See <see cref="QueueMachineFactory.OnDamage"/>.</summary>
+    public required Action<StorageDamagedException> OnDamage { get; init; }
+
+    /// <summary>The files that wait for a repair.</summary>
+    public DamagedFiles Damaged { get; } = new();
+
+    /// <summary>Whether this process has found a failure of the disk. It writes no checkpoint then.</summary>
     public bool HasFailed { get; private set; }
 
     /// <summary>The checked, durable parts that transfers brought. Only the snapshot worker uses them.</summary>
     public Dictionary<string, (int LengthBytes, uint Crc)> Received { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Whether a transfer has completed since the state was read.</summary>
+    /// <summary>Whether the state was readable, or a transfer has completed since.</summary>
     public bool IsChecked { get; set; }
 
     /// <summary>The file that last arrived with a wrong CRC. Only the snapshot worker uses it.</summary>
@@ -63,6 +74,10 @@ internal sealed class RegionFolder
         {
             Create();
             file = entry.Ensure();
+            if (positionBytes > 0)
+            {
+                ReportDamage(name, "it is missing");
+            }
         }
 
         file.Write(positionBytes, bytes);
@@ -129,11 +144,72 @@ internal sealed class RegionFolder
         return file?.LengthBytes ?? -1;
     }
 
-    /// <summary>Describes the first file of this state that is missing or too short; null if there is none.</summary>
-    public string? FindIncomplete(QueueState state) =>
-        state.Files.FirstOrDefault(file => ReadLength(file.Name) < file.LengthBytes) is { } found
-            ? $"{PathOf(found.Name)} is missing or has fewer than {found.LengthBytes} bytes"
-            : null;
+    /// <summary>Reads without the open files, which would hide that a file was deleted or replaced.</summary>
+    public int ReadByName(string name, int positionBytes, Span<byte> into)
+    {
+        var path = PathOf(name);
+        using var file = _fileSystem.FileExists(path) ? _fileSystem.Open(path, FileOpenMode.Read) : null;
+        return file?.Read(positionBytes, into) ?? 0;
+    }
+
+    /// <summary>Reads a part of a file without checking it. A batch that begins there is read completely.</summary>
+    public byte[] ReadBatches(string name, int positionBytes)
+    {
+        Span<byte> header = stackalloc byte[RecordBatch.HeaderBytes];
+        ReadByName(name, positionBytes, header);
+        var wanted = Math.Clamp(RecordBatch.SizeBytes(header), PartBytes, RecordBatch.SizeBytesMax);
+        var bytes = new byte[Math.Clamp(ReadLength(name) - positionBytes, 0, wanted)];
+        Array.Resize(ref bytes, ReadByName(name, positionBytes, bytes));
+        return bytes;
+    }
+
+    /// <summary>
+    /// Makes later calls use the file that has this name now. A file that was deleted while it was open is written
+    /// again, because it can be the last copy. No command is applied during the call.
+    /// </summary>
+    public void Reopen(string name)
+    {
+        using var former = Reserve(name);
+        var deleted = _fileSystem.FileExists(PathOf(name)) ? null : former.Find();
+        _cache.CloseAll(FolderPath, name);
+        var part = deleted is null ? [] : new byte[PartBytes];
+        for (var position = 0; deleted?.Read(position, part) is > 0 and int length; position += length)
+        {
+            Change(() => WriteOrWait(name, position, part.AsSpan(0, length)));
+        }
+    }
+
+    /// <summary>Runs a write or a sync. If the disk fails, it tells the store to stop before it throws.</summary>
+    public void Change(Action change)
+    {
+        try
+        {
+            change();
+        }
+        catch (FileSystemException thrown) when (!IsTemporary(thrown))
+        {
+            ReportFailure(thrown);
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Reports the files of a state that are missing or too short. Throws <see cref="StorageDamagedException"/> if the
+    /// replica has never had such a file, because its log or a transfer must then bring the file.
+    /// </summary>
+    public void CheckLengths(QueueState state, QueueState current)
+    {
+        foreach (var file in state.Files.Where(file => ReadLength(file.Name) < file.LengthBytes))
+        {
+            var problem = $"is missing or has fewer than {file.LengthBytes} bytes";
+            if (current.FindFile(file.Name) is null)
+            {
+                throw new StorageDamagedException($"{PathOf(file.Name)} {problem}");
+            }
+
+            ReportDamage(file.Name, $"it {problem}");
+        }
+    }
 
     /// <summary>Describes the marker of damage, unless a transfer has checked the files since; usually null.</summary>
     public string? FindUncheckedDamage() => !IsChecked && _fileSystem.FileExists(PathOf(DamageMarker))
@@ -146,19 +222,20 @@ internal sealed class RegionFolder
         IsChecked = false;
         problem = FindUncheckedDamage();
         var path = PathOf(QueueState.FileName);
-        if (problem is null && _fileSystem.FileExists(path))
+        if (_fileSystem.FileExists(path))
         {
             using var file = _fileSystem.Open(path, FileOpenMode.Read);
             var bytes = new byte[file.LengthBytes];
-            var state = QueueState.Decode(bytes.AsSpan(0, file.Read(0, bytes)));
-            problem = state is null ? $"{path} is damaged" : FindIncomplete(state);
-            if (state is not null && problem is null)
+            if (QueueState.Decode(bytes.AsSpan(0, file.Read(0, bytes))) is { } state)
             {
+                // An earlier release also wrote the marker for damaged batches, which are repaired in place.
+                (IsChecked, problem) = (true, null);
+                CheckLengths(state, state);
                 return state;
             }
 
-            // Otherwise the next start would trust a file that a broken transfer has left with the right length.
-            WriteMarker();
+            problem = $"{path} is damaged";
+            WriteMarker(DamageMarker);
         }
 
         return new QueueState();
@@ -179,6 +256,7 @@ internal sealed class RegionFolder
         SyncNames();
         _fileSystem.Rename(PathOf(NewState), PathOf(QueueState.FileName));
         SyncNames();
+        Damaged.Remove(QueueState.FileName);
         lock (_gate)
         {
             if (!HasFailed && _fileSystem.FileExists(PathOf(DamageMarker)))
@@ -202,6 +280,7 @@ internal sealed class RegionFolder
             try
             {
                 _fileSystem.DeleteFile(PathOf(name));
+                Damaged.Remove(name);
                 return true;
             }
             catch (FileSystemException thrown) when (thrown.Failure is FileFailure.InUse or FileFailure.NoSpace)
@@ -223,14 +302,26 @@ internal sealed class RegionFolder
     /// <summary>Closes the open files, each after its last user.</summary>
     public void CloseFiles() => _cache.CloseAll(FolderPath);
 
+    /// <summary>Makes <see cref="Delete"/> rename the folder, if it has files of batches now.</summary>
+    public void Keep()
+    {
+        lock (_gate)
+        {
+            if (List().Any(name => PartitionFile.ParseName(name) is not null))
+            {
+                Change(() => WriteMarker(KeepMarker));
+            }
+        }
+    }
+
     /// <summary>
-    /// Deletes the folder durably. The checkpoint goes first, so a crash leaves none without files. A damaged replica
-    /// is only renamed: a rescue takes it for empty, but it may have the last copy of most messages.
+    /// Deletes the folder durably. The checkpoint goes first, so a crash leaves none without files. A folder with a
+    /// marker is only renamed, because it may have the last copy of messages.
     /// </summary>
     public void Delete()
     {
         CloseFiles();
-        if (_fileSystem.FileExists(PathOf(DamageMarker)))
+        if (_fileSystem.FileExists(PathOf(DamageMarker)) || _fileSystem.FileExists(PathOf(KeepMarker)))
         {
             var names = Enumerable.Range(1, int.MaxValue).Select(number => $"{FolderPath}-{DamageMarker}-{number}");
             _fileSystem.Rename(FolderPath, names.First(name => !_fileSystem.DirectoryExists(name)));
@@ -245,25 +336,16 @@ internal sealed class RegionFolder
         }
     }
 
-    /// <summary>Marks the region as damaged, tells the store to stop, and returns the exception to throw.</summary>
-    public StorageDamagedException ReportDamage(string name, string problem)
+    /// <summary>Records that a file needs a repair, and returns the exception for a read that cannot go on.</summary>
+    public StorageDamagedException ReportDamage(string name, string problem, FileSystemException? cause = null)
     {
-        var damage = new StorageDamagedException(
-            $"{PathOf(name)} is damaged: {problem}. After a restart, this member gets the file from another member.");
-        try
+        var text = $"{PathOf(name)} is damaged: {problem}";
+        StorageDamagedException damage = cause is null ? new(text) : new(text, cause);
+        if (Damaged.Add(name))
         {
-            lock (_gate)
-            {
-                HasFailed = true;
-                WriteMarker();
-            }
-        }
-        catch (FileSystemException thrown)
-        {
-            damage = new StorageDamagedException($"{PathOf(name)} is damaged: {problem}", thrown);
+            OnDamage(damage);
         }
 
-        _failed(damage);
         return damage;
     }
 
@@ -288,6 +370,10 @@ internal sealed class RegionFolder
         {
             _fileSystem.CreateDirectory(ParentOf(FolderPath));
             _fileSystem.CreateDirectory(FolderPath);
+            lock (_syncGate)
+            {
+                _areParentsSynced = false;
+            }
         }
     }
 
@@ -312,12 +398,12 @@ internal sealed class RegionFolder
         }
     }
 
-    private void WriteMarker()
+    private void WriteMarker(string name)
     {
-        if (!_fileSystem.FileExists(PathOf(DamageMarker)))
+        if (!_fileSystem.FileExists(PathOf(name)))
         {
             Create();
-            _fileSystem.Open(PathOf(DamageMarker), FileOpenMode.CreateNew).Dispose();
+            _fileSystem.Open(PathOf(name), FileOpenMode.CreateNew).Dispose();
         }
 
         SyncNames();

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine.Format;
+using Sampan.Queue.Machine.Repairs;
 
 namespace Sampan.Queue.Machine.State;
 
@@ -42,13 +43,16 @@ internal sealed class QueueState
 
     private static ReadOnlySpan<byte> Magic => "SQST"u8;
 
+    /// <summary>Whether an encoded state is intact.</summary>
+    public static bool HasValidCrc(ReadOnlySpan<byte> bytes) => bytes.Length >= 12 && bytes.StartsWith(Magic)
+        && BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) == Crc32C.Of(bytes[..^4]);
+
     /// <summary>
     /// Decodes a state; null if it is damaged. Throws <see cref="InvalidDataException"/> for a later format.
     /// </summary>
     public static QueueState? Decode(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < 12 || !bytes.StartsWith(Magic)
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) != Crc32C.Of(bytes[..^4]))
+        if (!HasValidCrc(bytes))
         {
             return null;
         }
@@ -171,12 +175,27 @@ internal sealed class QueueState
     {
         lock (Gate)
         {
-            return PartitionFile.ParseName(name) is var (id, baseOffset)
-                && Partitions.TryGetValue(id, out var partition)
-                && partition.Files.ElementAtOrDefault(partition.FindFile(baseOffset)) is { } file
-                && file.BaseOffset == baseOffset
-                    ? (file.LengthBytes, file.Crc, file.SyncedBytes == file.LengthBytes)
-                    : default;
+            return Find(name) is var (_, file)
+                ? (file.LengthBytes, file.Crc, file.SyncedBytes == file.LengthBytes)
+                : default;
         }
     }
+
+    /// <summary>Describes a file; null if the state does not name it. Any thread.</summary>
+    public ExpectedFile? FindFile(string name)
+    {
+        lock (Gate)
+        {
+            return Find(name) is var (id, file)
+                ? new(name, id, file.BaseOffset, file.EndOffset, file.BatchBytes, file.LengthBytes, file.Crc)
+                : null;
+        }
+    }
+
+    private (PartitionId Partition, PartitionFile File)? Find(string name) =>
+        PartitionFile.ParseName(name) is var (id, baseOffset) && Partitions.TryGetValue(id, out var partition)
+        && partition.Files.ElementAtOrDefault(partition.FindFile(baseOffset)) is { } file
+        && file.BaseOffset == baseOffset
+            ? (id, file)
+            : null;
 }

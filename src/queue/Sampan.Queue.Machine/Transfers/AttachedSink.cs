@@ -177,7 +177,7 @@ internal sealed class AttachedSink : IAttachedSink
     {
         if (!_folder.TrySync(file.Name))
         {
-            throw new StorageDamagedException($"the file {file.Name} of a queue region was deleted during a transfer");
+            throw _folder.ReportDamage(file.Name, "it was deleted during a transfer");
         }
 
         _folder.Received[file.Name] = (file.LengthBytes, file.Crc);

@@ -24,15 +24,19 @@ internal sealed class AttachedSource : IAttachedSource
         var source = new AttachedSource(folder, snapshot);
         folder.CountSender(1);
         var present = folder.List().ToHashSet(StringComparer.Ordinal);
-        if (snapshot.Files.FirstOrDefault(file => !present.Contains(file.Name)) is not { } gone)
+        foreach (var gone in snapshot.Files.Where(file => !present.Contains(file.Name)))
         {
-            return source;
+            if (current?.FindFile(gone.Name) is null)
+            {
+                source.Dispose();
+                throw new StorageDamagedException($"the file {gone.Name} was deleted after the snapshot was taken");
+            }
+
+            // The receiver may not need this file.
+            folder.ReportDamage(gone.Name, "it is missing");
         }
 
-        source.Dispose();
-        throw current?.GetValidPart(gone.Name).LengthBytes > 0
-            ? folder.ReportDamage(gone.Name, "it is missing")
-            : new StorageDamagedException($"the file {gone.Name} was deleted after the snapshot was taken");
+        return source;
     }
 
     /// <inheritdoc/>
@@ -42,6 +46,12 @@ internal sealed class AttachedSource : IAttachedSource
             || offsetBytes > named.LengthBytes - into.Length)
         {
             throw new StorageDamagedException($"the snapshot has no {into.Length} bytes at {offsetBytes} of {file}");
+        }
+
+        // Each retry of the transfer would otherwise send the whole file in vain.
+        if (offsetBytes == 0 && _folder.Damaged.List().Contains(file, StringComparer.Ordinal))
+        {
+            throw new StorageDamagedException($"the file {file} waits for its repair");
         }
 
         using (var entry = _folder.Reserve(file))

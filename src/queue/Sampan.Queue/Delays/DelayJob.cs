@@ -86,7 +86,7 @@ internal sealed class DelayJob(QueueStore queue, ILogger logger)
             }
             catch (Exception failure) when (failure is RaftException or StorageDamagedException or FileSystemException)
             {
-                // A group has no leader, or the store is about to stop because of its disk. Nothing was trimmed early.
+                // A group has no leader, a file needs a repair, or the disk has failed. Nothing was trimmed early.
                 await Task.Delay(_retryDelay, queue.Time, stopping).ConfigureAwait(false);
                 continue;
             }

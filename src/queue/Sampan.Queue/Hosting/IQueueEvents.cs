@@ -14,4 +14,7 @@ internal interface IQueueEvents
 
     /// <summary>The coordinator has changed a consumer group, or has refused a consumer.</summary>
     void OnGroupEvent(ConsumerGroupEvent happened);
+
+    /// <summary>A file was found damaged. The text has its path.</summary>
+    void OnDamage(string damage);
 }

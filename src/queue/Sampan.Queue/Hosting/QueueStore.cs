@@ -57,6 +57,7 @@ internal sealed class QueueStore
             Fail)
         {
             WaitForDisk = Disk.Wait,
+            OnDamage = damage => options.Events.OnDamage(damage.Message),
         };
         Range = new QueueRange(Machines, regions, Disk, IsConnected);
         regions.Queue.HasKafkaAddress = options.Address is not null;

@@ -133,6 +133,9 @@ public sealed record ServerOptions
     /// <summary>The time between two comparisons of the members' data; null: it is not compared.</summary>
     public TimeSpan? HashInterval { get; init; }
 
+    /// <summary>The time between two checks of all files; zero: they are not checked.</summary>
+    internal TimeSpan FileCheckInterval { get; init; }
+
     /// <summary>How much history automatic compactions keep; null: only clients compact it.</summary>
     public HistoryRetention? Retention { get; init; }
 
@@ -250,6 +253,7 @@ public sealed record ServerOptions
             TokenLifetime = reader.Seconds("auth-token-ttl", 0, int.MaxValue) is > 0 and var seconds
                 ? TimeSpan.FromSeconds(seconds)
                 : null,
+            FileCheckInterval = reader.Duration("file-check-time", TimeSpan.FromSeconds(10)),
             HashInterval = reader.Duration(CurrentName(settings, "corrupt-check-time"), TimeSpan.FromSeconds(10))
                 is var hashes && hashes > TimeSpan.Zero
                 ? hashes

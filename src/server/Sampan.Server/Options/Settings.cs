@@ -200,6 +200,11 @@ public sealed class Settings
         },
         new()
         {
+            Name = "file-check-time", Default = "24h",
+            Help = "Time between checks of all files for damage; at least 10s; 0: none.",
+        },
+        new()
+        {
             Name = "corrupt-check-time", Default = "1h",
             Help = "Time between comparisons of the members' data; at least 10s; 0: none.",
         },

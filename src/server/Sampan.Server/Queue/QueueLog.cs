@@ -73,6 +73,9 @@ internal sealed class QueueLog(ILogger logger, TimeProvider time) : IQueueEvents
         }
     }
 
+    /// <inheritdoc/>
+    public void OnDamage(string damage) => Log.QueueFileDamaged(logger, damage);
+
     private static string NameOf(Consumer consumer)
     {
         var name = consumer.InstanceId ?? (consumer.Id.Length > 0 ? consumer.Id : consumer.ClientId);

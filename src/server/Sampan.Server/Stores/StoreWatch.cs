@@ -3,6 +3,7 @@ using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Maintenance;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 using Sampan.Protocol.Etcd;
 using Sampan.Server.Members;
 
@@ -71,7 +72,9 @@ internal sealed class StoreWatch
     {
         foreach (var group in _groups.List())
         {
+            // A queue region has its own files, so its replica stops alone. The list of problems names it.
             if (group.Status is { IsRemoved: false, Failure: { } reason }
+                && !RegionNumber.IsQueue(RegionNumber.Of(group.Id))
                 && _hosted.Any(hosted => hosted.Problem is null
                     && hosted.Id.CompareTo(group.Id) <= 0 && group.Id.CompareTo(hosted.Last) <= 0))
             {

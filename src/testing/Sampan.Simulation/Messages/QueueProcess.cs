@@ -13,7 +13,8 @@ namespace Sampan.Simulation.Messages;
 /// <summary>The queue regions of one process run, on the simulated disk of its store.</summary>
 internal sealed class QueueProcess : IAttachedFiles, IDisposable
 {
-    private const string Folder = StoreLifecycle.DataPath + "/queue";
+    /// <summary>The folder of all regions.</summary>
+    public const string Folder = StoreLifecycle.DataPath + "/queue";
 
     private readonly SimulatedStore _store;
     private readonly SimulatedFileSystem _files;
@@ -30,7 +31,7 @@ internal sealed class QueueProcess : IAttachedFiles, IDisposable
         _options = options;
         _prng = prng;
         Process = process;
-        _factory = new QueueMachineFactory(_files, Folder, options, static _ => { }, Stop);
+        _factory = new QueueMachineFactory(_files, Folder, options, static _ => { }, Stop) { OnDamage = Found };
     }
 
     /// <summary>The process.</summary>
@@ -112,7 +113,7 @@ internal sealed class QueueProcess : IAttachedFiles, IDisposable
     public bool IsEnding(Exception cause) =>
         (HasFailed || !Process.IsAlive) && cause is not SimulationFailedException;
 
-    /// <summary>Whether the exception reports damage that was injected. A store handles that when it starts.</summary>
+    /// <summary>Whether the exception reports damage that was injected.</summary>
     public bool IsInjectedDamage(Exception cause) => _store.IsDamaged && cause is StorageDamagedException;
 
     /// <summary>
@@ -126,16 +127,25 @@ internal sealed class QueueProcess : IAttachedFiles, IDisposable
             return;
         }
 
+        var copy = CopyDisk();
+        using var factory = new QueueMachineFactory(copy, Folder, _options, static _ => { }, Fail) { OnDamage = Fail };
+        check((QueueMachine)factory.Create(QueueStores.RegionOf(group)), factory);
+
+        void Fail(Exception cause) =>
+            checker.Fail(invariant, $"a power failure would damage store {_store.Id}: {cause.Message}");
+    }
+
+    /// <summary>Returns the disk as a power failure now would leave it.</summary>
+    public SimulatedFileSystem CopyDisk()
+    {
         var copy = _files.Clone().Crash(_prng.Fork());
         copy.CapacityBytes = long.MaxValue;
-        using var factory = new QueueMachineFactory(
-            copy,
-            Folder,
-            _options,
-            static _ => { },
-            cause => checker.Fail(invariant, $"a power failure would damage store {_store.Id}: {cause.Message}"));
-        check((QueueMachine)factory.Create(QueueStores.RegionOf(group)), factory);
+        return copy;
     }
+
+    /// <summary>Answers the request of another store's repair.</summary>
+    public byte[] ReadCopy(GroupId group, string name, int positionBytes) =>
+        Call(() => _factory.ReadCopy(QueueStores.RegionOf(group), name, positionBytes));
 
     /// <summary>Returns bytes of a region's file as this process sees them, without a call of the disk.</summary>
     public ReadOnlySpan<byte> Peek(GroupId group, AttachedRange range) =>
@@ -155,6 +165,15 @@ internal sealed class QueueProcess : IAttachedFiles, IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _factory.Dispose();
+
+    // Damage that no fault has caused ends the simulation.
+    private void Found(StorageDamagedException damage)
+    {
+        if (!_store.IsDamaged && damage.InnerException is not FileSystemException)
+        {
+            Stop(damage);
+        }
+    }
 
     private void Stop(Exception cause)
     {

@@ -92,6 +92,15 @@ internal sealed class QueueStores
         }
     }
 
+    /// <summary>Damages copies of the disks of all replicas of some group, and checks their repair.</summary>
+    public void DamageAllReplicas()
+    {
+        var group = _world.AnyGroup(_prng);
+        var disks = _world.Stores.Where(store => !store.IsDamaged).Select(store => Find(store, group))
+            .OfType<SimulatedQueueRegion>().Select(region => region.Process.CopyDisk());
+        new SharedDamage(group, _options, _checkers[group], _prng).Run(disks);
+    }
+
     private static PartitionId DrawOther(Prng prng) => new(3 + prng.NextBelow(8), 0);
 
     private static PartitionId DrawAny(Prng prng) =>
@@ -122,6 +131,11 @@ internal sealed class QueueStores
         // The former one is not disposed: its process was killed.
         var next = _processes[id] = new QueueProcess(store, process, _options, _prng.Fork());
         PlanCheckpoints(store, next);
+        foreach (var group in _world.GroupIds)
+        {
+            new SimulatedRepairs(_world, store, next, group, _prng.Fork()).Plan();
+        }
+
         return next;
     }
 

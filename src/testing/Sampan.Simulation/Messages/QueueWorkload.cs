@@ -66,6 +66,7 @@ internal sealed class QueueWorkload : IFinishingClients
         _delays.ForEach(delays => Repeat(delays.Act, millisecondsMax: 60));
         Repeat(TrimByRetention, millisecondsMax: 200);
         Repeat(Stores.MaybeDamage, millisecondsMax: 1000);
+        Repeat(Stores.DamageAllReplicas, millisecondsMax: 1000);
     }
 
     /// <inheritdoc/>

@@ -120,9 +120,9 @@ internal sealed class SimulatedQueueRegion(
         {
             // A fetch returns an error, which the client retries.
         }
-        catch (StorageDamagedException) when (process.HasFailed)
+        catch (StorageDamagedException damage) when (process.HasFailed || process.IsInjectedDamage(damage))
         {
-            // The store is about to stop.
+            // The store is about to stop, or the file waits for its repair.
         }
     });
 

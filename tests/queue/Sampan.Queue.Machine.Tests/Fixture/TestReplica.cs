@@ -19,6 +19,7 @@ internal sealed class TestReplica : IDisposable
         Factory = new QueueMachineFactory(_files, folder, options ?? Small, Changed.Add, Failures.Add)
         {
             WaitForDisk = _ => WaitForDisk(),
+            OnDamage = Failures.Add,
         };
         Machine = (QueueMachine)Factory.Create(Group);
     }

@@ -17,6 +17,7 @@ namespace Sampan.Regions.Storage;
 internal sealed class RegionDatabase : IRegionStorage, IDisposable
 {
     private const string DamageMark = "damaged";
+    private const int CheckStepBytes = 256 * 1024;
 
     private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
 
@@ -163,6 +164,31 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
         _hasDeletions = false;
         (_opened as CachedStorage)?.Compact(cancellation);
         return !cancellation.IsCancellationRequested;
+    }
+
+    /// <summary>
+    /// Reads all keys, so that the database verifies their checksums. Each step returns the bytes that it has read, or
+    /// throws a <see cref="FileSystemException"/>. The store continues then, because it may have the last copy.
+    /// </summary>
+    public IEnumerable<int> Check()
+    {
+        for (KeyRange? rest = KeyRange.All; rest is { } range && _opened is { } opened;)
+        {
+            // One view for all steps would keep deleted keys on the disk for hours.
+            var bytes = 0;
+            using (var view = opened.Freeze())
+            using (var cursor = view.ScanOnce(range))
+            {
+                while (bytes < CheckStepBytes && cursor.Next())
+                {
+                    bytes += cursor.Key.Length + cursor.Value.Length;
+                }
+
+                rest = bytes >= CheckStepBytes && cursor.Next() ? KeyRange.From(cursor.Key) : null;
+            }
+
+            yield return bytes;
+        }
     }
 
     /// <inheritdoc/>

@@ -1,0 +1,120 @@
+using Microsoft.Extensions.Logging;
+using Sampan.Composition;
+using Sampan.Grpc;
+using Sampan.Health;
+using Sampan.Io;
+using Sampan.Model;
+using Sampan.Placement;
+using Sampan.Queue.Hosting;
+using Sampan.Server.Health;
+using Sampan.Server.Options;
+
+namespace Sampan.Server.Damage;
+
+/// <summary>Runs the check and the repair of this member's files, and reports their results. Any thread.</summary>
+internal sealed class DamageHosting
+{
+    private readonly StoreHost _host;
+    private readonly QueueStore _queue;
+    private readonly ServerOptions _options;
+    private readonly RepairJob _repairs;
+
+    /// <summary>Creates it for a store that has not started.</summary>
+    public DamageHosting(StoreHost host, QueueStore queue, ServerOptions options, IFileSystem files, ILogger logger)
+    {
+        (_host, _queue, _options) = (host, queue, options);
+        _repairs = new RepairJob(queue, host, logger);
+        Checks = new FileCheckJob(host, queue, files, logger);
+        host.Questions.Answer(Question.FilePart, _repairs.AnswerPart);
+        host.Questions.Answer(Question.KeepFiles, _repairs.AnswerKeep);
+    }
+
+    /// <summary>The background check.</summary>
+    public FileCheckJob Checks { get; }
+
+    private string Name => _options.Name;
+
+    /// <summary>Starts the jobs, and adds their problems to the list.</summary>
+    public void Start(HealthHosting health)
+    {
+        health.Add(() => new[] { DescribeMessages(), DescribeReplicas(), DescribeFiles() }.OfType<Problem>());
+        _ = _host.Jobs.Start("repair files of messages", _repairs.RunAsync);
+        if (_options.FileCheckInterval is var interval && interval > TimeSpan.Zero)
+        {
+            _ = _host.Jobs.Start("check files", stopping => Checks.RunAsync(interval, stopping));
+        }
+    }
+
+    /// <summary>Writes the metrics.</summary>
+    public void Write(MetricsText text)
+    {
+        var (bytes, passes) = Checks.Progress;
+        var damaged = _repairs.GetDamaged().Length + Checks.Damaged.Count;
+        text.Counter("sampan_file_check_bytes_total", "Bytes that the background check of files has read.", bytes);
+        text.Counter("sampan_file_checks_total", "Completed background checks of all files.", passes);
+        text.Gauge("sampan_files_damaged", "Files that are known to be damaged.", damaged);
+        text.Counter("sampan_files_repaired_total", "Files of messages that were repaired.", _repairs.Repaired);
+    }
+
+    private static string NameOf(GroupId region) => RegionNumber.NameOf(RegionNumber.Of(region));
+
+    private Problem? DescribeMessages()
+    {
+        var damaged = _repairs.GetDamaged();
+        if (damaged.Length == 0)
+        {
+            return null;
+        }
+
+        var (region, file, lostOffset) = damaged.MinBy(one => one.LostOffset is null);
+        var text = $"Member {Name} has damaged messages in queue/{NameOf(region)}/{file.Name}"
+            + (damaged.Length > 1 ? $" (and {damaged.Length - 1} more)" : string.Empty);
+        if (lostOffset is null)
+        {
+            return new(
+                "messages_damaged", Severity.Warning, Name, $"{text}.",
+                "The member repairs its files from other replicas. If the problem stays, check the disk.");
+        }
+
+        var topic = _queue.Catalog.View.FindTopic(file.Partition.Topic)?.Name ?? $"{file.Partition.Topic}";
+        return new(
+            "messages_damaged", Severity.Critical, Name,
+            $"{text}, and no member has sent an intact copy of offset {lostOffset} of {topic}/{file.Partition.Number}.",
+            "Start all members. If the problem stays, move consumers past that batch with `sampan consumers reset`. "
+            + $"The region gets no new replica until the messages before offset {file.EndOffset} are deleted.");
+    }
+
+    private Problem? DescribeReplicas()
+    {
+        var stopped = (_host.Groups?.List() ?? []).Select(group => group.Status)
+            .Where(status => status is { IsRemoved: false, Failure: not null })
+            .Where(status => RegionNumber.IsQueue(RegionNumber.Of(status.Group))).ToArray();
+        return stopped is not [var first, ..] ? null : new(
+            "replica_stopped", Severity.Warning, Name,
+            $"Member {Name} has stopped its replica of {string.Join(", ", stopped.Select(one => NameOf(one.Group)))}: "
+            + $"{first.Failure?.TrimEnd('.')}.",
+            "Remove the cause, and restart the member. Its other replicas keep running until then.");
+    }
+
+    private Problem? DescribeFiles()
+    {
+        var damaged = Checks.Damaged;
+        if (damaged.Count == 0)
+        {
+            return null;
+        }
+
+        var worst = damaged.MinBy(one => one.Kind);
+        var advice = worst.Kind switch
+        {
+            DamageKind.Log => "The member cannot start again while its log has this file. If the problem stays, "
+                + $"run `sampan member replace {Name}`.",
+            DamageKind.Keys => "If other members have intact copies, stop this member, rename its folder regions, and "
+                + "start it. Otherwise restore a backup.",
+            _ => "Check the disk. The member replaces the snapshot after further writes, or at its next start.",
+        };
+        var text = $"Member {Name} has found damage in {Path.GetRelativePath(_queue.DataPath, worst.Path)}"
+            + (damaged.Count > 1 ? $" (and {damaged.Count - 1} more)." : ".");
+        return new("file_damaged", Severity.Warning, Name, text, advice);
+    }
+}
