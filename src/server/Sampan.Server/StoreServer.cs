@@ -20,6 +20,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Server.Alarms;
+using Sampan.Server.Damage;
 using Sampan.Server.Discovery;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Health;
@@ -143,6 +144,7 @@ public sealed class StoreServer : IAsyncDisposable
         };
         _jobs = _host.Jobs;
         _cluster = new HealthHosting(_host, () => regions.Replicas.State, _text.NameOf);
+        Damage = new DamageHosting(_host, _queue, options, files, _logger);
     }
 
     /// <summary>The options of the server.</summary>
@@ -172,6 +174,9 @@ public sealed class StoreServer : IAsyncDisposable
 
     /// <summary>The health of the cluster.</summary>
     internal HealthHosting Cluster => _cluster;
+
+    /// <summary>The check and the repair of files.</summary>
+    internal DamageHosting Damage { get; }
 
     /// <summary>The message queue.</summary>
     internal QueueStore Queue => _queue;
@@ -379,6 +384,7 @@ public sealed class StoreServer : IAsyncDisposable
             Alarms = _etcd.Observers.Alarms,
             Certificates = _certificates,
             Problems = _cluster.Problems,
+            Damage = Damage,
         };
         var health = new StoreHealth(_events, directory, _options.QuotaBytes, _time)
         {
@@ -473,6 +479,7 @@ public sealed class StoreServer : IAsyncDisposable
         _cluster.Add(new EtcdProblems(_etcd.Observers, _options, () => watch.DataBytes).Find);
         _cluster.Add(() => KeyValueGroups.FindProblems(_host, _options.Name));
         _cluster.Add(() => QueueLimits.FindProblems(QueueLimits.Get(_queue, _kafka)));
+        Damage.Start(_cluster);
         _ = _jobs.Start("find problems", _cluster.RunAsync);
         _alarms.Start(_jobs, _host, _queue, _cluster);
         StartGroupJobs(directory);

@@ -115,6 +115,9 @@ internal sealed class ServerMetrics
     /// <summary>The problems of the cluster. If null, they are left out.</summary>
     public Health.ProblemList? Problems { get; init; }
 
+    /// <summary>The check and the repair of files. If null, they are left out.</summary>
+    public Damage.DamageHosting? Damage { get; init; }
+
     /// <summary>Writes all metrics with their current values.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
     {
@@ -128,6 +131,7 @@ internal sealed class ServerMetrics
 
         AddStore(text);
         Problems?.Write(text);
+        Damage?.Write(text);
         AddRegions(text);
         KeyValues?.Write(text);
         Kafka?.Write(text);
