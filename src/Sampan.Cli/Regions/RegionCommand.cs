@@ -268,12 +268,32 @@ internal static class RegionCommand
 
             A region of the message queue continues from its most recent remaining replica,
             so the last messages can be missing. The other messages keep their offsets, and
-            the offsets of new messages begin 1,000,000,000 later.
+            the offsets of new messages begin 1,000,000,000 later. The files of its other
+            replicas are moved to folders such as queue/q1-damaged-1.
+
+            The command first prints what can be lost, but does not ask for confirmation.
+            Run it with --dry-run before.
             """);
+        var dryRun = new Option<bool>("--dry-run") { Description = "Prints what can be lost, and changes nothing." };
+        command.Add(dryRun);
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
-            await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false) is { } placement
-                ? await placement.RescueAsync(parsed.InvocationConfiguration, cancellation).ConfigureAwait(false)
-                : await SayAsync(parsed, NeverUsed).ConfigureAwait(false)));
+        {
+            if (await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false) is not { } placement)
+            {
+                return await SayAsync(parsed, NeverUsed).ConfigureAwait(false);
+            }
+
+            var losses = await RescuePreview.ReadAsync(client, placement, cancellation).ConfigureAwait(false);
+            foreach (var loss in losses)
+            {
+                await SayAsync(parsed, loss).ConfigureAwait(false);
+            }
+
+            var summary = losses.Length == 0 ? "No region with data is known to be lost." : "Nothing was changed.";
+            return parsed.GetValue(dryRun)
+                ? await SayAsync(parsed, summary).ConfigureAwait(false)
+                : await placement.RescueAsync(parsed.InvocationConfiguration, cancellation).ConfigureAwait(false);
+        }));
         return command;
     }
 

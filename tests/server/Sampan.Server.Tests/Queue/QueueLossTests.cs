@@ -68,7 +68,16 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await StartAsync(2);
         await RemoveAsync(3, 4);
 
+        await UntilAsync(() => State.Stores.Values.Count(store => !store.IsRemoved) == 3);
+        var loss = $"Region {RegionOf("orders")} has replicas only on store2";
+        Assert.Contains(loss, await RunAsync("region rescue --dry-run"));
+
+        // These files stand for a transfer that the lost members have not completed.
+        var partial = Directory.CreateDirectory(Path.Combine(_options[0].DataPath, "queue", RegionOf("orders")));
+        await File.WriteAllTextAsync(Path.Combine(partial.FullName, "99-0-0"), "messages");
         var rescue = await RunAsync("region rescue");
+        Assert.Contains(loss, rescue);
+        Assert.NotEmpty(Directory.GetFiles($"{partial.Parent}", "keep", SearchOption.AllDirectories));
         Assert.Contains($"Region {RegionOf("orders")}: continue it on store2 alone, with a gap", rescue);
         Assert.EndsWith("All regions are available again.", rescue);
         Assert.Contains("orders 1 2 ", await RunAsync("topics"));

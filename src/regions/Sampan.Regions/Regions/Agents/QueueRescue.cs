@@ -1,5 +1,6 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -54,6 +55,7 @@ internal sealed class QueueRescue(
                 var (store, reason) = best.Members is null
                     ? (host.Store?.Identity.Store ?? default, "no member has a copy of it: its messages are lost")
                     : (best.Store, "that member has its newest copy; the last messages may be missing");
+                await KeepFilesAsync(stores.Except([best.Store]), region, state).ConfigureAwait(false);
                 await client.ProposeAsync(new RescueQueueRegion(region, store.Value, reason), term.Token, term.Ended)
                     .ConfigureAwait(false);
             }
@@ -86,6 +88,21 @@ internal sealed class QueueRescue(
         catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownGroup)
         {
             return default;
+        }
+    }
+
+    // A replica without a state, or with an older one, can still have the only intact copy of some messages.
+    private async Task KeepFilesAsync(IEnumerable<StoreId> stores, ulong region, PlacementState state)
+    {
+        ulong[] asked = [.. stores.Select(store => store.Value)];
+        var body = StoreQuestions.Encode(writer => writer.Write(RegionNumber.ToGroup(region).Value));
+        var answers = await host.Questions.AskAsync(asked, Question.KeepFiles, body, term.Ended).ConfigureAwait(false);
+        if (Array.FindAll(asked, store => answers.GetValueOrDefault(store) is not []) is [_, ..] failed)
+        {
+            throw new RaftException(
+                RaftErrorCode.Unavailable,
+                RequestOutcome.NotApplied,
+                $"{state.NamesOf(failed)} cannot keep the files of region {RegionNumber.NameOf(region)}");
         }
     }
 

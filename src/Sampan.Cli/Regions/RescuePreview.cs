@@ -1,0 +1,59 @@
+using Sampan.Cli.Output;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Placement.State;
+
+namespace Sampan.Cli.Regions;
+
+/// <summary>Says what a rescue would lose, according to the last reports of the regions. It changes nothing.</summary>
+internal static class RescuePreview
+{
+    /// <summary>Returns a sentence for each region that a rescue may change.</summary>
+    public static async Task<string[]> ReadAsync(
+        SampanClient client, PlacementAccess placement, CancellationToken cancellation)
+    {
+        var members = placement.Members.Select(member => member.Report.Store).ToHashSet();
+        var regions = placement.Regions.Select(region => region.Report).OfType<ReportedRegion>();
+        var lines = await Task.WhenAll(regions.Where(region => region.HasContents).Select(DescribeAsync))
+            .ConfigureAwait(false);
+        return [.. lines.OfType<string>()];
+
+        async Task<string?> DescribeAsync(ReportedRegion region)
+        {
+            var name = $"Region {RegionNumber.NameOf(region.Region)}";
+            var contents = region.IsQueue ? "messages" : $"keys {region.Keys}";
+            var all = $"all its {contents} ({Amounts.Bytes(region.Bytes)})";
+            var left = region.Voters.Concat(region.Learners).Where(members.Contains).ToArray();
+            if (left.Length == 0)
+            {
+                return $"{name} has no replica left. A rescue loses {all}.";
+            }
+
+            if (2 * region.Voters.Count(members.Contains) <= region.Voters.Length)
+            {
+                return $"{name} has replicas only on {placement.NamesOf(left)}. A rescue loses the writes that have "
+                    + $"not arrived there, or {all} if no replica is usable.";
+            }
+
+            // A queue region is also lost if its voters are members, but have no checkpoint.
+            return region.IsQueue && !await AnswersAsync(client, region, cancellation).ConfigureAwait(false)
+                ? $"{name} does not answer. If no replica is usable, a rescue loses {all}."
+                : null;
+        }
+    }
+
+    private static async Task<bool> AnswersAsync(
+        SampanClient client, ReportedRegion region, CancellationToken cancellation)
+    {
+        try
+        {
+            await client.Group(RegionNumber.ToGroup(region.Region).Value)
+                .ReadAsync(ReadOnlyMemory<byte>.Empty, cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (RaftException)
+        {
+            return false;
+        }
+    }
+}
