@@ -35,6 +35,19 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    public void Small_files_of_a_partition_that_often_becomes_empty_do_not_pile_up()
+    {
+        using var replica = new TestReplica();
+        for (var i = 0; i < 100; i++)
+        {
+            replica.Append(new TestBatch(1));
+            replica.Trim(-1);
+            Assert.True(!replica.Machine.IsCheckpointDue(Instant.Zero) || replica.Checkpoint());
+            Assert.InRange(replica.Names.Count, 1, 32);
+        }
+    }
+
+    [Fact]
     public void Checkpoint_is_due_after_enough_bytes_or_time()
     {
         using var replica = new TestReplica(

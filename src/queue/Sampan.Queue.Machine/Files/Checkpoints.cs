@@ -18,6 +18,9 @@ internal sealed class Checkpoints
     // A checkpoint is due at once if it frees this part of the bytes that would make it due by being written.
     private const int FreedShare = 16;
 
+    // So many files make it due too. A stage of delayed messages leaves a tiny file whenever it becomes empty.
+    private const int FreedFilesMax = 32;
+
     private readonly RegionFolder _folder;
     private readonly QueueOptions _options;
 
@@ -81,7 +84,8 @@ internal sealed class Checkpoints
         lock (_gate)
         {
             _obsolete.AddRange(files.Select(file => file.Name));
-            _freedBytes += files.Sum(file => (long)file.LengthBytes);
+            _freedBytes += files.Sum(
+                file => Math.Max(file.LengthBytes, _options.CheckpointBytes / FreedShare / FreedFilesMax));
         }
     }
 
