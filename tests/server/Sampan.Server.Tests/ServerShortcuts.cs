@@ -1,4 +1,5 @@
 using Sampan.Queue.Hosting;
+using Sampan.Server.Damage;
 using Sampan.Server.Health;
 
 namespace Sampan.Server.Tests;
@@ -11,5 +12,7 @@ internal static class ServerShortcuts
         public QueueStore Queue => server.Member.Queue.Store;
 
         public HealthHosting Cluster => server.Member.Cluster;
+
+        public DamageHosting Damage => server.Member.Parts.OfType<DamageHosting>().Single();
     }
 }

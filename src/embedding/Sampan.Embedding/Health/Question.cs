@@ -15,6 +15,12 @@ internal enum Question : byte
     /// <summary>The receiver lists the names of its features.</summary>
     Features = 4,
 
+    /// <summary>The receiver sends a part of a file of messages, for the sender's repair.</summary>
+    FilePart = 10,
+
+    /// <summary>The receiver must not delete its files of a queue region. An answer with bytes is a failure.</summary>
+    KeepFiles = 11,
+
     /// <summary>The receiver reports the time of its system clock.</summary>
     Clock = 20,
 }

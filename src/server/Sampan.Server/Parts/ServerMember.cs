@@ -10,6 +10,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
 using Sampan.Server.Alarms;
+using Sampan.Server.Damage;
 using Sampan.Server.Discovery;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Health;
@@ -63,6 +64,7 @@ internal sealed class ServerMember
         Parts =
         [
             Etcd, KeyValues, Queue, Alarms, new StoreDiscovery(this, registry), new UpgradeHosting(this),
+            new DamageHosting(Host, Queue.Store, options, files, Logger),
             .. options.ConsulEndpoint is { } consul ? [new StoreConsul(options, consul, time, Logs)] : (ServerPart[])[],
         ];
     }
