@@ -30,6 +30,9 @@ internal sealed class RequestRetries
         _time = time;
     }
 
+    /// <summary>The clock.</summary>
+    public TimeProvider Time => _time;
+
     /// <summary>
     /// Sends a request. Throws the last failure as a <see cref="RaftException"/>, or one with
     /// <see cref="RaftErrorCode.TimedOut"/>. Its outcome considers all attempts.

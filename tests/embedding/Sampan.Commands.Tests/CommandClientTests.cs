@@ -29,6 +29,20 @@ public sealed class CommandClientTests
     }
 
     [Fact]
+    public async Task Two_callers_with_one_session_ID_both_continue_after_a_restore()
+    {
+        await RunAsync(ProposeAsync(5));
+        _group.Machine = new TestMachine();
+        _time.Advance(TimeSpan.FromSeconds(1));
+        var later = new CommandClient<Bank>(TestMachine.Commands, _group, TimeSpan.FromSeconds(5), _time);
+        for (var total = 0; total < 22; total += 11)
+        {
+            Assert.Equal(total + 1, await later.ProposeAsync(new Bank.Deposit("ann", 1), term: null, default));
+            Assert.Equal(total + 11, await ProposeAsync(10));
+        }
+    }
+
+    [Fact]
     public async Task A_group_whose_first_answer_is_always_late_is_usable()
     {
         _group.LosesFirstAnswers = true;
@@ -132,7 +146,7 @@ public sealed class CommandClientTests
         // Guards all fields.
         private readonly Lock _gate = new();
 
-        public TestMachine Machine { get; } = new();
+        public TestMachine Machine { get; set; } = new();
 
         private readonly HashSet<string> _seen = [];
 

@@ -211,15 +211,12 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public async Task Client_finds_the_regions_of_a_new_cluster_after_one_timeout()
+    public async Task Client_finds_the_regions_of_a_new_cluster_without_a_timeout()
     {
         SynchronizationContext.SetSynchronizationContext(null);
         _regions.Move(0, 1, "m", end: null);
         await _store.PutAsync("m", "1");
         _regions.Clear();
-        var failing = Assert.ThrowsAsync<RaftException>(async () => await _store.AddAsync("m", 5));
-        await _time.AdvanceUntilAsync(failing, _timeout / 10);
-        Assert.Equal(RaftErrorCode.TimedOut, (await failing).Code);
         var adding = _store.AddAsync("m", 5).AsTask();
         await _time.AdvanceUntilAsync(adding, _timeout / 10);
         Assert.Equal(5, await adding);

@@ -123,7 +123,7 @@ internal sealed class CommandSender
         IGroupChannel channel, ReadOnlyMemory<byte> command, ulong? term, CancellationToken limit)
     {
         var result = await channel.ProposeAsync(command, term, limit).ConfigureAwait(false);
-        return (ResultKind)result.Span[0] != ResultKind.UnknownSession
+        return (ResultKind)result.Span[0] is not (ResultKind.UnknownSession or ResultKind.Forgotten)
             ? result
             : throw new RaftException(
                 RaftErrorCode.SessionEnded,
@@ -192,6 +192,9 @@ internal sealed class CommandSender
             RepeatedRequest.Recognized,
             static (request, limit) => request._channel.ProposeAsync(request.Command, term: null, limit),
             CancellationToken.None).ConfigureAwait(false);
-        return new OpenSession(RequestFormat.ReadOpened(result.Span));
+
+        // The ID is a log index, which a caller from before a restore or a recovery can have too. Numbers begin at the
+        // time, so the two callers never share one: the earlier caller gets Forgotten, and opens another session.
+        return new OpenSession(RequestFormat.ReadOpened(result.Span), 1 + (ulong)_retries.Time.GetUtcNow().UtcTicks);
     }
 }

@@ -11,10 +11,10 @@ internal sealed class OpenSession
     // Answered commands above the lowest unanswered one.
     private readonly HashSet<ulong> _answered = [];
     private ulong _last;
-    private ulong _unanswered = 1;
+    private ulong _unanswered;
 
-    /// <summary>A session that the group knows by this ID.</summary>
-    public OpenSession(ulong id) => Id = id;
+    /// <summary>A session that the group knows by this ID, and the number of its first command.</summary>
+    public OpenSession(ulong id, ulong first = 1) => (Id, _last, _unanswered) = (id, first - 1, first);
 
     /// <summary>The ID.</summary>
     public ulong Id { get; }

@@ -17,6 +17,7 @@ internal sealed class RegionRouter
     // Keys that move are served again after some milliseconds.
     private static readonly TimeSpan _shortestDelay = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan _longestDelay = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan _renewalDelay = TimeSpan.FromSeconds(1);
 
     private readonly IRegionDirectory _directory;
     private readonly TimeSpan _requestTimeout;
@@ -29,6 +30,7 @@ internal sealed class RegionRouter
     private readonly Dictionary<ReadConsistency, Task> _reads = [];
     private RegionTable _table = new();
     private Task _renewal = Task.CompletedTask;
+    private long? _renewedAt;
 
     /// <summary>A router that knows no region yet.</summary>
     public RegionRouter(IRegionDirectory directory, TimeSpan requestTimeout, TimeProvider time)
@@ -76,7 +78,7 @@ internal sealed class RegionRouter
             catch (RaftException exception) when (exception.Outcome == RequestOutcome.NotApplied
                 && exception is { Code: RaftErrorCode.UnknownGroup, IsFinal: true })
             {
-                // The region had lost its majority, and others have its keys now.
+                // The region was lost with its majority or by a restore, and others have its keys now.
                 await WaitAsync(key, begin, delay, cancellation).ConfigureAwait(false);
                 region = await ReadOwnerAsync(key, consistency, cancellation).ConfigureAwait(false) ?? region;
             }
@@ -143,6 +145,16 @@ internal sealed class RegionRouter
 
     private Task WaitAsync(ReadOnlyMemory<byte> key, long begin, TimeSpan delay, CancellationToken cancellation)
     {
+        lock (_gate)
+        {
+            // Moves end sooner, so the table may be from before a restore.
+            if (_time.GetElapsedTime(Math.Max(begin, _renewedAt ?? begin)) > _renewalDelay)
+            {
+                _renewedAt = _time.GetTimestamp();
+                Renew();
+            }
+        }
+
         if (_time.GetElapsedTime(begin) <= _requestTimeout)
         {
             return Task.Delay(delay, _time, cancellation);

@@ -35,7 +35,7 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
 
         RequireLibrary(needsMajority: true);
         _store?.Ungrouped.Notice(command);
-        await EnsureAsync(cancellation).ConfigureAwait(false);
+        await EnsureAsync(needsMajority: true, cancellation).ConfigureAwait(false);
         if (_store is not null && RegionFormat.NeedsUpgrade(command))
         {
             await _store.Upgrade.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
@@ -49,7 +49,7 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation)
     {
         RequireLibrary(needsMajority: consistency != ReadConsistency.Local);
-        await EnsureAsync(cancellation).ConfigureAwait(false);
+        await EnsureAsync(needsMajority: consistency != ReadConsistency.Local, cancellation).ConfigureAwait(false);
         return _store is null
             ? await _channel.ReadAsync(query, consistency, cancellation).ConfigureAwait(false)
             : await ExpiryReads.ReadAsync(_channel, query, consistency, host.Time, cancellation).ConfigureAwait(false);
@@ -72,13 +72,34 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         }
     }
 
-    private async ValueTask EnsureAsync(CancellationToken cancellation)
+    private bool Exists(PlacementState state) =>
+        RegionNumber.Of(group) is var region && (region <= RegionNumber.First || state.Regions.ContainsKey(region));
+
+    // A client from before a restore would otherwise wait for a region that the backup lacks.
+    private async Task RequireRegionAsync(IRaftGroup placement, CancellationToken cancellation)
+    {
+        var exists = new StateReader<PlacementState, bool>(Exists);
+        await placement.ReadAsync(exists, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+        if (!exists.Result)
+        {
+            var reason = $"the cluster has no region {RegionNumber.Of(group)}";
+            throw new RaftException(RaftErrorCode.UnknownGroup, RequestOutcome.NotApplied, reason) { IsFinal = true };
+        }
+    }
+
+    private async ValueTask EnsureAsync(bool needsMajority, CancellationToken cancellation)
     {
         if (host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true)
         {
             if (_store?.Replicas.ObjectionTo(group, placement.Status.Configuration.RecoveryGeneration) is { } objection)
             {
                 throw objection;
+            }
+
+            if (needsMajority && _store is not null && !host.Groups.TryGet(group, out _)
+                && !Exists(_store.Replicas.State))
+            {
+                await RequireRegionAsync(placement, cancellation).ConfigureAwait(false);
             }
 
             // The message queue demands the placement group alone.
