@@ -41,17 +41,20 @@ public sealed class RecoverCommandTests : IDisposable
 
         var done = await CommandRun.OfAsync("recover", path, Confirmation);
         Assert.Equal((0, string.Empty), (done.Code, done.Error));
-        Assert.Contains("Done: member ", done.Output, StringComparison.Ordinal);
+        Assert.Matches("(?s)Lost: .*Done: member ", done.Output);
         Assert.Contains("Start it with its previous settings.", done.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Nothing was changed", done.Output, StringComparison.Ordinal);
 
         var log = await CommandRun.OfAsync("inspect", "log", path);
         Assert.Matches("│ recovery generation +│ 1, started by incarnation [0-9a-f]{32} ", log.Output);
-        Assert.Matches($"│ voters {options[0].Self.Id:x}; recovery generation 1 \\(entry ", log.Output);
+        Assert.Matches($"│ voters {options[0].Self.Id:x}; recovery generation 1 \\(of the snapshot", log.Output);
 
         await using var left = await new TestStore(options[0]).StartAsync();
         Assert.Equal("held", await left.GetAsync("key"));
-        await left.PutAsync("key", "alone");
+        Assert.InRange(await left.PutAsync("key", "alone"), 1_000_000_000_000_000, 1L << 53);
+        Assert.NotNull(await left.GetAsync("/shop/restored"));
+        var history = Assert.Single(Directory.GetFiles(path, "before-recovery-*.db"));
+        Assert.Equal(0, (await CommandRun.OfAsync("snapshot", "status", history)).Code);
         var status = await CommandRun.OfAsync("status", "--endpoints", options[0].ClientEndpoints[0].ToString());
         Assert.Equal((0, string.Empty), (status.Code, status.Error));
         var listed = await left.CallAsync<MemberListRequest, MemberListResponse>(new MemberListRequest());
@@ -152,6 +155,8 @@ public sealed class RecoverCommandTests : IDisposable
     {
         var options = TestStore.OptionsOf(3, _folder);
         await using var cluster = await TestCluster.StartAsync(options);
+        await cluster.Stores[1].Server.Published;
+        await cluster.Stores[1].PutAsync("/shop/sagas/transfer/open/1", "{}");
         await cluster.Stores[1].PutAsync("key", "held");
         Assert.Equal("held", await cluster.Stores[0].GetAsync("key"));
         return options;

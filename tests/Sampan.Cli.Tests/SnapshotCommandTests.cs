@@ -43,7 +43,7 @@ public sealed class SnapshotCommandTests : IDisposable
             var path = Path.Combine(_folder, "new", member.Name);
             var run = await RestoreAsync(member, path);
             Assert.Equal((0, string.Empty), (run.Code, run.Error));
-            Assert.Contains("Keys: 4; revision: 1000000005.", run.Output, StringComparison.Ordinal);
+            Assert.Contains("Keys: 4; revision: 5.", run.Output, StringComparison.Ordinal);
             restored.Add(InitialMember.Fit(member with { DataPath = path }, "sampan-cluster", new Io.OsFileSystem()));
         }
 
@@ -57,7 +57,9 @@ public sealed class SnapshotCommandTests : IDisposable
             Assert.Equal($"{restored[0].ClusterId:x}", await cluster.Stores[1].GetAsync("/sampan/restored"));
             Assert.Equal($"{restored[0].ClusterId:x}", await cluster.Stores[1].GetAsync("/eu/shop/restored"));
             Assert.Null(await cluster.Stores[1].GetAsync("/registry/pods/restored"));
-            Assert.Equal(1_000_000_006, await cluster.Stores[2].PutAsync("key", "3"));
+            var revision = await cluster.Stores[0].PutAsync("key", "3");
+            Assert.InRange(revision, 1_000_000_000_000_000, 1L << 53);
+            Assert.InRange(await cluster.Stores[2].PutAsync("key", "3"), revision + 1, revision + 100);
         }
 
         // It also starts again from its own log.

@@ -60,7 +60,7 @@ internal static class Checks
             Assert.Equal(Writers.ValueOf(key), kept.Value);
         }
 
-        if (!writers.SharesCluster)
+        if (!writers.SharesCluster && !writers.IsRecovered)
         {
             await RevisionsAsync(cluster, writers, member, revision, [.. found.Values.Select(kept => kept.Revision)]);
         }

@@ -47,6 +47,7 @@ public sealed class LostMajorityTests
         var recovered = await MemberProcess.RunAsync("recover", path, Confirmation);
         Assert.True(recovered.Code == 0, recovered.Said);
         _output.WriteLine(recovered.Said);
+        writers.IsRecovered = true;
         cluster.Members[left].Start();
         await cluster.ReadyAsync(left);
         await Checks.WritesAsync(cluster, writers, left);

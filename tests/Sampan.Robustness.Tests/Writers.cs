@@ -48,6 +48,9 @@ internal sealed class Writers
     /// </summary>
     public bool SharesCluster { get; init; }
 
+    /// <summary>Whether a recovery has skipped revisions.</summary>
+    public bool IsRecovered { get; set; }
+
     /// <summary>Returns the value of a key.</summary>
     public static string ValueOf(string key) => $"value of {key} {new string('v', 500)}";
 
@@ -62,7 +65,7 @@ internal sealed class Writers
     {
         lock (_gate)
         {
-            var hasGaps = SharesCluster || RevisionsOfServer.Count > 0;
+            var hasGaps = SharesCluster || IsRecovered || RevisionsOfServer.Count > 0;
             var result = RevisionedKvChecker.Check(
                 _history, new RevisionedRules(InitialRevision: 1, MayHaveGaps: hasGaps));
             Assert.True(

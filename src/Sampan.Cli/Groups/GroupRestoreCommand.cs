@@ -52,7 +52,7 @@ internal sealed class GroupRestoreCommand
 
     private readonly Option<int> _bump = Numbers.Option(
         "--bump",
-        "Raises terms and log positions by this number. Use a larger number each time you restore the same file again.",
+        "Raises terms and log positions by this number. Terms also rise to the current time in milliseconds.",
         (int)StoreRestore.DefaultRaise,
         (1, int.MaxValue));
 

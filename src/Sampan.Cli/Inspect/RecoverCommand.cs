@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Output;
+using Sampan.Etcd.Machine;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Queue.Hosting;
 using Sampan.Storage.Recovery;
 
 namespace Sampan.Cli.Inspect;
@@ -37,6 +39,8 @@ internal static class RecoverCommand
             Turns a stopped member into the only member of its cluster. The member keeps all
             its data. Acknowledged writes that only other members have are lost. Afterward,
             the member rejects the other members, even if their data directories are empty.
+            Revisions, fencing tokens and offsets continue at the current time, and open
+            sagas wait for an operator.
 
             Without {Confirmation}, the command only shows what it would do. Before you add
             that flag:
@@ -72,22 +76,30 @@ internal static class RecoverCommand
         string path, ulong[] groups, bool isConfirmed, InvocationConfiguration console)
     {
         RecoveryPlan? plan = null;
+        var etcd = new EtcdRecovery(new OsFileSystem(), path);
+        var output = Printing.Console(console.Output);
         var failure = DirectoryFailures.Of(path, () =>
         {
             // A region that cannot continue here is left out. The server then copies what its replica has.
             var wanted = groups.Length > 0 ? groups.Select(group => new GroupId(group)).ToHashSet() : null;
-            var all = wanted is null ? Recovery(path, null).Look().Groups : [];
-            var recovery = Recovery(path, all.Any(IsLeftOut)
+            var all = wanted is null ? Recovery(path, etcd, null).Look().Groups : [];
+            var recovery = Recovery(path, etcd, all.Any(IsLeftOut)
                 ? all.Where(group => !IsLeftOut(group)).Select(group => group.Found.Group).ToHashSet()
                 : wanted);
-            plan = isConfirmed ? recovery.Run() : recovery.Look();
+            var planned = recovery.Look();
+            RecoveryView.Show(planned, isConfirmed, output);
+            plan = isConfirmed ? recovery.Run() : planned;
         });
         if (plan is null)
         {
             return await Running.FailAsync(console, failure ?? string.Empty).ConfigureAwait(false);
         }
 
-        RecoveryView.Show(plan, isConfirmed, Printing.Console(console.Output));
+        if (plan.IsNeeded && isConfirmed)
+        {
+            RecoveryView.ShowDone(plan, etcd.SavedPath, output);
+        }
+
         foreach (var refusal in plan.Refusals)
         {
             await Running.FailAsync(console, $"{refusal}.").ConfigureAwait(false);
@@ -105,11 +117,16 @@ internal static class RecoverCommand
     private static bool IsLeftOut(RecoveryOfGroup group) =>
         group.Outcome == RecoveryOutcome.Refused && RegionNumber.Of(group.Found.Group) > 0;
 
+    private static bool IsOfApplication(GroupId group) =>
+        group.CompareTo(RegionNumber.Placement) < 0 && group != CatalogAccess.Id;
+
     // Regions have their state in RocksDB or in files of their own, not in snapshots.
-    private static MajorityRecovery Recovery(string path, IReadOnlySet<GroupId>? groups) =>
+    private static MajorityRecovery Recovery(string path, EtcdRecovery etcd, IReadOnlySet<GroupId>? groups) =>
         new(new OsFileSystem(), path)
         {
             Groups = groups,
             AppliedIndex = group => RegionNumber.Of(group) > 0 ? ulong.MaxValue : 0,
+            TermTimeTicks = group => IsOfApplication(group) ? Durations.Now.UtcTicks : null,
+            Rewrite = group => group == EtcdGroup.Id ? etcd.Rewrite : null,
         };
 }

@@ -13,8 +13,8 @@ namespace Sampan.Cli.Inspect;
 /// </summary>
 internal static class RecoveryView
 {
-    /// <summary>Writes the description.</summary>
-    public static void Show(RecoveryPlan plan, bool isDone, IAnsiConsole console)
+    /// <summary>Writes the plan, before anything is changed.</summary>
+    public static void Show(RecoveryPlan plan, bool isConfirmed, IAnsiConsole console)
     {
         var store = $"member {plan.Identity.Store}";
         ShowGroups(plan, console);
@@ -31,16 +31,26 @@ internal static class RecoveryView
             return;
         }
 
-        console.WriteLine(isDone
-            ? $"Done: {store} is the only member of these groups, with recovery generation {plan.Generation}."
-            : $"It would make {store} the only member of these groups, with recovery generation {plan.Generation}.");
+        console.WriteLine(
+            $"It {(isConfirmed ? "will" : "would")} make {store} the only member of these groups, with recovery "
+            + $"generation {plan.Generation}.");
         ShowLoss(plan, console);
-        if (isDone)
+    }
+
+    /// <summary>Writes that the plan was executed.</summary>
+    public static void ShowDone(RecoveryPlan plan, string? savedPath, IAnsiConsole console)
+    {
+        if (savedPath is not null)
         {
-            console.WriteLine(
-                "Start it with its previous settings. It rejects the other members from now on; do not start them on "
-                + "their old data directories.");
+            console.WriteLine($"The history of the etcd keys was moved to the snapshot {savedPath}.");
         }
+
+        console.WriteLine(
+            $"Done: member {plan.Identity.Store} is the only member of these groups, with recovery generation "
+            + $"{plan.Generation}.");
+        console.WriteLine(
+            "Start it with its previous settings. It rejects the other members from now on; do not start them on "
+            + "their old data directories.");
     }
 
     private static void ShowGroups(RecoveryPlan plan, IAnsiConsole console)
@@ -87,7 +97,7 @@ internal static class RecoveryView
         {
             console.WriteLine(
                 "Lost: the messages of queue regions without a replica on this member. The offsets of new messages "
-                + "begin at least 1,000,000,000 later, so that none gets the offset of a lost message.");
+                + "begin at the time in microseconds, so that none gets the offset of a lost message.");
         }
 
         if (plan.Groups.Any(one => one.Outcome == RecoveryOutcome.LeftOut && RegionNumber.Of(one.Found.Group) == 0))

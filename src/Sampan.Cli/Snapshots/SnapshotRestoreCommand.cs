@@ -13,9 +13,7 @@ namespace Sampan.Cli.Snapshots;
 /// <summary><c>snapshot restore</c> and <c>backup restore</c>: create a member of a new cluster.</summary>
 internal static class SnapshotRestoreCommand
 {
-    // That of etcd's documentation: more than a cluster writes between a backup and its loss.
-    private const long DefaultBump = 1_000_000_000;
-    private const long BumpMax = 1_000_000 * DefaultBump;
+    private const long BumpMax = 1_000_000_000_000_000;
 
     private static readonly string[] _names =
         ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls", "initial-cluster-token"];
@@ -25,11 +23,12 @@ internal static class SnapshotRestoreCommand
     {
         var file = isBackup ? BackupCommand.File() : SnapshotCommand.File();
         var isTrusted = SnapshotCommand.SkipHashCheck();
-        var bump = Numbers.Option(
-            "--bump-revision",
-            "Raises the revision by this number. With 0, the revision is unchanged.",
-            DefaultBump,
-            (0, BumpMax));
+        var bump = new Option<long?>("--bump-revision")
+        {
+            Description = "Raises the revision by this number, instead of to the time. With 0, it is unchanged.",
+            HelpName = "number",
+            CustomParser = parsed => Numbers.Parse<long>(parsed, "--bump-revision", (0, BumpMax)),
+        };
         var config = new Option<string?>("--config-file")
         {
             Description = "The settings file of the member. It supplies the options below.",
@@ -60,7 +59,7 @@ internal static class SnapshotRestoreCommand
             return RunAsync(
                 (parsed.GetValue(file) ?? string.Empty, parsed.GetValue(groups) ?? [], isBackup),
                 () => InitialMember.From(Settings.Gather(given, ServerCommand.Variables(), parsed.GetValue(config))),
-                parsed.GetValue(bump),
+                parsed.GetValue(bump) ?? MemberRestore.ToClock,
                 parsed.GetValue(isTrusted),
                 parsed.InvocationConfiguration);
         });
@@ -77,8 +76,8 @@ internal static class SnapshotRestoreCommand
         same addresses. The data directory must be empty, and is unchanged if the
         command fails.
 
-        The revision is raised and all earlier revisions are compacted, so that clients
-        notice the restore even if they have seen newer changes than the {kind} has.
+        The revision continues at the time in microseconds, so that none is used twice.
+        All earlier revisions are compacted, so that clients notice the restore.
         Open sagas wait for an operator; see `sampan sagas`.
 
         Examples:

@@ -98,4 +98,7 @@ public enum EtcdError : byte
 
     /// <summary>The last access to the management of users would be lost.</summary>
     InvalidAuthManagement = 29,
+
+    /// <summary>A read would return a revision from before a restore. Any command ends this state.</summary>
+    Restored = 30,
 }

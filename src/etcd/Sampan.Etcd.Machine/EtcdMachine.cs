@@ -51,12 +51,20 @@ internal sealed class EtcdMachine : IStateMachine
     /// <inheritdoc cref="EtcdMachineFactory.Records"/>
     public IRecordObserver? Records { get; init; }
 
+    /// <summary>The state, for a recovery.</summary>
+    public EtcdState State => _state;
+
     /// <inheritdoc/>
     public ulong AppliedIndex => 0;
 
     /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)
     {
+        if (_state.IsRestored && !commands.IsEmpty)
+        {
+            _state.ContinueAt(commands[0].TimeTicks);
+        }
+
         for (var i = 0; i < commands.Length; i++)
         {
             // Most replicas have no caller that waits for the result, so they do not build a response.
@@ -98,10 +106,17 @@ internal sealed class EtcdMachine : IStateMachine
             return;
         }
 
+        Answer(context, kind, query.IsEmpty ? default : query.Span[1..]);
+    }
+
+    private void Answer(ReadContext context, EtcdQueryKind kind, ReadOnlySpan<byte> message)
+    {
         var header = new HeaderValues(_store.Revision, context.Applied.Term);
-        var message = query.IsEmpty ? default : query.Span[1..];
         switch (kind)
         {
+            case EtcdQueryKind.Range or EtcdQueryKind.Txn when _state.IsRestored:
+                context.Return(EtcdResults.Error(EtcdError.Restored));
+                break;
             case EtcdQueryKind.Range when RangeFields.TryRead(message, out var fields) && !fields.Key.IsEmpty:
                 _store.TryGet(fields.Key, out var found);
                 context.Return(_results.Range(found, fields, header));
@@ -142,12 +157,7 @@ internal sealed class EtcdMachine : IStateMachine
     }
 
     /// <inheritdoc/>
-    public ISnapshotWriter BeginSnapshot() => new EtcdSnapshotWriter(
-        _store.Freeze(),
-        [.. _state.Members.Values.Select(member => member.ToByteArray())],
-        _state.Leases.Copy(),
-        _state.Auth,
-        _state.Alarms);
+    public ISnapshotWriter BeginSnapshot() => new EtcdSnapshotWriter(_state);
 
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)

@@ -2,8 +2,9 @@ using Sampan.Etcd.Machine.Leases;
 using Sampan.Etcd.Machine.Maintenance;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Etcd.Machine.Watches;
+using Sampan.Model;
 using Sampan.Mvcc;
-using Sampan.Protocol.Etcd;
+using Member = Sampan.Protocol.Etcd.Member;
 
 namespace Sampan.Etcd.Machine;
 
@@ -38,6 +39,24 @@ internal sealed class EtcdState
 
     /// <summary>The approximate memory of the data.</summary>
     public long SizeBytes => Keys.SizeBytes + Leases.SizeBytes;
+
+    /// <summary>
+    /// Whether the state is that of a backup, and the next command must raise the revision. The members are restored at
+    /// different times, but they agree on the time of a command.
+    /// </summary>
+    public bool IsRestored { get; set; }
+
+    /// <summary>
+    /// Raises the revision above those of a lost cluster. It also compacts the history, so that the clients of that
+    /// cluster read their keys again.
+    /// </summary>
+    public void ContinueAt(long timeTicks)
+    {
+        Keys.RaiseTo(ClockNumbers.Above(Keys.Revision, timeTicks));
+        Keys.Compact(Keys.Revision);
+        IsRestored = false;
+        Reset();
+    }
 
     /// <summary>Begins a transaction, which <see cref="Commit"/> ends.</summary>
     public MvccTransaction Begin() => Keys.Begin(_observer is null && Leases.Count == 0 ? null : _changes);

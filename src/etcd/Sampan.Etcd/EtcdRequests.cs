@@ -211,6 +211,14 @@ internal sealed class EtcdRequests
                 read = await _client.ReadAsync(query, consistency, call.Cancellation).ConfigureAwait(false);
             }
 
+            if (read.View is null && EtcdCodec.Decode(read.Answer, out _) == EtcdError.Restored)
+            {
+                // Without a key, this command only makes the state machine raise its revision.
+                await _client.ProposeRepeatedlyAsync(EtcdCodec.Encode(EtcdCommandKind.TokenKey, []), call.Cancellation)
+                    .ConfigureAwait(false);
+                read = await _client.ReadAsync(query, consistency, call.Cancellation).ConfigureAwait(false);
+            }
+
             return Response(read.View is null && read.Answer.Length < LargeAnswers.LeastBytes
                 ? read.Answer
                 : await MakeAsync(read, query, consistency, call).ConfigureAwait(false));

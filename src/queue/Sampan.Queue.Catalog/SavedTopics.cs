@@ -17,10 +17,10 @@ internal static class SavedTopics
         json is null ? [] : JsonSerializer.Deserialize(json, CatalogJson.Default.TopicArray) ?? [];
 
     /// <summary>
-    /// Adds topics to an empty catalog. They get new IDs, as if they had been deleted and created again, because their
-    /// offsets begin with 0.
+    /// Adds topics to an empty catalog. Returns them with new IDs, as if they had been deleted and created again,
+    /// because their messages are gone.
     /// </summary>
-    public static void Restore(CatalogState state, Topic[] topics, IReadOnlyList<ulong> regions)
+    public static Topic[] Restore(CatalogState state, Topic[] topics, IReadOnlyList<ulong> regions)
     {
         var next = 0;
         (state.LastTopicId, state.Version) = (topics.Max(topic => topic.Id), 1);
@@ -29,5 +29,7 @@ internal static class SavedTopics
             ulong[] places = [.. topic.Regions.Select(_ => regions[next++ % regions.Count])];
             state.Topics.Add(topic.Name, new(topic.Name, ++state.LastTopicId, places, topic.Settings, AnyProducer));
         }
+
+        return [.. state.Topics.Values];
     }
 }

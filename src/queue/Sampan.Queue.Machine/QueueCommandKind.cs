@@ -29,4 +29,7 @@ internal enum QueueCommandKind
 
     /// <summary>Forgets idle producers of a topic early. The first release with a queue cannot apply it.</summary>
     Forget = 8,
+
+    /// <summary>Like <see cref="Skip"/>, up to the time. The first release with a queue cannot apply it.</summary>
+    SkipToClock = 9,
 }

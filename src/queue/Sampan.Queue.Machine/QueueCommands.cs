@@ -144,6 +144,14 @@ internal static class QueueCommands
         return command;
     }
 
+    /// <summary>Like <see cref="Skip"/>, but each gap ends at the time of the command, in microseconds.</summary>
+    public static byte[] SkipToClock(long lastProducer, params IReadOnlyList<PartitionId> partitions)
+    {
+        var command = Skip(lastProducer, firstOffset: 0, partitions);
+        command[0] = (byte)QueueCommandKind.SkipToClock;
+        return command;
+    }
+
     /// <summary>Forgets a topic's producers whose last batch is older than this time. The result is empty.</summary>
     public static byte[] Forget(long topic, long beforeTicks)
     {

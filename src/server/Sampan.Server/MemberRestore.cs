@@ -8,10 +8,12 @@ using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Backup;
 using Sampan.Io;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Hosting;
 using Sampan.Regions.Backups;
+using Sampan.Server.Alarms;
 using Sampan.Server.Discovery;
 using Sampan.Server.Options;
 using Sampan.Storage.Backups;
@@ -34,6 +36,9 @@ public sealed class MemberRestore
     /// </summary>
     public const string RestoredKey = $"{StoreRegistry.Root}/restored";
 
+    /// <summary>Instead of a number by which the revision is raised: it continues at the time of the start.</summary>
+    public const long ToClock = -1;
+
     private readonly IFileSystem _files;
 
     /// <summary>Creates it for the member that the settings describe.</summary>
@@ -46,6 +51,14 @@ public sealed class MemberRestore
     /// <summary>The member.</summary>
     public InitialMember Member { get; }
 
+    /// <summary>Returns etcd's state after a recovery, with a raised revision and paused sagas.</summary>
+    public static ISnapshotWriter Recover(RestoredState state, DateTimeOffset now)
+    {
+        state.RaiseRevisionTo(now.UtcTicks);
+        MarkSagas(state, state.Revision.ToString(CultureInfo.InvariantCulture));
+        return state.BeginSnapshot();
+    }
+
     /// <summary>
     /// Refuses a directory that is not empty, with a <see cref="StoreRefusedException"/>. Changes nothing.
     /// </summary>
@@ -54,7 +67,7 @@ public sealed class MemberRestore
     /// <summary>Writes the directory. Returns the identity of the store.</summary>
     /// <param name="state">The state.</param>
     /// <param name="hash">The SHA-256 hash of the snapshot file.</param>
-    /// <param name="raisedBy">By how much the revision is raised; 0: not at all.</param>
+    /// <param name="raisedBy">By how much the revision is raised; 0: not at all; or <see cref="ToClock"/>.</param>
     /// <param name="groups">Backups of further groups, at most one of each.</param>
     public StoreIdentity Run(
         RestoredState state, ReadOnlySpan<byte> hash, long raisedBy, IReadOnlyCollection<BackupFile>? groups = null) =>
@@ -81,28 +94,29 @@ public sealed class MemberRestore
             throw new SampanException($"group {EtcdGroup.Id} has etcd's data, so no other backup can replace it");
         }
 
-        // Members that an earlier release has restored lack the keys below, so they get other IDs.
-        var hasSagas = state.Contains($"{StoreRegistry.Root}/sagas/");
-        var others = FindOtherRestoredKeys(state);
-        var mark = (hasSagas ? " marked" : string.Empty) + (others.Length > 0 ? " roots" : string.Empty);
+        // Members that an earlier release has restored lack the keys below or the offsets, so their IDs differ.
+        var mark = (HasSagas(state) ? " marked" : string.Empty)
+            + (FindOtherRestoredKeys(state).Length > 0 ? " roots" : string.Empty)
+            + (backup?.Find(RecordKind.Topics) is null ? string.Empty : " offsets");
         var origin = string.Create(
             CultureInfo.InvariantCulture, $"{Convert.ToHexStringLower(hash)} {raisedBy}{mark}{Describe(groups)}\n");
         var members = Member.WithOrigin(origin);
         var cluster = ClusterMember.ClusterIdOf(members.Members);
 
         // All members write the same value. It depends on the file, so no record in the file can contain it.
-        foreach (var key in hasSagas ? [RestoredKey, .. others] : others)
+        MarkSagas(state, $"{cluster:x}");
+        if (raisedBy == ToClock)
         {
-            state.Put(key, $"{cluster:x}");
+            BackupChecks.Reset(state);
+            state.RaiseRevisionAtStart();
         }
-
-        if (raisedBy > 0)
+        else if (raisedBy > 0)
         {
             state.RaiseRevision(raisedBy);
         }
 
         var raise = (ulong)Math.Max(raisedBy, StoreRestore.DefaultRaise);
-        var (restored, queue) = backup is null ? ([], []) : Plan(backup, members, raise);
+        var restored = backup is null ? [] : Plan(backup, members, raise);
         var path = PathOf(Member);
         DataParents.Create(_files, path);
         var first = new FirstState(_files, path)
@@ -114,7 +128,6 @@ public sealed class MemberRestore
                 Incarnation = new Incarnation(RandomBits.Next(), RandomBits.Next()),
             },
             Origin = Encoding.ASCII.GetBytes(origin),
-            EmptyGroups = [.. queue.Where(region => IsOwn(region.Value))],
         };
         var voters = StoreHost.VotersOn(members.Members.Select(member => member.Id));
         var founded = restored.Select(one => one.Group).Where(group => RegionNumber.Of(group) <= RegionNumber.First);
@@ -127,12 +140,23 @@ public sealed class MemberRestore
         first.Write(
         [
             new FirstGroup { Group = EtcdGroup.Id, Members = voters, State = writer },
-            .. groups.Select(group => FirstGroup.From(group, voters, raise)),
+            .. groups.Select(group => StoreRestore.Continue(group, voters, raise, new BootTimeProvider())),
             .. restored.Where(group => IsOwn(group.Members)),
         ]);
         return first.Identity;
 
         bool IsOwn(Configuration group) => group.IsVoter(new ReplicaId(members.Self.Id));
+    }
+
+    private static bool HasSagas(RestoredState state) => state.Contains($"{StoreRegistry.Root}/sagas/");
+
+    private static void MarkSagas(RestoredState state, string value)
+    {
+        var others = FindOtherRestoredKeys(state);
+        foreach (var key in HasSagas(state) ? [RestoredKey, .. others] : others)
+        {
+            state.Put(key, value);
+        }
     }
 
     // Applications can set another root than the default. The keys of their open sagas tell which.
@@ -143,21 +167,26 @@ public sealed class MemberRestore
             .Select(parts => $"{string.Join('/', parts[..^4])}/restored").Except([RestoredKey], StringComparer.Ordinal),
     ];
 
-    private static (FirstGroup[] Groups, KeyValuePair<GroupId, Configuration>[] Queue) Plan(
-        BackupArchive backup, InitialMember members, ulong raise)
+    private static FirstGroup[] Plan(BackupArchive backup, InitialMember members, ulong raise)
     {
         var groups = new RestoredGroups(backup, members.Members.Select(member => member.Id), raise);
         if (SavedTopics.Decode(backup.Read(RecordKind.Topics)) is not { Length: > 0 } topics)
         {
-            return ([.. groups.Plan([])], []);
+            return [.. groups.Plan([])];
         }
 
         var queue = groups.PlanQueue();
         var catalog = groups.Typed(
             CatalogAccess.Id,
             CatalogCommands.CreateSet(),
-            state => SavedTopics.Restore(state, topics, [.. queue.Select(region => region.Key.Value)]));
-        return ([catalog, .. groups.Plan(queue.Select(region => region.Key))], queue);
+            state => topics = SavedTopics.Restore(state, topics, [.. queue.Select(region => region.Key.Value)]));
+        var regions = queue.Select(region => new FirstGroup
+        {
+            Group = region.Key,
+            Members = region.Value,
+            State = OffsetSkip.PlanRestore(topics, region.Key),
+        });
+        return [catalog, .. groups.Plan(queue.Select(region => region.Key)), .. regions];
     }
 
     private static string Describe(IReadOnlyCollection<BackupFile> groups) => groups.Count == 0

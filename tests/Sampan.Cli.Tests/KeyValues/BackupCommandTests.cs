@@ -49,6 +49,24 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restore_does_not_bring_back_the_alarm_that_its_backup_has_ended()
+    {
+        const string Overdue = "2020-01-01 00:00:00Z";
+        await using (var old = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync())
+        {
+            string[] more = ["--alarm-after=1h", "--endpoints", old.Options.ClientUrls[0]];
+            await old.PutAsync(BackupContents.DueKey, Overdue);
+            Assert.Equal(1, (await CommandRun.OfAsync(["backup", "save", _folder, .. more])).Code);
+            await RunAsync(["backup", "save", FilePath, .. more]);
+        }
+
+        await using var member = await RestoreAsync(FilePath);
+        Assert.NotEqual(Overdue, await member.GetAsync(BackupContents.DueKey) ?? Overdue);
+        var alarms = await CommandRun.OfAsync("alarms", "--endpoints", member.Options.ClientUrls[0]);
+        Assert.DoesNotMatch("cluster.backup", alarms.Output);
+    }
+
+    [Fact]
     public async Task The_first_logins_after_a_restore_all_get_valid_tokens()
     {
         await using (var old = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync())

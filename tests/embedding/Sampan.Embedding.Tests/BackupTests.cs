@@ -45,7 +45,7 @@ public sealed class BackupTests : IDisposable
         var numbers = await stores[0].Group<Counter>(1).ReadAsync(state => string.Join(' ', state.Numbers));
         Assert.Equal("1 2 3 4", numbers);
         Assert.Equal(7, await stores[0].Group<Counter>(2).ReadAsync(state => state.Sum));
-        Assert.InRange(counter.Raft.Status.Term, former.Term + StoreRestore.DefaultRaise, ulong.MaxValue);
+        Assert.InRange(counter.Raft.Status.Term, Model.ClockNumbers.TermMin, 1UL << 53);
         Assert.InRange(counter.Raft.Status.CommitIndex, former.CommitIndex + StoreRestore.DefaultRaise, ulong.MaxValue);
         await StopAsync(stores);
     }

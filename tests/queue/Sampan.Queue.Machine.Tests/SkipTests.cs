@@ -1,3 +1,4 @@
+using Sampan.Queue.Machine.State;
 using Sampan.Queue.Machine.Tests.Fixture;
 
 namespace Sampan.Queue.Machine.Tests;
@@ -49,6 +50,34 @@ public sealed class SkipTests
 
         replica.Trim(500);
         Assert.Equal(2, replica.Machine.GetStatus(TestReplica.First).CountFrom(0));
+    }
+
+    [Fact]
+    public void After_a_recovery_offsets_continue_at_the_time()
+    {
+        const long Now = 1_767_225_600_000_000;
+        using var before = new TestReplica();
+        before.Append(new TestBatch(3));
+        before.Apply(QueueCommands.SkipToClock(0));
+        var first = before.Append(new TestBatch(2)).Offset;
+        Assert.InRange(first, Now, Now + 10_000_000);
+        before.Checkpoint();
+        using var restarted = before.AfterPowerCut();
+        using var replica = new TestReplica();
+        replica.CatchUp(restarted);
+
+        Assert.Equal(first, replica.Read(9).Read.NextOffset);
+        var status = replica.Machine.GetStatus(TestReplica.First);
+        Assert.Equal([5, 2, 1], ((long[])[0, 9, first + 1]).Select(status.CountFrom));
+    }
+
+    [Fact]
+    public void A_restored_state_keeps_its_format()
+    {
+        var stored = QueueState.Join(
+            [Convert.FromHexString("53515354" + "02000000" + new string('0', 32) + "01" + "00000000" + "00000000")]);
+        Assert.True(QueueState.Decode(stored)?.IsRestored);
+        Assert.Equal(stored, QueueState.Join(new QueueState { IsRestored = true }.Freeze().Parts));
     }
 
     [Fact]

@@ -35,6 +35,9 @@ internal sealed record StoreRestore
     /// <summary>By how much terms and positions are raised.</summary>
     public uint RaisedBy { get; init; } = DefaultRaise;
 
+    /// <summary>The clock at which terms continue.</summary>
+    public TimeProvider Time { get; init; } = new BootTimeProvider();
+
     /// <summary>
     /// Writes the directory. Throws <see cref="StoreRefusedException"/> if it is not empty,
     /// <see cref="StorageDamagedException"/> for a damaged backup, <see cref="SampanException"/> if the backups do not
@@ -53,7 +56,7 @@ internal sealed record StoreRestore
         }
 
         var groups = backups
-            .Select(backup => FirstGroup.From(backup, StoreHost.VotersOn(FoundersOf(backup)), RaisedBy))
+            .Select(backup => Continue(backup, StoreHost.VotersOn(FoundersOf(backup)), RaisedBy, Time))
             .Concat(KeyValues.Groups)
             .ToArray();
         if (groups.CountBy(group => group.Group).Any(count => count.Value > 1))
@@ -112,6 +115,18 @@ internal sealed record StoreRestore
         return [.. backups.Values];
     }
 
+    /// <summary>Returns the group of a backup, whose terms continue at the current time or above.</summary>
+    public static FirstGroup Continue(BackupFile backup, Configuration members, ulong raisedBy, TimeProvider time) =>
+        FirstGroup.From(
+            backup,
+            members,
+            new LogId(KeepsTerm(backup, raisedBy) ? 0 : raisedBy, raisedBy),
+            time.GetUtcNow().UtcTicks);
+
+    // The default would move the term of a cluster that was restored before ahead of the clock.
+    private static bool KeepsTerm(BackupFile backup, ulong raisedBy) =>
+        raisedBy == DefaultRaise && backup.Meta.Last.Term >= ClockNumbers.TermMin;
+
     private static IEnumerable<ulong> StoresOf(FirstGroup group) =>
         group.Members.Members.ToArray().Select(member => member.Store.Value);
 
@@ -133,5 +148,6 @@ internal sealed record StoreRestore
         .. KeyValues.Hash,
         .. Encoding.ASCII.GetBytes(string.Join(' ', groups.Select(group => string.Join(',', StoresOf(group))))),
         .. Encoding.ASCII.GetBytes(RaisedBy.ToString(CultureInfo.InvariantCulture)),
+        .. Array.Exists(backups, backup => KeepsTerm(backup, RaisedBy)) ? " clock"u8 : [],
     ];
 }

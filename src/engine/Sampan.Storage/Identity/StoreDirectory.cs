@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Io;
+using Sampan.Storage.Recovery;
 
 namespace Sampan.Storage.Identity;
 
@@ -17,6 +18,9 @@ public sealed class StoreDirectory : IDisposable
     private const string TemporaryName = "store.json.tmp";
     private const string LockName = "lock";
 
+    // The identity of a store whose first data is still being written.
+    private const string UnfinishedName = "unfinished-restore";
+
     // The root of a file system has it.
     private const string LostAndFound = "lost+found";
 
@@ -26,6 +30,8 @@ public sealed class StoreDirectory : IDisposable
     // An empty store must not start next to this data. It belongs to a store that lost its identity, or to etcd: an
     // operator who passes etcd's data directory to Sampan expects to find the keys in it.
     private static readonly string[] _dataNames = ["log", "snapshots", "member"];
+
+    private static readonly string[] _restoredNames = ["log", "snapshots", FirstState.OriginName, UnfinishedName];
 
     // Files that an interrupted first start leaves, and those in the root of a file system.
     private static readonly string[] _emptyNames = [LockName, TemporaryName, IdentityName, LostAndFound];
@@ -140,8 +146,8 @@ public sealed class StoreDirectory : IDisposable
             StoreRefusal.Locked, $"the data directory {path} is in use by another process");
 
     /// <summary>
-    /// Creates the directory of a store that begins with data. The identity is written last, so no store starts in an
-    /// unfinished directory. If <paramref name="write"/> fails, nothing is left. Throws
+    /// Creates the directory of a store that begins with data. The identity gets its name last, so no store starts in
+    /// an unfinished directory. If <paramref name="write"/> fails, nothing is left. Throws
     /// <see cref="StoreRefusedException"/> if the directory is not empty.
     /// </summary>
     internal static void Create(IFileSystem files, string path, StoreIdentity identity, Action write)
@@ -158,8 +164,19 @@ public sealed class StoreDirectory : IDisposable
         var isDone = false;
         try
         {
+            foreach (var name in _restoredNames.Intersect(files.List(path), StringComparer.Ordinal))
+            {
+                // The mark goes last, so that another crash leaves no data without it.
+                Delete(files, System.IO.Path.Combine(path, name));
+                files.SyncDirectory(path);
+            }
+
+            var unfinished = System.IO.Path.Combine(path, UnfinishedName);
+            WriteFile(files, unfinished, new StoredIdentity(identity, IsComplete: true));
+            files.SyncDirectory(path);
             write();
-            Write(files, path, new StoredIdentity(identity, IsComplete: true));
+            files.SyncDirectory(path);
+            files.Rename(unfinished, System.IO.Path.Combine(path, IdentityName));
             files.SyncDirectory(path);
             SyncName(files, path, isNew);
             isDone = true;
@@ -174,11 +191,12 @@ public sealed class StoreDirectory : IDisposable
         }
     }
 
-    /// <summary>Refuses a directory that is not empty. Changes nothing.</summary>
+    /// <summary>Refuses a directory that has more than the files of an interrupted restore. Changes nothing.</summary>
     internal static void RequireEmpty(IFileSystem files, string path)
     {
-        if (files.FileExists(path)
-            || (files.DirectoryExists(path) && files.List(path).Any(name => name is not (LostAndFound or LockName))))
+        var names = files.DirectoryExists(path) ? files.List(path) : [];
+        var left = names.Contains(UnfinishedName, StringComparer.Ordinal) ? _restoredNames : [];
+        if (files.FileExists(path) || names.Except([LostAndFound, LockName, .. left], StringComparer.Ordinal).Any())
         {
             throw new StoreRefusedException(
                 StoreRefusal.NotEmpty, $"{path} is not an empty directory; name one that is empty or does not exist");
@@ -308,6 +326,12 @@ public sealed class StoreDirectory : IDisposable
             return found;
         }
 
+        if (files.FileExists(System.IO.Path.Combine(path, UnfinishedName)))
+        {
+            throw new StoreRefusedException(
+                StoreRefusal.NotEmpty, $"the restore of the data directory {path} has not finished; run it again");
+        }
+
         var data = files.List(path).FirstOrDefault(name => _dataNames.Contains(name, StringComparer.Ordinal));
         if (data is not null)
         {
@@ -404,15 +428,7 @@ public sealed class StoreDirectory : IDisposable
 
             foreach (var name in files.List(path).Where(name => name is not LostAndFound))
             {
-                var child = System.IO.Path.Combine(path, name);
-                if (files.DirectoryExists(child))
-                {
-                    files.DeleteDirectory(child);
-                }
-                else
-                {
-                    files.DeleteFile(child);
-                }
+                Delete(files, System.IO.Path.Combine(path, name));
             }
         }
         catch (FileSystemException)
@@ -425,13 +441,26 @@ public sealed class StoreDirectory : IDisposable
     {
         var temporaryPath = System.IO.Path.Combine(path, TemporaryName);
         files.DeleteFile(temporaryPath);
-        using (var file = files.Open(temporaryPath, FileOpenMode.CreateNew))
+        WriteFile(files, temporaryPath, stored);
+        files.Rename(temporaryPath, System.IO.Path.Combine(path, IdentityName));
+    }
+
+    private static void WriteFile(IFileSystem files, string path, StoredIdentity stored)
+    {
+        using var file = files.Open(path, FileOpenMode.CreateNew);
+        file.Write(0, IdentityFile.Encode(stored));
+        file.Sync();
+    }
+
+    private static void Delete(IFileSystem files, string path)
+    {
+        if (files.DirectoryExists(path))
         {
-            file.Write(0, IdentityFile.Encode(stored));
-            file.Sync();
+            files.DeleteDirectory(path);
+            return;
         }
 
-        files.Rename(temporaryPath, System.IO.Path.Combine(path, IdentityName));
+        files.DeleteFile(path);
     }
 
     private static void Compare(string path, StoreIdentity found, StoreIdentity wanted)

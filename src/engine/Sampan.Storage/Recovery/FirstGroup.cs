@@ -18,13 +18,18 @@ public sealed class FirstGroup
         From(backup, members, (ulong)raisedBy);
 
     /// <summary>The same with a larger number.</summary>
-    public static FirstGroup From(BackupFile backup, Configuration members, ulong raisedBy) => new()
+    public static FirstGroup From(BackupFile backup, Configuration members, ulong raisedBy) =>
+        From(backup, members, new LogId(raisedBy, raisedBy), restoredTicks: null);
+
+    /// <summary>The same with separate numbers for term and index, and with <see cref="RestoredTicks"/>.</summary>
+    public static FirstGroup From(BackupFile backup, Configuration members, LogId raise, long? restoredTicks) => new()
     {
         Group = backup.Group,
         Members = members,
         State = backup,
-        Last = new LogId(backup.Meta.Last.Term + raisedBy, backup.Meta.Last.Index + raisedBy),
+        Last = new LogId(backup.Meta.Last.Term + raise.Term, backup.Meta.Last.Index + raise.Index),
         TimeTicks = backup.Meta.TimeTicks,
+        RestoredTicks = restoredTicks,
     };
 
     /// <summary>The group.</summary>
@@ -44,6 +49,15 @@ public sealed class FirstGroup
 
     /// <summary>The time of the last entry. Later ones are never earlier.</summary>
     public long TimeTicks { get; init; }
+
+    /// <summary>
+    /// The time of the restore, if the terms of leaders continue at it. The members need not agree on it, because it is
+    /// in no log entry: each looks as if it had seen elections without a winner.
+    /// </summary>
+    public long? RestoredTicks { get; init; }
+
+    /// <summary>The current term of this member.</summary>
+    internal ulong Term => RestoredTicks is { } now ? ClockNumbers.TermAbove(Last.Term, now) : Last.Term;
 
     /// <summary>The description of the state.</summary>
     internal SnapshotMeta Meta => new(Last, new ConfigurationEntry(0, Members), TimeTicks);

@@ -17,7 +17,7 @@ namespace Sampan.Storage.Recovery;
 /// <remarks>
 /// Throws <see cref="StoreRefusedException"/> if the directory is not empty, and <see cref="FileSystemException"/> or
 /// <see cref="StorageFullException"/> if the disk fails. Then nothing is left of the new store. After a crash, the
-/// directory has no identity, so no store starts in it.
+/// directory has no identity, so no store starts in it, and it can be written again.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FirstState
@@ -135,7 +135,7 @@ public sealed class FirstState
             log.Append(
                 [.. some.Select(group => new PersistTask(group.Group, number: 1)
                 {
-                    HardState = new HardState(group.Last.Term, ReplicaId.None, group.Last.Index),
+                    HardState = new HardState(group.Term, ReplicaId.None, group.Last.Index),
                     Snapshot = group.Meta,
                 })],
                 []);

@@ -42,6 +42,15 @@ public sealed class MajorityRecovery
     /// </summary>
     public Func<GroupId, ulong> AppliedIndex { get; init; } = _ => 0;
 
+    /// <summary>
+    /// Returns the current time for a group whose terms are fencing tokens, otherwise null. The lost members may have
+    /// had later terms than this store knows, so its terms continue at the time.
+    /// </summary>
+    public Func<GroupId, long?> TermTimeTicks { get; init; } = _ => null;
+
+    /// <summary>Returns a change for a group whose state has the fencing tokens instead, otherwise null.</summary>
+    public Func<GroupId, StateRewrite?> Rewrite { get; init; } = _ => null;
+
     /// <summary>Returns the plan of the recovery, without changing anything.</summary>
     public RecoveryPlan Look()
     {
@@ -87,7 +96,9 @@ public sealed class MajorityRecovery
         var durable = PlanOf(directory, recovered.Groups, recovered.Records);
         if (durable.IsNeeded)
         {
-            durable.WriteTo(log);
+            var snapshots = new SnapshotStorage(_files, directory.SnapshotPath);
+            durable.WriteTo(log, TermTimeTicks, (group, meta) => Rewrite(group.Group) is { } rewrite
+                && new RewrittenGroup(group, log, snapshots).TryWrite(rewrite, meta));
         }
 
         return durable;

@@ -81,7 +81,11 @@ public sealed class RecoveryPlan
     /// changed since the plan was created. Exceptions come from the log. After one, the log contains the old state or
     /// the new one or, if several batches are needed, a part of the changes, which a second recovery completes.
     /// </summary>
-    public void WriteTo(ILogStorage log)
+    public void WriteTo(ILogStorage log) => WriteTo(log, getTimeTicks: _ => null, trySnapshot: (_, _) => false);
+
+    /// <summary>The same, but a group can continue with a term of the clock, or with a new snapshot.</summary>
+    internal void WriteTo(
+        ILogStorage log, Func<GroupId, long?> getTimeTicks, Func<RecoveredGroup, SnapshotMeta, bool> trySnapshot)
     {
         Invariant.Holds(IsNeeded);
         var tasks = new List<PersistTask>();
@@ -95,7 +99,7 @@ public sealed class RecoveryPlan
 
         foreach (var group in Groups.Where(group => group.Outcome == RecoveryOutcome.Recovered))
         {
-            var task = TaskOf(group);
+            var task = TaskOf(group, getTimeTicks(group.Found.Group), trySnapshot);
             Reserve(log.Cost(task));
             tasks.Add(task);
         }
@@ -122,7 +126,8 @@ public sealed class RecoveryPlan
         }
     }
 
-    private PersistTask TaskOf(RecoveryOfGroup group)
+    private PersistTask TaskOf(
+        RecoveryOfGroup group, long? timeTicks, Func<RecoveredGroup, SnapshotMeta, bool> trySnapshot)
     {
         var found = group.Found;
         var hasOwn = group.Configuration.Configuration.TryGetMember(found.Replica, out var own);
@@ -139,6 +144,13 @@ public sealed class RecoveryPlan
             HighestReplica = group.Configuration.Configuration.HighestReplica,
         };
         var (term, index) = (TermAbove(group), found.LastIndex + 1);
+        var meta = new SnapshotMeta(new(term, index), new ConfigurationEntry(index, configuration), found.TimeTicks);
+        if (trySnapshot(found, meta))
+        {
+            return new(found.Group, number: 1) { HardState = new(term, found.Replica, index), Snapshot = meta };
+        }
+
+        term = timeTicks is { } now ? ClockNumbers.TermAbove(term, now) : term;
         var task = new PersistTask(found.Group, number: 1) { HardState = new HardState(term, found.Replica, index) };
         task.Entries.Add(new Entry(
             EntryKind.Configuration, term, index, found.TimeTicks, ConfigurationCodec.Encode(configuration)));

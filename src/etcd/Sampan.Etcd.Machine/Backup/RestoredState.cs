@@ -34,9 +34,12 @@ public sealed class RestoredState
 
     private const int CompactionStepVersions = 100_000;
 
-    private readonly EtcdState _state = new(observer: null);
+    private readonly EtcdState _state;
+
+    private RestoredState(EtcdState state) => _state = state;
 
     private RestoredState(IBackupSource source)
+        : this(new EtcdState(observer: null))
     {
         var file = new BoltReader(source);
         _state.Auth = ReadUsers(file);
@@ -93,6 +96,62 @@ public sealed class RestoredState
     /// Reads a file. Throws <see cref="StorageDamagedException"/> if it is damaged or has another format.
     /// </summary>
     public static RestoredState Read(IBackupSource source) => new(source);
+
+    /// <summary>
+    /// Rebuilds the state of a stopped member. Returns null if the data is not etcd's, because an embedded
+    /// store can have its own group with the same ID.
+    /// </summary>
+    public static RestoredState? Replay(ISnapshotSource? snapshot, IEnumerable<Command> commands)
+    {
+        if (snapshot?.Files.Any(file => file.Name is EtcdSnapshotFormat.FileName) == false)
+        {
+            return null;
+        }
+
+        var machine = new EtcdMachine(new() { ClusterId = 0, MemberId = 0 }, observer: null, leases: null, users: null);
+        if (snapshot is not null)
+        {
+            machine.Install(snapshot);
+        }
+
+        var context = new ApplyContext();
+        foreach (var command in commands)
+        {
+            context.Begin(command.Position.Index, command.TimeTicks);
+            context.Add(isResultWanted: false);
+            machine.Apply(context, [command]);
+        }
+
+        // Each server publishes its URLs when it starts.
+        var urls = machine.State.Members.Values.SelectMany(member => member.PeerURLs);
+        var isEtcd = snapshot is not null || urls.Any(url => url.StartsWith("http", StringComparison.Ordinal));
+        return isEtcd ? new RestoredState(machine.State) : null;
+    }
+
+    /// <summary>Freezes the state for a file in etcd's format.</summary>
+    public EtcdBackup BeginBackup() => new(_state.Keys.Freeze(), _state.Leases.Copy(), _state.Auth);
+
+    /// <summary>Raises the revision to this time, and compacts the history.</summary>
+    public void RaiseRevisionTo(long timeTicks)
+    {
+        _state.ContinueAt(timeTicks);
+        Compact(Revision);
+    }
+
+    /// <summary>Compacts the history, and lets the cluster's first command raise the revision to its time.</summary>
+    public void RaiseRevisionAtStart()
+    {
+        Compact(Revision);
+        _state.IsRestored = true;
+    }
+
+    /// <summary>Deletes the keys with this beginning, in a new revision if there are any.</summary>
+    public void Delete(string prefix)
+    {
+        var transaction = _state.Begin();
+        transaction.Delete(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)), deleted: null);
+        _state.Commit(transaction);
+    }
 
     /// <summary>
     /// Raises the revision and compacts all earlier ones. So clients that have seen later revisions than the snapshot
@@ -152,12 +211,7 @@ public sealed class RestoredState
         _state.Members[group.Value] = GroupRecord.Create(group, voters);
 
     /// <summary>Writes the state as the state machine does. Call it once, after the last change.</summary>
-    public ISnapshotWriter BeginSnapshot() => new EtcdSnapshotWriter(
-        _state.Keys.Freeze(),
-        [.. _state.Members.Values.Select(record => record.ToByteArray())],
-        _state.Leases.Copy(),
-        _state.Auth,
-        _state.Alarms);
+    public ISnapshotWriter BeginSnapshot() => new EtcdSnapshotWriter(_state);
 
     private void Compact(long revision)
     {

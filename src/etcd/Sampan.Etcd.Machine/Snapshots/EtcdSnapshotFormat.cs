@@ -72,6 +72,9 @@ internal static class EtcdSnapshotFormat
     /// <summary>The name of the file with activated alarms.</summary>
     public const string AlarmsName = OptionalPrefix + "alarms";
 
+    /// <summary>The name of the file for <see cref="EtcdState.IsRestored"/>. It has only its version, 1.</summary>
+    public const string RestoredName = "restored";
+
     /// <summary>The size of a lease.</summary>
     public const int LeaseBytes = 24;
 }

@@ -19,6 +19,7 @@ internal sealed class EtcdSnapshotReader
     private readonly SnapshotFileReader? _leases;
     private readonly SnapshotFileReader? _users;
     private readonly SnapshotFileReader? _alarms;
+    private readonly bool _isRestored;
 
     /// <summary>Creates a reader of this snapshot.</summary>
     public EtcdSnapshotReader(ISnapshotSource source)
@@ -39,6 +40,9 @@ internal sealed class EtcdSnapshotReader
                     break;
                 case EtcdSnapshotFormat.AlarmsName:
                     _alarms = new SnapshotFileReader(source, file);
+                    break;
+                case EtcdSnapshotFormat.RestoredName when new SnapshotFileReader(source, file).TakeAll().Span is [1]:
+                    _isRestored = true;
                     break;
                 case var name when !name.StartsWith(EtcdSnapshotFormat.OptionalPrefix, StringComparison.Ordinal):
                     throw SnapshotFileReader.TooNew(
@@ -74,6 +78,7 @@ internal sealed class EtcdSnapshotReader
 
         state.Auth = _users is null ? AuthState.Empty : AuthSnapshot.Read(_users);
         state.Alarms.Read(_alarms);
+        state.IsRestored = _isRestored;
         state.Members.Clear();
         for (var i = 0; i < memberCount; i++)
         {

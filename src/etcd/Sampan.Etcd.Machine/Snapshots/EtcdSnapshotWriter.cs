@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Google.Protobuf;
 using Sampan.Etcd.Machine.Leases;
-using Sampan.Etcd.Machine.Maintenance;
 using Sampan.Etcd.Machine.Users;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Mvcc;
@@ -26,22 +26,20 @@ internal sealed class EtcdSnapshotWriter : ISnapshotWriter
     private long _count;
     private int _writtenLeases;
 
-    /// <summary>
-    /// Creates a writer of this view, these leases, users and alarms. The writer disposes the view.
-    /// </summary>
-    public EtcdSnapshotWriter(
-        MvccView view, IReadOnlyList<byte[]> members, LeaseRecord[] leases, AuthState users, AlarmTable alarms)
+    /// <summary>Freezes a state.</summary>
+    public EtcdSnapshotWriter(EtcdState state)
     {
-        _view = view;
-        _members = members;
-        _leases = leases;
+        _view = state.Keys.Freeze();
+        _members = [.. state.Members.Values.Select(member => member.ToByteArray())];
+        _leases = state.Leases.Copy();
         (string Name, byte[] Content)[] files =
         [
-            (EtcdSnapshotFormat.UsersName, AuthSnapshot.Encode(users)),
-            (EtcdSnapshotFormat.AlarmsName, alarms.Write()),
+            (EtcdSnapshotFormat.UsersName, AuthSnapshot.Encode(state.Auth)),
+            (EtcdSnapshotFormat.AlarmsName, state.Alarms.Write()),
+            (EtcdSnapshotFormat.RestoredName, state.IsRestored ? [1] : []),
         ];
         _files = new Queue<(string Name, byte[] Content)>(files.Where(file => file.Content.Length > 0));
-        _pairs = view.Pairs().GetEnumerator();
+        _pairs = _view.Pairs().GetEnumerator();
     }
 
     /// <inheritdoc/>

@@ -1,12 +1,13 @@
+using Sampan.Model;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.State;
 
 namespace Sampan.Queue.Machine.Files;
 
-// After a lost majority, clients can know offsets and sequence numbers that this replica has never seen.
+// After a restore or a lost majority, clients can know offsets and sequence numbers that this replica has never seen.
 internal sealed partial class CommandApplier
 {
-    private byte[] Skip(FieldReader reader, long timeTicks)
+    private byte[] Skip(FieldReader reader, long timeTicks, bool toClock)
     {
         var (lastProducer, firstOffset) = (reader.Int64(), reader.Int64());
         var listed = new SortedSet<PartitionId>();
@@ -21,18 +22,45 @@ internal sealed partial class CommandApplier
         }
 
         listed.UnionWith(_state.Partitions.Keys);
-        var gap = RecordBatch.CreateGap(QueueCommands.SkippedOffsets);
         foreach (var id in listed.Where(id => id.IsValid && !_state.DroppedTopics.Contains(id.Topic)))
         {
-            // The gap has a file of its own, so the list of files shows which offsets have no message.
             var partition = _state.Partitions.GetValueOrDefault(id) ?? new Partition(id) { EndOffset = firstOffset };
-            CloseOpenFile(partition);
-            Store(partition, gap, timeTicks);
-            CloseOpenFile(partition);
+            AddGap(partition, timeTicks, toClock);
             partition.Producers.AllowGaps(lastProducer);
         }
 
         return [];
+    }
+
+    private void ContinueAfterRestore(long timeTicks)
+    {
+        if (!_state.IsRestored)
+        {
+            return;
+        }
+
+        foreach (var partition in _state.Sorted().ToArray())
+        {
+            AddGap(partition, timeTicks, toClock: true);
+        }
+
+        lock (_state.Gate)
+        {
+            _state.IsRestored = false;
+        }
+    }
+
+    // The gap has a file of its own, so the list of files shows which offsets have no message. A batch counts its
+    // offsets in 32 bits, so it covers only the end of a larger gap.
+    private void AddGap(Partition partition, long timeTicks, bool toClock)
+    {
+        var size = toClock
+            ? ClockNumbers.Above(partition.EndOffset, timeTicks) - partition.EndOffset
+            : QueueCommands.SkippedOffsets;
+        var covered = (int)Math.Min(size, QueueCommands.SkippedOffsets);
+        CloseOpenFile(partition);
+        Store(partition, RecordBatch.CreateGap(covered), timeTicks, skipped: size - covered);
+        CloseOpenFile(partition);
     }
 
     private void CloseOpenFile(Partition partition)

@@ -34,6 +34,7 @@ internal sealed partial class CommandApplier
     public byte[] Apply(in Command command, bool isResultWanted)
     {
         ExpireProducers(command.TimeTicks);
+        ContinueAfterRestore(command.TimeTicks);
         var payload = command.Payload.Span;
         var kind = QueueCommands.KindOf(payload);
         var reader = new FieldReader(payload.IsEmpty ? payload : payload[1..]);
@@ -42,9 +43,9 @@ internal sealed partial class CommandApplier
             return kind == QueueCommandKind.Move ? Move(reader, command.TimeTicks) : Deliver(reader, command.TimeTicks);
         }
 
-        if (kind == QueueCommandKind.Skip)
+        if (kind is QueueCommandKind.Skip or QueueCommandKind.SkipToClock)
         {
-            return Skip(reader, command.TimeTicks);
+            return Skip(reader, command.TimeTicks, toClock: kind == QueueCommandKind.SkipToClock);
         }
 
         if (kind == QueueCommandKind.Forget)
@@ -132,9 +133,9 @@ internal sealed partial class CommandApplier
         return new PartitionResult(outcome, offset, partition.StartOffset);
     }
 
-    private void Store(Partition partition, ReadOnlySpan<byte> batch, long timeTicks)
+    private void Store(Partition partition, ReadOnlySpan<byte> batch, long timeTicks, long skipped = 0)
     {
-        var offset = partition.EndOffset;
+        var offset = partition.EndOffset + skipped;
         var file = partition.OpenFile ?? new PartitionFile(partition.Id, offset, timeTicks);
         var crc = Write(file, batch, offset);
         lock (_state.Gate)

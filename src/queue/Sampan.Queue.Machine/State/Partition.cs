@@ -25,7 +25,7 @@ internal sealed class Partition
     public long EndOffset { get; set; }
 
     /// <summary>
-    /// Invariant: the files cover the offsets from the start to the end, except that a first one with a gap can begin
+    /// Invariant: the files cover the offsets from the start to the end, except that a file with a gap can begin
     /// later. Each has an offset at or after the start, and only the last one can be open.
     /// </summary>
     public List<PartitionFile> Files { get; } = [];
@@ -57,6 +57,20 @@ internal sealed class Partition
         }
 
         return partition.Producers.TryRead(ref reader) && partition.Validate() ? partition : null;
+    }
+
+    /// <summary>Whether a file begins above the end of the file before it.</summary>
+    public bool HasDistantFiles()
+    {
+        for (var i = 1; i < Files.Count; i++)
+        {
+            if (Files[i].BaseOffset != Files[i - 1].EndOffset)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Must be called for each change.</summary>
@@ -153,15 +167,16 @@ internal sealed class Partition
 
     private PartitionStatus SumClosedFiles(long endOffset)
     {
-        var (sizeBytes, maxTimestamp) = (0L, -1L);
+        var (sizeBytes, maxTimestamp, next) = (0L, -1L, StartOffset);
         List<(long, long)>? gaps = null;
         foreach (var file in Files.Where(file => file.Index is null))
         {
             if (file.IsGap)
             {
-                (gaps ??= []).Add((file == Files[0] ? StartOffset : file.BaseOffset, file.EndOffset));
+                (gaps ??= []).Add((next, file.EndOffset));
             }
 
+            next = file.EndOffset;
             sizeBytes += file.LengthBytes;
             maxTimestamp = Math.Max(maxTimestamp, file.MaxTimestamp);
         }
@@ -176,7 +191,8 @@ internal sealed class Partition
             : StartOffset;
         foreach (var file in Files)
         {
-            if (!file.Validate() || file.BaseOffset != next || file.EndOffset <= StartOffset
+            var follows = file.IsGap ? file.BaseOffset >= next : file.BaseOffset == next;
+            if (!file.Validate() || !follows || file.EndOffset <= StartOffset
                 || (file.Index is not null && file != Files[^1]))
             {
                 return false;

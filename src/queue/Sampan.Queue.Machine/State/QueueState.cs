@@ -13,6 +13,9 @@ internal sealed class QueueState
 
     private const int Format = 1;
 
+    // Adds a flag for a restore, and allows distant files. Only a state that needs one of these has this format.
+    private const int FormatAfterLoss = 2;
+
     /// <summary>Creates an empty state.</summary>
     public QueueState() => Producers = new ProducerCounts(this);
 
@@ -30,6 +33,9 @@ internal sealed class QueueState
 
     /// <summary>The log's time from which the next command expires producers.</summary>
     public long NextExpiryTicks { get; set; }
+
+    /// <summary>Whether the partitions are from a backup, and the next command must raise their offsets.</summary>
+    public bool IsRestored { get; set; }
 
     /// <summary>The partitions that have had a batch.</summary>
     public Dictionary<PartitionId, Partition> Partitions { get; private set; } = [];
@@ -54,13 +60,15 @@ internal sealed class QueueState
         }
 
         var reader = new FieldReader(bytes[4..^4]);
-        if (reader.Int32() is not Format and var format)
+        var format = reader.Int32();
+        if (format is not (Format or FormatAfterLoss))
         {
             throw new InvalidDataException(
-                $"the state of the queue region has format {format}, and this release reads only format {Format}");
+                $"the state of the queue region has format {format}, and this release reads only formats 1 and 2");
         }
 
         var state = new QueueState { AppliedIndex = reader.UInt64(), NextExpiryTicks = reader.Int64() };
+        state.IsRestored = format == FormatAfterLoss && reader.Flag();
         for (var left = reader.Count(); left > 0; left--)
         {
             state.DroppedTopics.Add(reader.Int64());
@@ -115,12 +123,18 @@ internal sealed class QueueState
     /// <summary>Encodes the state in parts that later commands do not change.</summary>
     public FrozenState Freeze()
     {
-        var head = new byte[32 + (DroppedTopics.Count * 8)];
+        var isAfterLoss = IsRestored || Partitions.Values.Any(partition => partition.HasDistantFiles());
+        var head = new byte[(isAfterLoss ? 33 : 32) + (DroppedTopics.Count * 8)];
         var writer = new FieldWriter(head);
         writer.Bytes(Magic);
-        writer.Int32(Format);
+        writer.Int32(isAfterLoss ? FormatAfterLoss : Format);
         writer.UInt64(AppliedIndex);
         writer.Int64(NextExpiryTicks);
+        if (isAfterLoss)
+        {
+            writer.Flag(IsRestored);
+        }
+
         writer.Int32(DroppedTopics.Count);
         foreach (var topic in DroppedTopics)
         {
@@ -150,7 +164,7 @@ internal sealed class QueueState
         lock (Gate)
         {
             (AppliedIndex, NextExpiryTicks) = (other.AppliedIndex, other.NextExpiryTicks);
-            (Partitions, DroppedTopics) = (other.Partitions, other.DroppedTopics);
+            (Partitions, DroppedTopics, IsRestored) = (other.Partitions, other.DroppedTopics, other.IsRestored);
             Producers.Recount();
         }
     }

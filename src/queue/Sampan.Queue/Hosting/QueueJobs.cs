@@ -34,6 +34,12 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
     /// <summary>Returns the commands that delete the expired messages and the deleted topics of a region.</summary>
     public static List<byte[]> PlanDeletions(QueueMachine machine, CatalogView view, DateTimeOffset now)
     {
+        if (machine.State.IsRestored)
+        {
+            // Consumers wait until a command has raised the offsets.
+            return [QueueCommands.Trim()];
+        }
+
         var (dropped, trims) = (new SortedSet<long>(), new List<PartitionTrim>());
         foreach (var partition in machine.GetPartitions().Select(status => status.Partition))
         {
@@ -122,7 +128,7 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
         while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
         {
             // A deleted topic and a lower limit take effect at once.
-            if (queue.Catalog.View != last.View
+            if (queue.Catalog.View != last.View || queue.Machines.Machines.Any(machine => machine.State.IsRestored)
                 || queue.Time.GetElapsedTime(last.Time) >= queue.Options.RetentionInterval)
             {
                 last = (queue.Catalog.View, queue.Time.GetTimestamp());

@@ -103,6 +103,10 @@ internal sealed class QueueStore
     /// </summary>
     public long RegionProducersMax => Math.Max(1, Options.ProducersMax / Math.Max(1, Machines.Count));
 
+    /// <summary>Whether the regions are being repaired after <c>sampan recover</c>.</summary>
+    public bool IsRecovering => FindStatus(RegionNumber.Placement)?.Configuration.RecoveryGeneration
+        > Regions.Replicas.State.RecoveryGeneration;
+
     /// <summary>
     /// Makes the cluster create the catalog, unless it exists, and waits until this member's copy is up to date and has
     /// its address. Later calls complete at once. Fails with <see cref="RaftErrorCode.UnknownCommand"/> while a member

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Etcd.Machine.Backup;
 using Sampan.Sending;
 
 namespace Sampan.Server.Alarms;
@@ -8,11 +9,23 @@ internal sealed class BackupChecks(Func<string, CancellationToken, Task<string?>
     : IAlarmChecks
 {
     private const string DueKey = BackupContents.DueKey;
+    private const string Restored = "restored";
 
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _dueAfterRestore = TimeSpan.FromHours(26);
     private static readonly string _item = $"{StoreAlarms.Keys.ItemsOf(BackupContents.Alarm)}missing";
 
     private long? _checkedAt;
+
+    /// <summary>A backup has the alarm and the due time from before its own success, so a restore drops both.</summary>
+    public static void Reset(RestoredState state)
+    {
+        state.Delete(StoreAlarms.Keys.ItemsOf(BackupContents.Alarm));
+        if (state.Contains(DueKey))
+        {
+            state.Put(DueKey, Restored);
+        }
+    }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<KeyValuePair<string, string>>> FindChangesAsync(
@@ -24,7 +37,13 @@ internal sealed class BackupChecks(Func<string, CancellationToken, Task<string?>
         }
 
         _checkedAt = time.GetTimestamp();
-        var text = await read(DueKey, cancellation).ConfigureAwait(false) is not { } value ? string.Empty
+        var value = await read(DueKey, cancellation).ConfigureAwait(false);
+        if (value is Restored)
+        {
+            return [new(DueKey, (time.GetUtcNow() + _dueAfterRestore).ToString("u", CultureInfo.InvariantCulture))];
+        }
+
+        var text = value is null ? string.Empty
             : !DateTimeOffset.TryParseExact(value, "u", CultureInfo.InvariantCulture, DateTimeStyles.None, out var due)
                 ? $"The key {DueKey} has no valid time. Run `sampan backup save --alarm-after`."
             : due < time.GetUtcNow() ? $"A backup is overdue since {due:u}. Check the job that runs `sampan backup`."

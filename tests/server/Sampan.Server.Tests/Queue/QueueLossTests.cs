@@ -119,8 +119,9 @@ public sealed partial class QueueLossTests : IAsyncLifetime
 
         await SendAsync(producer, _orders, "c");
         await SendAsync(producer, gone, "new");
-        Assert.Equal([(Gap + 2, "c")], ReadToEnd(_orders, 3));
-        Assert.Equal([(0, "a"), (1, "b"), (Gap + 2, "c")], ReadToEnd(_orders, Offset.Beginning));
+        var next = Assert.Single(ReadToEnd(_orders, 3)).Offset;
+        Assert.InRange(next, 1_000_000 * Gap, 1L << 53);
+        Assert.Equal([(0, "a"), (1, "b"), (next, "c")], ReadToEnd(_orders, Offset.Beginning));
         var (offset, value) = Assert.Single(ReadToEnd(gone, Offset.Stored));
         Assert.Equal(("new", true), (value, offset > 1_000_000 * Gap));
         Assert.Matches("gone 1 1 .* orders 1 3 ", await RunAsync("topics"));
@@ -131,7 +132,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await StopAsync(0);
         await StartAsync(0);
         await SendAsync(producer, _orders, "d");
-        Assert.Equal([(Gap + 2, "c"), (Gap + 3, "d")], ReadToEnd(_orders, 2));
+        Assert.Equal([(next, "c"), (next + 1, "d")], ReadToEnd(_orders, 2));
     }
 
     [Fact]
@@ -166,6 +167,45 @@ public sealed partial class QueueLossTests : IAsyncLifetime
 
         async Task<(long Topic, long Producer)> ReadIdsAsync() => await _running[0].Server.Queue.Catalog.ReadAsync(
             state => (state.LastTopicId, state.LastProducerId), ReadConsistency.Linearizable, default);
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task Clients_continue_with_higher_numbers_however_often_a_backup_is_restored()
+    {
+        var backup = Path.Combine(_folder, "cluster.backup");
+        await StartClusterAsync(1);
+        var first = _options[0];
+        using var producer = Producer();
+        using var client = new SampanClient(
+            new SampanClientOptions { Addresses = [first.ClientUrls[0]], RequestTimeout = _limit });
+        await SendAsync(producer, _orders, "lost");
+        await client.KeyValues().PutAsync("z", "saved");
+        await RunAsync("region pause");
+        await RunAsync($"backup save {backup}");
+
+        // The client learns of a region that the backup lacks.
+        await UntilAsync(() => State.Regions.GetValueOrDefault(RegionNumber.First)?.Report is not null);
+        await RunAsync("region split 1 --at m");
+        var (offset, revision, token) = (0L, 0L, await client.KeyValues().PutAsync("z", "lost"));
+        foreach (var name in (string[])["second", "third"])
+        {
+            await StopAsync(0);
+            var options = first with { DataPath = Path.Combine(_folder, name) };
+            await CommandRun.OfAsync(
+                "backup", "restore", backup, "--name", first.Name, "--data-dir", options.DataPath, "--initial-cluster",
+                $"{first.Self}", "--initial-advertise-peer-urls", ClusterMember.Text(first.Self.PeerUrl));
+            _options = [InitialMember.Fit(options, "sampan-cluster", new OsFileSystem())];
+            await StartAsync(0);
+
+            var before = (Revision: revision, Token: token);
+            Assert.Equal("saved", $"{(await client.KeyValues().GetAsync("z"))?.Value}");
+            (revision, token) = (await _running[0].PutAsync("a", name), await client.KeyValues().PutAsync("z", name));
+            Assert.Equal((true, true), (revision > before.Revision, token > before.Token));
+            Assert.Empty(ReadToEnd(_orders, offset + 1));
+            await SendAsync(producer, _orders, name);
+            offset = Assert.Single(ReadToEnd(_orders, offset + 1)).Offset;
+        }
     }
 
     private static async Task SendAsync(IProducer<Null, string> producer, TopicPartition to, params string[] values)

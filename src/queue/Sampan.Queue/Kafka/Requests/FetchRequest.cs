@@ -140,7 +140,8 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses)
 
     private void ReadBatches(KafkaCall call, Fetched partition, int bytesMax, bool isFirst, BatchBuffer buffer)
     {
-        if (!store.Leads(partition.Region) || store.Machines.Find(partition.Region) is not { } machine)
+        if (!store.Leads(partition.Region)
+            || store.Machines.Find(partition.Region) is not { State.IsRestored: false } machine)
         {
             partition.Error = KafkaError.NotLeaderOrFollower;
             return;

@@ -129,9 +129,13 @@ internal sealed class OffsetRequests(QueueStore store)
         }
     }
 
+    // A new consumer begins after a leading gap, because kafka-python 2.0 cannot read a batch without messages.
+    private static long EarliestOf(in PartitionStatus status) => (status.Gaps ?? [])
+        .Aggregate(status.StartOffset, (first, gap) => gap.StartOffset == first ? gap.EndOffset : first);
+
     private KafkaError Find(Search search, ArrayBufferWriter<byte> buffer)
     {
-        if (store.Machines.Find(search.Region) is not { } machine)
+        if (store.Machines.Find(search.Region) is not { State.IsRestored: false } machine)
         {
             return KafkaError.NotLeaderOrFollower;
         }
@@ -140,7 +144,7 @@ internal sealed class OffsetRequests(QueueStore store)
         if (search.Wanted is < 0 and not HighestTimestamp)
         {
             search.Offset = search.Wanted == Latest ? status.EndOffset
-                : search.Wanted == Earliest ? status.StartOffset
+                : search.Wanted == Earliest ? EarliestOf(status)
                 : -1;
             return search.Offset < 0 ? KafkaError.InvalidRequest : KafkaError.None;
         }

@@ -1,0 +1,50 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Sampan.Cli.Commands;
+using Sampan.Etcd.Machine.Backup;
+using Sampan.Io;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Server;
+
+namespace Sampan.Cli.Inspect;
+
+/// <summary>The part of <c>sampan recover</c> for etcd's group. It saves the history before it compacts it.</summary>
+internal sealed class EtcdRecovery(IFileSystem files, string dataPath)
+{
+    /// <summary>The file with the former state; null if the state was not changed.</summary>
+    public string? SavedPath { get; private set; }
+
+    /// <summary>Returns the new state; null for a group of an embedded store.</summary>
+    public ISnapshotWriter? Rewrite(ISnapshotSource? snapshot, IEnumerable<Command> commands)
+    {
+        if (RestoredState.Replay(snapshot, commands) is not { } state)
+        {
+            return null;
+        }
+
+        var name = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{state.Revision}.db");
+        SavedPath = Path.Combine(dataPath, name);
+        Save(state, SavedPath);
+        return MemberRestore.Recover(state, Durations.Now);
+    }
+
+    private void Save(RestoredState state, string path)
+    {
+        // An interrupted recovery has left this file.
+        files.DeleteFile(path);
+        using var file = files.Open(path, FileOpenMode.CreateNew);
+        using var backup = state.BeginBackup();
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var (lengthBytes, position) = (backup.Measure(), 0L);
+        foreach (var part in backup.Write())
+        {
+            file.Write(position, part.Span);
+            hash.AppendData(part.Span);
+            position += part.Length;
+        }
+
+        file.Write(lengthBytes, hash.GetHashAndReset());
+        file.Sync();
+        files.SyncDirectory(dataPath);
+    }
+}
