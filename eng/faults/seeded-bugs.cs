@@ -42,7 +42,7 @@ void Build()
         sources[Path.GetRelativePath(root, file)] = File.ReadAllText(file);
     }
 
-    foreach (var file in PlacementFiles())
+    foreach (var file in PlacementFiles().Concat(RestoreFiles()))
     {
         sources[$"runner/{Path.GetFileName(file)}"] = File.ReadAllText(file);
     }
@@ -125,7 +125,7 @@ Finding Look(Process hunter, Bug bug, int number)
     var first = Read("--base", 1);
     hunter.StandardInput.WriteLine($"{number} {first} {Read("--seeds", 2000)} {Read("--events", 10_000)} "
         + (bug.Name is "R11" or "R12" or "R13" ? 9 : bug.Name[0] == 'Q' ? (bug.Name[1] == '2' ? 7 : 6)
-            : bug.Name[0] == 'R' ? 5 : bug.Name[0] == 'Y' ? 4 : 0));
+            : bug.Name[0] == 'R' ? 5 : bug.Name[0] == 'Y' ? 4 : bug.Name[0] == 'T' ? 20 : 0));
     var answer = hunter.StandardOutput.ReadLine()
         ?? throw new InvalidOperationException($"{bug.Name}: the search process crashed, see above");
     return answer.Length == 0
@@ -139,7 +139,7 @@ string Fingerprint()
 {
     var files = Directory.EnumerateFiles(Path.Combine(root, "src"), "*.*", SearchOption.AllDirectories)
         .Where(path => !IsBuilt(path))
-        .Concat(Directory.EnumerateFiles(folder)).Concat(PlacementFiles())
+        .Concat(Directory.EnumerateFiles(folder)).Concat(PlacementFiles()).Concat(RestoreFiles())
         .Append(Path.Combine(root, "eng/faults/sim.cs")).Append(Path.Combine(root, "eng/faults/seeded-bugs.cs"));
     using var sha = System.Security.Cryptography.IncrementalHash.CreateHash(
         System.Security.Cryptography.HashAlgorithmName.SHA256);
@@ -156,6 +156,11 @@ string Fingerprint()
 IEnumerable<string> PlacementFiles() =>
     new[] { "PlacementSimulation.cs", "SimulatedCluster.cs", "SimulatedRegion.cs", "TestPlacement.cs" }
         .Select(name => Path.Combine(root, "tests", "regions", "Sampan.Placement.Tests", "Fixture", name));
+
+// The checkers of the simulator follow one log from its start, so restores have a simulation of their own too.
+IEnumerable<string> RestoreFiles() =>
+    Directory.GetFiles(Path.Combine(root, "tests/testing/Sampan.Simulation.Tests/Scenarios"))
+        .Append(Path.Combine(root, "tests/testing/Sampan.Simulation.Tests/LostMajority/RestoreSimulation.cs"));
 
 static bool IsBuilt(string path) => path.Contains("/obj/", StringComparison.Ordinal)
     || path.Contains("/bin/", StringComparison.Ordinal);
@@ -320,6 +325,7 @@ internal static class Sources
         internal static class Hunter
         {
             private const SimulatedWorkload Placement = (SimulatedWorkload)9;
+            private const SimulatedWorkload Restores = (SimulatedWorkload)20;
 
             // Plain seeds draw neither sagas, which take several times as long, nor regions or the queue.
             private static SimulatedWorkload? _workload;
@@ -361,6 +367,12 @@ internal static class Sources
                         return null;
                     }
 
+                    if (_workload == Restores)
+                    {
+                        new Sampan.Simulation.Tests.LostMajority.RestoreSimulation(seed).Run();
+                        return null;
+                    }
+
                     ClusterSimulation.Run(new SimulationOptions { Seed = seed, Events = events, Workload = _workload });
                     return null;
                 }
@@ -370,7 +382,7 @@ internal static class Sources
                 }
                 catch (Xunit.Sdk.XunitException exception)
                 {
-                    return $"seed {seed}, placement: {exception.Message.Split('\n')[0]}";
+                    return $"seed {seed}, own simulation: {exception.Message.Split('\n')[0]}";
                 }
             }
         }

@@ -15,6 +15,17 @@ public sealed class LostMajorityTests
     /// <summary>Prints what was run.</summary>
     public LostMajorityTests(ITestOutputHelper output) => _output = output;
 
+    [Fact]
+    public void No_token_repeats_however_often_a_cluster_is_restored_or_recovered()
+    {
+        var seeds = ulong.TryParse(Environment.GetEnvironmentVariable("SAMPAN_SEEDS"), null, out var given) ? given : 4;
+        for (var seed = 1UL; seed <= seeds; seed++)
+        {
+            var failure = Record.Exception(new RestoreSimulation(seed).Run);
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+        }
+    }
+
     [Theory]
     [InlineData(3)]
     [InlineData(5)]

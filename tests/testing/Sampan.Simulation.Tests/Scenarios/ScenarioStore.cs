@@ -21,7 +21,8 @@ internal sealed class ScenarioStore : IStateMachineFactory, IStoreEvents, IWorke
     /// <summary>The election timeout of the group.</summary>
     public static readonly TimeSpan ElectionTimeout = TimeSpan.FromMilliseconds(300);
 
-    private const string DataPath = "/store";
+    /// <summary>The data directory.</summary>
+    public const string DataPath = "/store";
 
     private readonly SimulatedTimeline _timeline;
     private readonly ScenarioNetwork _network;
@@ -48,6 +49,9 @@ internal sealed class ScenarioStore : IStateMachineFactory, IStoreEvents, IWorke
 
     /// <summary>The state machine of the current or last process run.</summary>
     public HistoryMachine Machine { get; private set; } = new();
+
+    /// <summary>Creates other state machines than <see cref="Machine"/>, if it is set.</summary>
+    public IStateMachineFactory? Machines { get; set; }
 
     /// <summary>The warnings of this process run.</summary>
     public List<string> Remarks { get; } = [];
@@ -242,7 +246,7 @@ internal sealed class ScenarioStore : IStateMachineFactory, IStoreEvents, IWorke
         DataPath = DataPath,
         SegmentBytes = 128 * 1024,
         Transport = transport,
-        Machines = this,
+        Machines = Machines ?? this,
         Runner = process.Runner,
         Completions = process.Completions,
         Time = process.Clock,
