@@ -63,6 +63,9 @@ public sealed class MvccStore : IMvccReader
     /// <summary>About how many bytes of memory the data takes.</summary>
     public long SizeBytes { get; private set; }
 
+    /// <summary>The part of <see cref="SizeBytes"/> that old versions and tombstones take.</summary>
+    public long HistoryBytes { get; private set; }
+
     /// <summary>Whether a compaction has something left to do.</summary>
     public bool IsCompacting => _compactNext is not null;
 
@@ -198,6 +201,7 @@ public sealed class MvccStore : IMvccReader
         Invariant.Holds(compactRevision >= NeverCompacted && compactRevision <= revision);
         Clear();
         SizeBytes = 0;
+        HistoryBytes = 0;
         Revision = revision;
         CompactRevision = compactRevision;
         _compactNext = null;
@@ -425,14 +429,20 @@ public sealed class MvccStore : IMvccReader
     private void Add(BTreeEngine engine, ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
     {
         engine.Put(key, value);
-        SizeBytes += key.Length + value.Length + PairBytes;
+        Account(engine, key.Length + value.Length + PairBytes);
     }
 
     private void Remove(BTreeEngine engine, ReadOnlySpan<byte> key)
     {
         var isThere = engine.TryGet(key, out var value);
         Invariant.Holds(isThere);
-        SizeBytes -= key.Length + value.Length + PairBytes;
+        Account(engine, -(key.Length + value.Length + PairBytes));
         engine.Remove(key);
+    }
+
+    private void Account(BTreeEngine engine, long bytes)
+    {
+        SizeBytes += bytes;
+        HistoryBytes += engine == _history ? bytes : 0;
     }
 }

@@ -192,6 +192,13 @@ internal sealed partial class Log : IStoreLog
     public static partial void Stalled(ILogger logger, double limit, long count);
 
     [LoggerMessage(
+        8170,
+        LogLevel.Information,
+        "compacted the history of etcd keys up to revision {Revision}, because the quota or the memory limit is near: "
+        + "old versions took {HistoryBytes} of {DataBytes} bytes (--auto-compaction-retention)")]
+    public static partial void HistoryCompacted(ILogger logger, long revision, long historyBytes, long dataBytes);
+
+    [LoggerMessage(
         8150,
         LogLevel.Warning,
         "garbage collection paused this member for {Pause} ms, and the election timeout is {Timeout} ms. A collection "

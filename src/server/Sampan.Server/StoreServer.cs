@@ -431,7 +431,7 @@ public sealed class StoreServer : IAsyncDisposable
             Quota = _etcd.Observers.Quota,
         };
         _jobs.StartPeriodic("watch the store", StoreWatch.Interval, watch.CheckAsync);
-        StartProcessJobs();
+        StartProcessJobs(directory);
         Invariant.Holds(_host.Transport is not null);
         var members = new MemberWatch(directory, _options, _events, _text, _host.Transport, _time);
         _jobs.StartPeriodic("watch the members", MemberWatch.Interval, members.CheckAsync);
@@ -478,8 +478,14 @@ public sealed class StoreServer : IAsyncDisposable
         StartGroupJobs(directory);
     }
 
-    private void StartProcessJobs()
+    private void StartProcessJobs(IGroupDirectory directory)
     {
+        if (_options is { Retention: null, CompactsNearLimit: true })
+        {
+            var history = new HistoryWatch(directory, _options.QuotaBytes, _memory, _etcd.Observers.Memory, _logger);
+            _jobs.StartPeriodic("limit the history", HistoryWatch.Interval, history.CheckAsync);
+        }
+
         var memory = new MemoryWatch(_memory, Memory, _etcd.Observers.Memory, _time, _logger);
         _jobs.StartPeriodic("watch the memory", MemoryWatch.Interval, memory.CheckAsync);
         var idle = new IdleMemory(Memory, _options.ElectionTimeout);

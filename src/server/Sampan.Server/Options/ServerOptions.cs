@@ -133,8 +133,11 @@ public sealed record ServerOptions
     /// <summary>The time between two comparisons of the members' data; null: it is not compared.</summary>
     public TimeSpan? HashInterval { get; init; }
 
-    /// <summary>How much history automatic compactions keep; null: only clients compact it.</summary>
+    /// <summary>How much history automatic compactions keep; null: it has no fixed length.</summary>
     public HistoryRetention? Retention { get; init; }
+
+    /// <summary>Whether the member compacts the history when the quota or the memory limit is near.</summary>
+    internal bool CompactsNearLimit { get; init; } = true;
 
     /// <summary>The origins of the web pages that may use the JSON API; <c>*</c> for all.</summary>
     public IReadOnlyList<string> Origins { get; init; } = [];
@@ -255,6 +258,7 @@ public sealed record ServerOptions
                 ? hashes
                 : null,
             Retention = RetentionSettings.Read(settings),
+            CompactsNearLimit = !settings.IsGiven("auto-compaction-retention"),
             Jwt = JwtSettings.Read(settings),
             IgnoredVariables = settings.Ignored,
             QuotaBytes = quota == 0 ? MemoryBudget.OfProcess().QuotaBytes : quota < 0 ? long.MaxValue : quota,

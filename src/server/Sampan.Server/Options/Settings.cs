@@ -176,7 +176,7 @@ public sealed class Settings
         new()
         {
             Name = "auto-compaction-retention", Default = "0",
-            Help = "History to keep, such as 30m, 10 (hours) or 1000 (revisions); 0: all, until a client compacts.",
+            Help = "History to keep, such as 30m, 10 (hours) or 1000 (revisions); 0: all; not set: all that fits.",
         },
         new()
         {
