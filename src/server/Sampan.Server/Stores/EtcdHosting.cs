@@ -115,6 +115,11 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
                 compaction.Interval,
                 stopping => compaction.CheckAsync(directory, stopping));
         }
+        else if (_member.Options is { CompactsNearLimit: true, QuotaBytes: var quota })
+        {
+            var history = new HistoryWatch(directory, quota, _member.Memory, Observers.Memory, _member.Logger);
+            jobs.StartPeriodic("limit the history", HistoryWatch.Interval, history.CheckAsync);
+        }
 
         if (Observers.Hashes is { } hashes)
         {
