@@ -243,8 +243,11 @@ public sealed class StoreServer : IAsyncDisposable
 
         foreach (var part in Member.Parts)
         {
-            await ((part as IAsyncDisposable)?.DisposeAsync() ?? default).ConfigureAwait(false);
             (part as IDisposable)?.Dispose();
+            if (part is IAsyncDisposable owner)
+            {
+                await owner.DisposeAsync().ConfigureAwait(false);
+            }
         }
 
         _instruments.Dispose();
