@@ -12,7 +12,7 @@ internal static class QueueCommand
     /// <summary>Returns the command.</summary>
     public static Command Command(Option<int> runs, Option<int> seconds)
     {
-        var only = Figures.Only(["speed", "failover", "large", "rest", "delays", "start"]);
+        var only = Figures.Only(["speed", "failover", "large", "rest", "delays", "start", "neighbors"]);
         var warmUp = new Option<int>("--warm-up-mib")
         {
             Description = "MiB of messages that Sampan gets before its rate is measured, so that its log is compacted.",
@@ -43,6 +43,7 @@ internal static class QueueCommand
                     ("rest", _ => RestingPartitions.MeasureAsync(run)),
                     ("delays", _ => DelayedMessages.MeasureAsync(run)),
                     ("start", _ => LocalStart.MeasureAsync(run)),
+                    ("neighbors", _ => Neighbors.MeasureAsync(run)),
                 ],
                 parsed.GetValue(only) ?? [],
                 cancellation);

@@ -152,6 +152,12 @@ internal sealed class QueueStore
     public bool Leads(GroupId region) => FindStatus(region) is { IsLeader: true, Failure: null }
         && ObjectionTo(region) is null;
 
+    /// <summary>Returns a number that changes when clients write to another part on this member.</summary>
+    public ulong CountOtherWrites() => (_host().Groups?.List() ?? [])
+        .Where(group => group.Id != CatalogAccess.Id && group.Id != RegionNumber.Placement
+            && !RegionNumber.IsQueue(RegionNumber.Of(group.Id)))
+        .Aggregate(0UL, (sum, group) => unchecked(sum + group.Status.CommitIndex));
+
     /// <summary>Whether a store is this one, or is connected to it.</summary>
     public bool IsConnected(ulong store) => store == StoreId || Options.IsConnected(store);
 

@@ -14,6 +14,8 @@ internal sealed class ProduceRequest(QueueStore store)
 {
     private const string NoTransactions = "Sampan does not support Kafka's transactions";
 
+    private readonly BulkAdmission _admission = new(store.CountOtherWrites, store.Time);
+
     /// <summary>Appends one batch to each partition. With any <c>acks</c>, a majority must store it.</summary>
     public async Task AnswerAsync(KafkaCall call, CancellationToken cancellation)
     {
@@ -243,15 +245,19 @@ internal sealed class ProduceRequest(QueueStore store)
 
     private async Task AppendAllAsync(KafkaCall call, List<Batch> batches, CancellationToken cancellation)
     {
-        Task[] appends =
-        [
-            .. batches.Where(batch => batch.Error == KafkaError.None)
-                .GroupBy(batch => (batch.Region, batch.Resumes))
-                .SelectMany(Pack)
-                .Select(packed => AppendAsync(packed, cancellation)),
-        ];
-        call.Proposed?.TrySetResult();
-        await Task.WhenAll(appends).ConfigureAwait(false);
+        var accepted = batches.FindAll(batch => batch.Error == KafkaError.None);
+        var region = accepted.FirstOrDefault()?.Region ?? default;
+        await _admission.RunAsync(region, accepted.Sum(batch => (long)batch.Bytes.Length), async () =>
+        {
+            Task[] appends =
+            [
+                .. accepted.GroupBy(batch => (batch.Region, batch.Resumes)).SelectMany(Pack)
+                    .Select(packed => AppendAsync(packed, cancellation)),
+            ];
+            call.Proposed?.TrySetResult();
+            await Task.WhenAll(appends).ConfigureAwait(false);
+            return accepted.TrueForAll(batch => batch.Error == KafkaError.None);
+        }).ConfigureAwait(false);
         foreach (var batch in batches)
         {
             // This error leaves open whether the batch is stored. The producer retries both batches.

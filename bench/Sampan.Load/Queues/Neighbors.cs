@@ -1,0 +1,124 @@
+using System.Diagnostics;
+using Sampan.Base;
+using Sampan.Load.Kit;
+using Sampan.Load.Regions;
+
+namespace Sampan.Load.Queues;
+
+/// <summary>
+/// Measures small writes beside bulk work. They begin at a fixed rate, because a caller that waits for each write would
+/// send most of them in the quiet moments.
+/// </summary>
+internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnection etcd)
+{
+    private const string Topic = "bulk", Loops = "two CPU loops";
+    private const int Partitions = 12, Messages = 150_000, ImportedKeys = 50_000, Replaced = 2;
+
+    private readonly List<(string Work, double Etcd, double Keys)> _results = [];
+    private int _puts;
+
+    /// <summary>Returns the median times of puts, as multiples of those beside two CPU loops.</summary>
+    public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
+    {
+        using var cluster = await RegionCluster.StartWithQueueAsync(run).ConfigureAwait(false);
+        using var etcd = new EtcdConnection(new EtcdClientOptions { Endpoints = [RegionCluster.AddressOf(0)] });
+        var file = Path.GetTempFileName();
+        try
+        {
+            var (random, value) = (new Prng(1), new byte[750]);
+            var lines = Enumerable.Range(0, ImportedKeys).Select(number =>
+            {
+                random.Fill(value);
+                return FormattableString.Invariant($"k{number:D9}\t{Convert.ToBase64String(value)}");
+            });
+            await File.WriteAllLinesAsync(file, lines, run.Cancellation).ConfigureAwait(false);
+            return await new Neighbors(run, cluster, etcd).MeasureAsync(file).ConfigureAwait(false);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    private async Task<IReadOnlyList<Figure>> MeasureAsync(string file)
+    {
+        await KafkaClients.CreateTopicAsync(Topic, Partitions, run.Cancellation).ConfigureAwait(false);
+        await cluster.Store.PutAsync("a", "1").ConfigureAwait(false);
+        await etcd.WriteAsync(new EtcdTransaction().Put("a", "1", 0), run.Cancellation).ConfigureAwait(false);
+        await ProduceAsync().ConfigureAwait(false);
+        for (var round = 0; round < run.Runs; round++)
+        {
+            await ProbeAsync(Loops, Task.WhenAll(SpinAsync(), SpinAsync())).ConfigureAwait(false);
+            await ProbeAsync("a producer", ProduceAsync()).ConfigureAwait(false);
+            await ProbeAsync("an import", ImportAsync(file)).ConfigureAwait(false);
+        }
+
+        var before = await cluster.ReadStoresAsync().ConfigureAwait(false);
+        cluster.Kill(Replaced);
+        await cluster.ReplaceAsync(Replaced).ConfigureAwait(false);
+        await ProbeAsync("the copying of regions", cluster.AwaitRepairAsync(before)).ConfigureAwait(false);
+        var medians = _results.GroupBy(one => one.Work, StringComparer.Ordinal).Select(all => (
+            Work: all.Key,
+            Etcd: RegionRun.Median(all.Select(one => one.Etcd)),
+            Keys: RegionRun.Median(all.Select(one => one.Keys)))).ToArray();
+        return
+        [
+            .. medians.Skip(1).SelectMany(one => new Figure[]
+            {
+                new($"etcd put beside {one.Work}", one.Etcd / medians[0].Etcd, 4, "x"),
+                new($"key-value put beside {one.Work}", one.Keys / medians[0].Keys, 4, "x"),
+            }),
+        ];
+    }
+
+    private Task ProduceAsync() => KafkaClients.FillAsync(Topic, Partitions, Messages, run.Cancellation);
+
+    private Task SpinAsync() => RunAsync(
+        "timeout", 124, FormattableString.Invariant($"{run.Duration.TotalSeconds}"), "sh", "-c", "while :; do :; done");
+
+    private Task ImportAsync(string file) =>
+        RunAsync(Programs.Sampan, 0, "kv", "import", file, "--endpoints", RegionCluster.AddressOf(0));
+
+    private async Task RunAsync(string program, int exitCode, params string[] arguments)
+    {
+        using var process = ServerProcess.Start(new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardError = true,
+            RedirectStandardOutput = true,
+            UseShellExecute = false,
+        });
+        await process.WaitForExitAsync(run.Cancellation).ConfigureAwait(false);
+        if (process.ExitCode != exitCode)
+        {
+            throw new InvalidOperationException($"{program} has failed.");
+        }
+    }
+
+    private async Task ProbeAsync(string name, Task work)
+    {
+        var (begun, ofEtcd, ofKeys) = (run.Time.GetTimestamp(), new List<Task<double>>(), new List<Task<double>>());
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(25), run.Time);
+        do
+        {
+            var key = FormattableString.Invariant($"a{_puts++}");
+            ofEtcd.Add(TimeAsync(() => etcd.WriteAsync(new EtcdTransaction().Put(key, "1", 0), run.Cancellation)));
+            await timer.WaitForNextTickAsync(run.Cancellation).ConfigureAwait(false);
+            ofKeys.Add(TimeAsync(() => cluster.Store.PutAsync(key, "1").AsTask()));
+        }
+        while (await timer.WaitForNextTickAsync(run.Cancellation).ConfigureAwait(false) && !work.IsCompleted);
+
+        var seconds = run.Time.GetElapsedTime(begun).TotalSeconds;
+        await work.ConfigureAwait(false);
+        var etcdPut = RegionRun.Median(await Task.WhenAll(ofEtcd).ConfigureAwait(false));
+        var keyPut = RegionRun.Median(await Task.WhenAll(ofKeys).ConfigureAwait(false));
+        _results.Add((name, etcdPut, keyPut));
+        run.Note($"beside {name} ({seconds:F1} s): etcd put {etcdPut:F1} ms, key-value put {keyPut:F1} ms");
+    }
+
+    private async Task<double> TimeAsync(Func<Task> put)
+    {
+        var begun = run.Time.GetTimestamp();
+        await put().ConfigureAwait(false);
+        return run.Time.GetElapsedTime(begun).TotalMilliseconds;
+    }
+}
