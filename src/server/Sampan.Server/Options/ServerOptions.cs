@@ -266,9 +266,7 @@ public sealed record ServerOptions
                 : null,
             FileCheckInterval = reader.Duration("file-check-time", TimeSpan.FromSeconds(10)),
             HashInterval = reader.Duration(CurrentName(settings, "corrupt-check-time"), TimeSpan.FromSeconds(10))
-                is var hashes && hashes > TimeSpan.Zero
-                ? hashes
-                : null,
+                is var hashes && hashes > TimeSpan.Zero ? hashes : null,
             Retention = RetentionSettings.Read(settings),
             CompactsNearLimit = !settings.IsGiven("auto-compaction-retention"),
             Jwt = JwtSettings.Read(settings),
