@@ -250,7 +250,6 @@ public sealed class StoreServer : IAsyncDisposable
             }
         }
 
-        _instruments.Dispose();
         _host.Dispose();
         _clients.Dispose();
         if (_web is not null)
@@ -260,7 +259,13 @@ public sealed class StoreServer : IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync() => await StopAsync().ConfigureAwait(false);
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync().ConfigureAwait(false);
+
+        // An exporter reads the last values after the stop.
+        _instruments.Dispose();
+    }
 
     private (WebApplication Clients, WebApplication? Metrics) BuildPorts(IGroupDirectory directory)
     {
