@@ -17,6 +17,12 @@ public static partial class Etcdctl
         var start = new ProcessStartInfo(
             "etcdctl", [$"--endpoints={endpoints}", .. command.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
         start.Environment["ETCDCTL_API"] = "3";
+        if (command.StartsWith("--user ", StringComparison.Ordinal))
+        {
+            // This limit includes the login, whose password hash can take longer than the default of 2 s.
+            start.ArgumentList.Insert(0, "--dial-timeout=20s");
+        }
+
         foreach (var (name, value) in variables)
         {
             start.Environment[name] = value;
