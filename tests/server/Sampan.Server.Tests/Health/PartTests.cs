@@ -59,6 +59,23 @@ public sealed class PartTests : IDisposable
     }
 
     [Fact]
+    public void Exported_values_keep_their_kind_and_a_histogram_becomes_two_counters()
+    {
+        var text = new MetricsText { Values = [] };
+        text.Gauge("leader", "Leads.", 1);
+        text.Counter("calls", "Calls.", 3);
+        text.Family("sync", "Syncs.", "histogram");
+        text.Buckets("sync", [0.1], [4, 1], 0.5);
+
+        Assert.Equal(
+            [
+                ("leader", "Leads.", false, 1), ("calls", "Calls.", true, 3), ("sync_sum", "Syncs.", true, 0.5),
+                ("sync_count", "Syncs.", true, 5),
+            ],
+            text.Values.Select(one => (one.Name, one.Help, one.IsCounter, one.Value)));
+    }
+
+    [Fact]
     public async Task Instruments_have_the_values_of_the_text_with_any_label()
     {
         const string Group = "a,b=\"} \\\n";
