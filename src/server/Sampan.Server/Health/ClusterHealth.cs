@@ -110,6 +110,9 @@ internal sealed class ClusterHealth
         _ => new($"group {group}", $"group {group}"),
     };
 
+    // A member with damage may be unable to copy its data to others. Critical damage has no intact copy to protect.
     private bool IsReliable(ulong member) =>
-        Members.Contains(member) && !Leaving.Contains(member) && Reports[member].Disk < DiskState.Stopped;
+        Members.Contains(member) && !Leaving.Contains(member) && Reports[member].Disk < DiskState.Stopped
+        && !Reports[member].Problems.Any(
+            one => one is { Code: "file_damaged" or "messages_damaged", Severity: Severity.Warning });
 }

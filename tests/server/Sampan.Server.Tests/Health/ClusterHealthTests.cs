@@ -10,7 +10,7 @@ namespace Sampan.Server.Tests.Health;
 /// <summary>
 /// Purpose: the answers about a cluster follow from its reports. A cluster is a string with one letter for each of the
 /// members 1, 2 and so on: up to date (u), behind in the region (b), without its replica (n), down (d), removed (r),
-/// leaving (l), with a hung disk (h), or of an earlier release (e).
+/// leaving (l), with a hung disk (h), with a corrupt file (c), or of an earlier release (e).
 /// </summary>
 public sealed class ClusterHealthTests
 {
@@ -22,6 +22,8 @@ public sealed class ClusterHealthTests
     [InlineData("uun", "123", false, false)]
     [InlineData("uud", "123", false, false)]
     [InlineData("uuh", "123", false, false)]
+    [InlineData("uuc", "123", false, false)]
+    [InlineData("cuu", "123", true, true)]
     [InlineData("uulnn", "123", false, false)]
     [InlineData("uurn", "123", false, false)] // The replacement has no copy yet.
     [InlineData("uurn", "12", false, false)]
@@ -132,6 +134,7 @@ public sealed class ClusterHealthTests
             one => one.state == 'e' ? MemberReport.OfEarlierRelease : new MemberReport
             {
                 Disk = one.state == 'h' ? DiskState.Stopped : DiskState.Healthy,
+                Problems = one.state == 'c' ? [new("file_damaged", Severity.Warning, "m", "text", "advice")] : [],
                 Leaving = one.state == 'l' ? [one.Id] : [],
                 Replicas = one.state == 'n'
                     ? [etcd]
