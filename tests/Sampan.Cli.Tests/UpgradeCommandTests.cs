@@ -14,7 +14,9 @@ public sealed class UpgradeCommandTests : IDisposable
     {
         await using var store = await RunningStore.StartAsync(Path.Combine(_folder, "data"));
         Assert.EndsWith(
-            "finish`.\nkey-expiry: allowed\nproducer-expiry: allowed\n", await RunAsync("upgrade hold"), Ordinal);
+            "finish`.\nkey-expiry: allowed\nproducer-expiry: allowed\nclock-offsets: allowed\n",
+            await RunAsync("upgrade hold"),
+            Ordinal);
         Assert.StartsWith("New formats are not held back.", await RunAsync("upgrade finish"), Ordinal);
 
         // This is the hold of a release without these features.

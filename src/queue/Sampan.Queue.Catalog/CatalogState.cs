@@ -55,4 +55,11 @@ internal sealed class CatalogState
     /// <summary>The names of the topics that were deleted last, beginning with the oldest.</summary>
     [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
     public List<string> DeletedTopics { get; } = [];
+
+    /// <summary>
+    /// Those of <see cref="DeletedTopics"/> that running consumers had subscribed to; null if there are none. No result
+    /// of a command depends on it, so a release that drops this field can still be a replica.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? DeletedInUse { get; set; }
 }

@@ -5,7 +5,7 @@ internal sealed class CatalogView
 {
     private readonly Dictionary<string, Topic> _byName;
     private readonly Dictionary<long, Topic> _byId;
-    private readonly HashSet<string> _deleted;
+    private readonly HashSet<string> _deleted, _deletedInUse;
 
     private CatalogView(CatalogState state)
     {
@@ -16,6 +16,7 @@ internal sealed class CatalogView
         _byName = Topics.ToDictionary(topic => topic.Name, StringComparer.Ordinal);
         _byId = Topics.ToDictionary(topic => topic.Id);
         _deleted = new HashSet<string>(state.DeletedTopics, StringComparer.Ordinal);
+        _deletedInUse = new HashSet<string>(state.DeletedInUse ?? [], StringComparer.Ordinal);
     }
 
     /// <summary>The view of a catalog without members and topics.</summary>
@@ -48,6 +49,9 @@ internal sealed class CatalogView
 
     /// <summary>Whether one of the topics that were deleted last had this name.</summary>
     public bool WasDeleted(string name) => _deleted.Contains(name);
+
+    /// <summary>Whether a topic with this name was deleted while running consumers had subscribed to it.</summary>
+    public bool WasDeletedInUse(string name) => _deletedInUse.Contains(name);
 
     /// <summary>Returns the member with this store ID, or null if it has no address for Kafka's clients.</summary>
     public KafkaMember? FindMember(ulong store)

@@ -32,4 +32,7 @@ internal enum QueueCommandKind
 
     /// <summary>Like <see cref="Skip"/>, up to the time. The first release with a queue cannot apply it.</summary>
     SkipToClock = 9,
+
+    /// <summary>Lets new partitions begin at the time. The first release with a queue cannot apply it.</summary>
+    BeginAtClock = 10,
 }

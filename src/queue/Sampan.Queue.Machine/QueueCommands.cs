@@ -152,6 +152,20 @@ internal static class QueueCommands
         return command;
     }
 
+    /// <summary>Like <see cref="SkipToClock"/>, only for those of the partitions that never had a batch.</summary>
+    public static byte[] BeginAtClock(params IReadOnlyList<PartitionId> partitions)
+    {
+        var command = new byte[1 + (partitions.Count * 12)];
+        var writer = new FieldWriter(command);
+        writer.Byte((byte)QueueCommandKind.BeginAtClock);
+        foreach (var partition in partitions)
+        {
+            writer.Partition(partition);
+        }
+
+        return command;
+    }
+
     /// <summary>Forgets a topic's producers whose last batch is older than this time. The result is empty.</summary>
     public static byte[] Forget(long topic, long beforeTicks)
     {

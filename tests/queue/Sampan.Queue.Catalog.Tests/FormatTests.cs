@@ -84,6 +84,10 @@ public sealed class FormatTests
     }
 
     [Fact]
+    public void The_topics_that_were_deleted_in_use_are_an_optional_field() => Assert.Equal(
+        ["old"], JsonSerializer.Deserialize("""{"DeletedInUse":["old"]}""", TestCatalog.StateJson)?.DeletedInUse ?? []);
+
+    [Fact]
     public void A_later_format_is_refused() => Assert.Throws<InvalidDataException>(
         () => JsonSerializer.Deserialize("""{"Format":2}""", TestCatalog.StateJson));
 

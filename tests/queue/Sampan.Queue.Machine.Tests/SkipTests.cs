@@ -72,6 +72,22 @@ public sealed class SkipTests
     }
 
     [Fact]
+    public void Only_a_partition_without_a_batch_begins_at_the_time()
+    {
+        using var replica = new TestReplica();
+        var command = QueueCommands.BeginAtClock(TestReplica.First, _unknown);
+        Assert.Equal("0A" + "070000000000000000000000" + "070000000000000001000000", Convert.ToHexString(command));
+        replica.Append(new TestBatch(3));
+        replica.Apply(command);
+        var first = replica.Append(new TestBatch(1), _unknown).Offset;
+        replica.Apply(command);
+
+        Assert.InRange(first, 1_000_000 * Gap, 1L << 53);
+        Assert.Equal(first + 1, replica.Append(new TestBatch(1), _unknown).Offset);
+        Assert.Equal(3, replica.Append(new TestBatch(1)).Offset);
+    }
+
+    [Fact]
     public void A_restored_state_keeps_its_format()
     {
         var stored = QueueState.Join(

@@ -11,6 +11,9 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The command that makes a queue region forget idle producers.</summary>
     public static readonly Feature ProducerExpiry = new("producer-expiry", "forgetting idle producers");
 
+    /// <summary>The commands that make the offsets of a queue region continue at the time.</summary>
+    public static readonly Feature ClockOffsets = new("clock-offsets", "offsets that continue at the time");
+
     /// <summary>The features of this release, the oldest first.</summary>
-    public static IReadOnlyList<Feature> All => [KeyExpiry, ProducerExpiry];
+    public static IReadOnlyList<Feature> All => [KeyExpiry, ProducerExpiry, ClockOffsets];
 }

@@ -22,6 +22,10 @@ internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogS
         state.DeletedTopics.Remove(Name);
         state.DeletedTopics.Add(Name);
         state.DeletedTopics.RemoveRange(0, Math.Max(0, state.DeletedTopics.Count - RememberedNamesMax));
+        var isInUse = state.Consumers.Groups.Values.Any(group => group.Membership.FindTopics()?.Contains(Name) == true);
+        var inUse = (state.DeletedInUse ?? []).Concat(isInUse ? [Name] : [])
+            .Intersect(state.DeletedTopics, StringComparer.Ordinal).ToArray();
+        state.DeletedInUse = inUse.Length > 0 ? inUse : null;
         state.Consumers.RemoveTopic(Name);
         state.Version++;
         return TopicResult.Done(topic);

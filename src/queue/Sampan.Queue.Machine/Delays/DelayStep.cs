@@ -15,6 +15,9 @@ internal sealed class DelayStep(GroupId region, byte[] removal, List<Delivery> d
     /// <summary>The number of messages that this step has removed although they cannot be delivered.</summary>
     public long Discarded { get; private set; }
 
+    /// <summary>The partitions of other topics that still get messages.</summary>
+    public IEnumerable<PartitionId> Targets => _incomplete.SelectMany(delivery => delivery.Targets);
+
     /// <summary>Returns the next commands, which can be proposed at the same time.</summary>
     public List<(GroupId Region, byte[] Command)> Plan() =>
         _incomplete.Count > 0 ? _incomplete.ConvertAll(delivery => (delivery.Region, delivery.Plan()))

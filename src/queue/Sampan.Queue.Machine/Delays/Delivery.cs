@@ -22,6 +22,9 @@ internal sealed class Delivery
     /// <summary>The region of the targets; the default value if their topics were deleted.</summary>
     public GroupId Region { get; }
 
+    /// <summary>The partitions that still get messages.</summary>
+    public IEnumerable<PartitionId> Targets => _parts.Select(part => part.Target);
+
     /// <summary>Whether nothing is left to send.</summary>
     public bool IsComplete => _parts.Count == 0;
 

@@ -7,22 +7,41 @@ namespace Sampan.Queue.Machine.Files;
 // After a restore or a lost majority, clients can know offsets and sequence numbers that this replica has never seen.
 internal sealed partial class CommandApplier
 {
-    private byte[] Skip(FieldReader reader, long timeTicks, bool toClock)
+    private static SortedSet<PartitionId> ReadPartitions(ref FieldReader reader)
     {
-        var (lastProducer, firstOffset) = (reader.Int64(), reader.Int64());
         var listed = new SortedSet<PartitionId>();
         while (reader.HasMore)
         {
             listed.Add(reader.Partition());
         }
 
+        return listed;
+    }
+
+    private bool MayExist(PartitionId id) => id.IsValid && !_state.DroppedTopics.Contains(id.Topic);
+
+    private byte[] Begin(FieldReader reader, long timeTicks)
+    {
+        var unused = ReadPartitions(ref reader).Where(id => MayExist(id) && !_state.Partitions.ContainsKey(id));
+        foreach (var id in reader.IsDamaged ? [] : unused)
+        {
+            AddGap(new Partition(id), timeTicks, toClock: true);
+        }
+
+        return [];
+    }
+
+    private byte[] Skip(FieldReader reader, long timeTicks, bool toClock)
+    {
+        var (lastProducer, firstOffset) = (reader.Int64(), reader.Int64());
+        var listed = ReadPartitions(ref reader);
         if (reader.IsDamaged || firstOffset is < 0 or > long.MaxValue / 2)
         {
             return [];
         }
 
         listed.UnionWith(_state.Partitions.Keys);
-        foreach (var id in listed.Where(id => id.IsValid && !_state.DroppedTopics.Contains(id.Topic)))
+        foreach (var id in listed.Where(MayExist))
         {
             var partition = _state.Partitions.GetValueOrDefault(id) ?? new Partition(id) { EndOffset = firstOffset };
             AddGap(partition, timeTicks, toClock);

@@ -48,9 +48,9 @@ internal sealed partial class CommandApplier
             return Skip(reader, command.TimeTicks, toClock: kind == QueueCommandKind.SkipToClock);
         }
 
-        if (kind == QueueCommandKind.Forget)
+        if (kind is QueueCommandKind.Forget or QueueCommandKind.BeginAtClock)
         {
-            return Forget(reader);
+            return kind == QueueCommandKind.Forget ? Forget(reader) : Begin(reader, command.TimeTicks);
         }
 
         var resumes = kind == QueueCommandKind.Resume;

@@ -112,6 +112,14 @@ internal sealed class DelayJob(QueueStore queue, ILogger logger)
         // An earlier leader can have chosen a topic or a partition that this member does not know yet.
         var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
         var step = stage.Plan(machine.Group, leaving, new CatalogTargets(view), Now);
+        foreach (var target in step.Targets)
+        {
+            if (view.FindTopic(target.Topic) is { } topic)
+            {
+                await queue.Skips.BeginAsync(topic, target.Number, stopping).ConfigureAwait(false);
+            }
+        }
+
         while (step.Plan() is { Count: > 0 } commands)
         {
             var results = commands.Select(one => queue.ProposeAsync(one.Region, one.Command, stopping).AsTask());

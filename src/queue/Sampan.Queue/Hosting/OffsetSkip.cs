@@ -1,3 +1,5 @@
+using Sampan.Composition;
+using Sampan.Health;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -9,16 +11,61 @@ using Sampan.Queue.Machine.State;
 
 namespace Sampan.Queue.Hosting;
 
-/// <summary>Plans how a queue region continues after it has lost messages.</summary>
-internal static class OffsetSkip
+/// <summary>
+/// Keeps new messages from getting offsets that clients know from lost or deleted ones. A consumer with such a position
+/// would skip messages without noticing. Any thread.
+/// </summary>
+internal sealed class OffsetSkip(QueueStore queue, Func<StoreHost> host)
 {
-    /// <summary>Returns the command, after a linearizable read of the catalog.</summary>
-    /// <param name="queue">The queue of the member with the replica that continues.</param>
+    // A topic that is created so soon after a restore may be one that the backup lacks.
+    private static readonly TimeSpan _recreationTime = TimeSpan.FromDays(7);
+
+    // Guards the time of the restore.
+    private readonly Lock _gate = new();
+
+    /// <summary>The Unix time of the last restore or recovery in milliseconds; in 1970 if there was none.</summary>
+    public long RestoredMs
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return field;
+            }
+        }
+
+        set
+        {
+            lock (_gate)
+            {
+                field = value;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Precedes each write. If the partition has had no batch, and clients may know the offsets of an earlier topic
+    /// with this name, it adds a gap. Throws a <see cref="RaftException"/>.
+    /// </summary>
+    public async ValueTask BeginAsync(Topic topic, int number, CancellationToken cancellation)
+    {
+        var (region, partition) = (new GroupId(topic.Regions[number]), new PartitionId(topic.Id, number));
+        var mayHavePredecessor = queue.Catalog.View.WasDeletedInUse(topic.Name)
+            || Math.Abs(topic.Id - RestoredMs) < _recreationTime.TotalMilliseconds;
+        if (mayHavePredecessor && !DelayedTopic.Is(topic.Name)
+            && queue.Machines.Find(region)?.GetStatus(partition).EndOffset is null or 0
+            && await MayUseClockAsync(cancellation).ConfigureAwait(false))
+        {
+            var command = QueueCommands.BeginAtClock([.. PartitionsOf(topic, region)]);
+            await queue.ProposeAsync(region, command, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the command for a region that has lost messages, and that this member continues.</summary>
     /// <param name="region">The region.</param>
     /// <param name="isEmpty">Whether no replica was left.</param>
     /// <param name="cancellation">Cancels the read.</param>
-    public static async Task<byte[]> PlanAsync(
-        QueueStore queue, GroupId region, bool isEmpty, CancellationToken cancellation)
+    public async Task<byte[]> PlanAsync(GroupId region, bool isEmpty, CancellationToken cancellation)
     {
         var view = queue.Catalog.Status is null
             ? CatalogView.Empty
@@ -37,7 +84,7 @@ internal static class OffsetSkip
 
         // After a recovery, the region has no other member, which could run a release without the newer command.
         var now = queue.Time.GetUtcNow();
-        if (queue.IsRecovering)
+        if (queue.IsRecovering || await MayUseClockAsync(cancellation).ConfigureAwait(false))
         {
             return QueueCommands.SkipToClock(NextProducerId.LowestAt(now), partitions);
         }
@@ -62,4 +109,9 @@ internal static class OffsetSkip
     private static IEnumerable<PartitionId> PartitionsOf(Topic topic, GroupId region) =>
         Enumerable.Range(0, topic.Partitions).Where(number => topic.Regions[number] == region.Value)
             .Select(number => new PartitionId(topic.Id, number));
+
+    private async Task<bool> MayUseClockAsync(CancellationToken cancellation) =>
+        queue.Catalog.Status?.Configuration is { } members && await host().Features
+            .FindObstacleAsync(Feature.ClockOffsets, members, queue.Regions.Replicas.State.NameOf, cancellation)
+            .ConfigureAwait(false) is null;
 }

@@ -41,9 +41,10 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
             return;
         }
 
+        await host.Features.PrepareAsync(Feature.ProducerExpiry, members, stopping).ConfigureAwait(false);
+        await host.Features.PrepareAsync(Feature.ClockOffsets, members, stopping).ConfigureAwait(false);
         if (plan.Length == 0)
         {
-            await host.Features.PrepareAsync(Feature.ProducerExpiry, members, stopping).ConfigureAwait(false);
             return;
         }
 

@@ -62,7 +62,8 @@ internal sealed class QueueStore
         Range = new QueueRange(Machines, regions, Disk, IsConnected);
         regions.Queue.HasKafkaAddress = options.Address is not null;
         regions.Queue.SizeOf = region => Machines.Find(region)?.SizeBytes ?? 0;
-        regions.Queue.PlanSkipAsync = (region, isEmpty, stop) => OffsetSkip.PlanAsync(this, region, isEmpty, stop);
+        Skips = new OffsetSkip(this, host);
+        regions.Queue.PlanSkipAsync = Skips.PlanAsync;
     }
 
     /// <summary>The settings.</summary>
@@ -94,6 +95,9 @@ internal sealed class QueueStore
 
     /// <summary>The commands that wait for a full disk.</summary>
     public DiskWait Disk { get; }
+
+    /// <summary>The gaps in offsets.</summary>
+    public OffsetSkip Skips { get; }
 
     /// <summary>The readers that wait.</summary>
     public BatchWaits Waits { get; } = new();

@@ -12,8 +12,8 @@ namespace Sampan.Queue.Kafka;
 /// <list type="number">
 /// <item>A new cluster replaces the old one. So the epochs of a topic begin at the second of its creation.</item>
 /// <item>A cluster is recovered from a member that missed elections. So each recovery skips epochs.</item>
-/// <item>A topic is created again or restored, in a region with a much lower term. So such a topic has no epoch at
-/// first, which makes clients forget theirs.</item>
+/// <item>A topic is created again or restored in a region with a much lower term, or one copy is recovered twice. So
+/// such a topic has no epoch at first, which makes clients forget theirs.</item>
 /// </list>
 /// </remarks>
 internal static class LeaderEpochs
@@ -41,8 +41,13 @@ internal static class LeaderEpochs
     }
 
     /// <summary>Whether Metadata reports the epochs of a topic.</summary>
-    public static bool AreReported(Topic topic, CatalogView view, DateTimeOffset now)
+    public static bool AreReported(Topic topic, CatalogView view, DateTimeOffset now, long restoredMs = 0)
     {
+        if (Math.Abs(now.ToUnixTimeMilliseconds() - restoredMs) < ForgettingMs)
+        {
+            return false;
+        }
+
         var hasPredecessor = view.WasDeleted(topic.Name) || BeginMsOf(topic) > topic.Id;
         return !hasPredecessor || now.ToUnixTimeMilliseconds() - BeginMsOf(topic) >= ForgettingMs;
     }

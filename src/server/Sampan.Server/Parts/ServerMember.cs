@@ -47,7 +47,8 @@ internal sealed class ServerMember
         Queue = new QueueGroups(this, services, files);
         Alarms = new AlarmHosting(this, services.RequestTimeout);
         HostedGroup[] others = [.. moreGroups, .. KeyValues.Groups, .. Queue.Groups];
-        Etcd = new EtcdHosting(this, services, others, new RevisionObservers(registry, Alarms.Changes));
+        var observers = new RevisionObservers(registry, Alarms.Changes, new RestoreTime(Queue.Store.Skips));
+        Etcd = new EtcdHosting(this, services, others, observers);
         Groups = [.. Etcd.Groups, .. others];
 
         var settings = StoreSettings.Of(options, time);

@@ -100,6 +100,7 @@ public sealed class LeaderEpochTests : IDisposable
         Assert.True(LeaderEpochs.AreReported(inNewCluster, CatalogView.Empty, later));
         Assert.False(LeaderEpochs.AreReported(restored, CatalogView.Empty, later.AddMinutes(9)));
         Assert.True(LeaderEpochs.AreReported(restored, CatalogView.Empty, later.AddMinutes(10)));
+        Assert.False(LeaderEpochs.AreReported(_topic, CatalogView.Empty, later, restoredMs: inNewCluster.Id));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

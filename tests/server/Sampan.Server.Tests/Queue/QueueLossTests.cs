@@ -18,7 +18,7 @@ namespace Sampan.Server.Tests.Queue;
 /// </summary>
 public sealed partial class QueueLossTests : IAsyncLifetime
 {
-    private const long Gap = 1_000_000_000;
+    private const long ClockMin = 1_000_000_000_000_000;
 
     private static readonly TimeSpan _limit = TimeSpan.FromMinutes(2);
     private static readonly TopicPartition _orders = new("orders", 0);
@@ -86,16 +86,18 @@ public sealed partial class QueueLossTests : IAsyncLifetime
 
         // The producer from before continues, although the region lacks its last sequence numbers.
         await SendAsync(producer, _orders, "c");
-        Assert.Equal([(0, "a"), (1, "b"), (Gap + 2, "c")], ReadToEnd(_orders, Offset.Beginning));
+        var next = Assert.Single(ReadToEnd(_orders, 4)).Offset;
+        Assert.InRange(next, ClockMin, 1L << 53);
+        Assert.Equal([(0, "a"), (1, "b"), (next, "c")], ReadToEnd(_orders, Offset.Beginning));
         Assert.Matches("packing .* 1$", await RunAsync("consumers"));
-        Assert.Equal([(Gap + 2, "c")], ReadToEnd(_orders, Offset.Stored));
+        Assert.Equal([(next, "c")], ReadToEnd(_orders, Offset.Stored));
 
         await DelayAsync(producer, "second", "0s");
         Assert.Equal(["first", "second"], Read(new("due", 0), Offset.Beginning, 2).Select(one => one.Value));
         await UntilAsync(() => State.Regions.Values.All(region => region.Report?.Voters.Length == 3)
             && State.Warnings.Length == 0);
         await StopAsync(2);
-        Assert.Equal([(0, "a"), (1, "b"), (Gap + 2, "c")], ReadToEnd(_orders, Offset.Beginning));
+        Assert.Equal([(0, "a"), (1, "b"), (next, "c")], ReadToEnd(_orders, Offset.Beginning));
         var delayed = await _running[0].Server.Queue.ReadLatestAsync(GroupOf("sampan.delayed"), default);
         Assert.Equal(1, delayed.GetPartitions().Where(one => one.Partition.Number >> 20 is > 0 and < 10)
             .Sum(one => one.CountFrom(0)));
@@ -129,10 +131,10 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await SendAsync(producer, _orders, "c");
         await SendAsync(producer, gone, "new");
         var next = Assert.Single(ReadToEnd(_orders, 3)).Offset;
-        Assert.InRange(next, 1_000_000 * Gap, 1L << 53);
+        Assert.InRange(next, ClockMin, 1L << 53);
         Assert.Equal([(0, "a"), (1, "b"), (next, "c")], ReadToEnd(_orders, Offset.Beginning));
         var (offset, value) = Assert.Single(ReadToEnd(gone, Offset.Stored));
-        Assert.Equal(("new", true), (value, offset > 1_000_000 * Gap));
+        Assert.Equal(("new", true), (value, offset > ClockMin));
         Assert.Matches("gone 1 1 .* orders 1 3 ", await RunAsync("topics"));
         Assert.Contains("its messages are lost", await RunAsync($"region history {RegionOf("gone")}"));
 
@@ -170,7 +172,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         Assert.Equal("There are no consumer groups.", await RunAsync("consumers"));
         using var producer = Producer();
         await SendAsync(producer, _orders, "new");
-        Assert.Equal([(0, "new")], ReadToEnd(_orders, Offset.Beginning));
+        Assert.Equal("new", Assert.Single(ReadToEnd(_orders, 1)).Value);
         var after = await ReadIdsAsync();
         Assert.Equal((true, true), (after.Topic > before.Topic, after.Producer > before.Producer));
 
@@ -215,6 +217,33 @@ public sealed partial class QueueLossTests : IAsyncLifetime
             await SendAsync(producer, _orders, name);
             offset = Assert.Single(ReadToEnd(_orders, offset + 1)).Offset;
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_position_in_a_topic_that_was_deleted_in_use_skips_no_new_message(bool isDelayed)
+    {
+        var due = new TopicPartition("due", 0);
+        await StartClusterAsync(1);
+        await RunAsync("topics create due --partitions 1");
+        using var producer = Producer();
+        using var consumer = Consumer();
+        using var limit = new CancellationTokenSource(_limit, new BootTimeProvider());
+        await SendAsync(producer, due, "old");
+        Commit(new TopicPartitionOffset(due, 0));
+        consumer.Subscribe(due.Topic);
+        var position = consumer.Consume(limit.Token).Offset + 1;
+
+        await RunAsync("topics delete due");
+        await RunAsync("topics create due --partitions 1");
+        foreach (var value in (string[])["first", "second"])
+        {
+            await (isDelayed ? DelayAsync(producer, value, "0s") : SendAsync(producer, due, value));
+        }
+
+        var stored = Read(due, Offset.Beginning, 2);
+        Assert.Equal(stored, ReadToEnd(due, position));
     }
 
     private static async Task SendAsync(IProducer<Null, string> producer, TopicPartition to, params string[] values)

@@ -195,7 +195,8 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
             response.WriteLength(entry.Topic?.Partitions ?? 0);
             if (entry.Topic is { } topic)
             {
-                var hasEpochs = LeaderEpochs.AreReported(topic, store.Catalog.View, store.Time.GetUtcNow());
+                var hasEpochs = LeaderEpochs.AreReported(
+                    topic, store.Catalog.View, store.Time.GetUtcNow(), store.Skips.RestoredMs);
                 foreach (var (number, region) in topic.Regions.Select(id => regions[id]).Index())
                 {
                     var epoch = hasEpochs ? LeaderEpochs.Of(topic, region) : LeaderEpochs.None;

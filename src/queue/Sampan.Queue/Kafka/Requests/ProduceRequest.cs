@@ -217,14 +217,26 @@ internal sealed class ProduceRequest(QueueStore store)
 
     private async ValueTask PrepareAsync(KafkaCall call, Batch batch, CancellationToken cancellation)
     {
-        if (batch is { Error: KafkaError.None, Topic: { } topic } && DelayedTopic.Is(topic.Name))
+        if (batch is not { Error: KafkaError.None, Topic: { } topic })
+        {
+            return;
+        }
+
+        if (DelayedTopic.Is(topic.Name))
         {
             (batch.Error, batch.Message, batch.Bytes) = await DelayAdmission
                 .CheckAsync(store, call.Rights, batch.Bytes, cancellation).ConfigureAwait(false);
+            return;
         }
-        else if (batch.Error == KafkaError.None)
+
+        try
         {
+            await store.Skips.BeginAsync(topic, batch.Number, cancellation).ConfigureAwait(false);
             SetTimestamp(batch);
+        }
+        catch (RaftException failure)
+        {
+            (batch.Error, batch.Message) = (Partitions.ErrorOf(failure), failure.Message);
         }
     }
 
