@@ -18,12 +18,6 @@ function parseMetrics(text) {
   return samples;
 }
 
-// The errors of the alert SampanQueueRequestsFail.
-const queueErrors = [
-  'RequestTimedOut', 'NotEnoughReplicas', 'KafkaStorageError', 'LeaderNotAvailable', 'NotLeaderOrFollower',
-  'CoordinatorNotAvailable', 'ConnectionClosed',
-];
-
 const isOfKeys = labels => labels.grpc_service === 'etcdserverpb.KV';
 
 // Returns the counts of a histogram by their upper limits, in order. Those of several methods are added.
@@ -64,10 +58,6 @@ export function digest(text) {
     topicBytes: all('sampan_queue_topic_bytes'),
     topicMessages: all('sampan_queue_topic_messages'),
     lags: all('sampan_queue_consumer_lag'),
-    queueRequests: total(all('sampan_queue_requests_total'), one => one.value),
-    queueFailures: total(
-      all('sampan_queue_request_failures_total').filter(one => queueErrors.includes(one.labels.error)),
-      one => one.value),
     watchers: value('etcd_debugging_mvcc_watcher_total'),
     slowWatchers: value('etcd_debugging_mvcc_slow_watcher_total'),
     memory: value('process_resident_memory_bytes'),

@@ -2,7 +2,6 @@
 
 import { clock, list } from './text.js';
 import { get, isDown, isWell, page } from './members.js';
-import { findQueueProblems } from './queue.js';
 
 const levels = { critical: 'bad', warning: 'warn', note: 'note' };
 
@@ -32,7 +31,7 @@ export function findProblems() {
   const absent = findAbsent(members, wells);
   const problems = [
     ...wells.some(member => member.now.hasLeader) ? [...listed, ...absent] : [...absent, ...listed],
-    ...findQueueProblems(wells), ...page.alarms.problems];
+    ...page.alarms.problems];
   const order = ['bad', 'warn', 'note'];
   return problems.sort((one, other) => order.indexOf(one.level) - order.indexOf(other.level));
 }

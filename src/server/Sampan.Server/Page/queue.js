@@ -2,12 +2,10 @@
 
 import { bytes, number } from './text.js';
 import { fillRows, find, setText } from './elements.js';
-import { growth, minuteMs, total } from './metrics.js';
+import { total } from './metrics.js';
 import { isWell, page } from './members.js';
 
 const rowsMax = 50;
-const failedShare = 0.05;
-const failuresMin = 10;
 
 // Adds the samples of all members by their labels. The highest sum comes first.
 function sumsOf(members, name) {
@@ -43,14 +41,4 @@ export function showQueue() {
     .map(({ topic, value }) => [topic, bound + number(messages.get(topic) ?? 0), bound + bytes(value)]));
   fillRows(find('lag-rows'), lags.slice(0, rowsMax)
     .map(({ group, topic, value }) => [group, topic, bound + number(value)]));
-}
-
-export function findQueueProblems(wells) {
-  const [requests, failures] = ['queueRequests', 'queueFailures']
-    .map(name => total(wells, member => growth(member, name, minuteMs)));
-  return failures >= failuresMin && failures > failedShare * requests ? [{
-    level: 'warn',
-    text: `${number(failures)} of ${number(requests)} requests of Kafka clients failed in the last minute.`,
-    advice: 'The label error of the metric sampan_queue_request_failures_total says why.',
-  }] : [];
 }

@@ -15,6 +15,9 @@ internal sealed class KafkaMetrics(TimeProvider time)
     private readonly SortedDictionary<string, DurationHistogram> _durations = new(StringComparer.Ordinal);
     private readonly Dictionary<(string Request, string Error), long> _failures = [];
 
+    /// <summary>The failures for the list of problems.</summary>
+    public RecentFailures Recent { get; } = new(time);
+
     /// <summary>Returns a kind of request whose handler is measured.</summary>
     public KafkaApi Measure(KafkaApi api) =>
         api with { AnswerAsync = (call, cancellation) => AnswerAsync(api, call, cancellation) };
@@ -68,6 +71,7 @@ internal sealed class KafkaMetrics(TimeProvider time)
                 : call.Response.FirstError == KafkaError.None ? null
                 : call.Response.FirstError.ToString();
             Count(NameOf(api.Key), time.GetElapsedTime(begun), error);
+            Recent.Count(error);
         }
     }
 

@@ -57,7 +57,8 @@ internal sealed class QueueGroups : ServerPart, IDisposable
     }
 
     /// <inheritdoc/>
-    public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka));
+    public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka))
+        .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []);
 
     /// <inheritdoc/>
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)

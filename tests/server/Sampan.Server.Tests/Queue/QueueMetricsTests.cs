@@ -60,7 +60,8 @@ public sealed class QueueMetricsTests : IDisposable
     [Fact]
     public async Task A_request_counts_as_one_failure_unless_its_client_has_left()
     {
-        var metrics = new KafkaMetrics(new BootTimeProvider());
+        var time = new Testing.ManualTime();
+        var metrics = new KafkaMetrics(time);
         await AnswerAsync(KafkaError.None);
         await AnswerAsync(KafkaError.None, KafkaError.KafkaStorageError, KafkaError.RequestTimedOut);
         await Assert.ThrowsAsync<IOException>(() => CallAsync(_ => throw new IOException(), isCanceled: false));
@@ -77,6 +78,13 @@ public sealed class QueueMetricsTests : IDisposable
             text.ToString().Split('\n').Where(line => line.Contains("_total{", StringComparison.Ordinal))
                 .Order(StringComparer.Ordinal),
             StringComparer.Ordinal);
+
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => AnswerAsync(KafkaError.RequestTimedOut)));
+        await AnswerAsync(KafkaError.TopicAuthorizationFailed);
+        time.Advance(TimeSpan.FromSeconds(30));
+        Assert.Matches("member b, 10 of 13 .* RequestTimedOut", Assert.Single(metrics.Recent.Find("b")).Text);
+        time.Advance(TimeSpan.FromSeconds(30));
+        Assert.Empty(metrics.Recent.Find("b"));
 
         Task AnswerAsync(params KafkaError[] errors) =>
             CallAsync(response => Array.ForEach(errors, response.WriteError), isCanceled: false);
