@@ -29,6 +29,20 @@ public sealed class MemberReplaceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_member_that_is_the_only_endpoint_is_replaced_through_another_one()
+    {
+        await using var cluster = await StartAsync(3);
+        var status = await cluster.Stores[0].CallAsync<StatusRequest, StatusResponse>(new StatusRequest());
+        var leader = cluster.Stores.Single(store => store.Options.Self.Id == status.Leader);
+        await leader.PutAsync("key", "value");
+        await ServerRuns.ChangeMembersAsync(leader, "safe-to-stop", leader.Options.Name, "--wait");
+
+        var printed = await ServerRuns.ChangeMembersAsync(leader, "replace", leader.Options.Name);
+
+        Assert.Contains("was added", printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Trait("Level", "Slow")]
     public async Task Nothing_changes_while_another_voter_is_down()
     {

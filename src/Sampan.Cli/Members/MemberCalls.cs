@@ -22,10 +22,16 @@ internal sealed class MemberCalls
     /// <summary>The members that <see cref="ReadAsync"/> found.</summary>
     public IReadOnlyList<Member> Members { get; private set; } = [];
 
+    /// <summary>The ID of the member that answers the calls.</summary>
+    public ulong Answering { get; private set; }
+
     /// <summary>Reads the members.</summary>
-    public async Task ReadAsync() => Members =
-        [.. (await CallAsync<MemberListRequest, MemberListResponse>(new MemberListRequest()).ConfigureAwait(false))
-            .Members];
+    public async Task ReadAsync()
+    {
+        var list = await CallAsync<MemberListRequest, MemberListResponse>(new MemberListRequest())
+            .ConfigureAwait(false);
+        (Members, Answering) = ([.. list.Members], list.Header?.MemberId ?? 0);
+    }
 
     /// <summary>Calls the method that takes this request.</summary>
     public Task<TResponse> CallAsync<TRequest, TResponse>(TRequest request)

@@ -248,7 +248,8 @@ internal static class MemberCommand
                         + $"{(lost.IsLearner ? " --learner" : "")}`.").ConfigureAwait(false);
                 }
             },
-            cancellation));
+            cancellation,
+            leaving: parsed.GetValue(member)));
         return command;
     }
 
@@ -272,7 +273,8 @@ internal static class MemberCommand
         ParseResult parsed,
         Argument<string> argument,
         Func<MemberCalls, Member, Task<int>> run,
-        CancellationToken cancellation) => connection.RunAsync(
+        CancellationToken cancellation,
+        string? leaving = null) => connection.RunAsync(
             parsed,
             async calls =>
             {
@@ -284,7 +286,8 @@ internal static class MemberCommand
                         $"MEMBER is '{text}'; it must be the name or the ID of one member: "
                         + $"{string.Join(", ", calls.Members.Select(Text))}.").ConfigureAwait(false);
             },
-            cancellation);
+            cancellation,
+            leaving);
 
     private static async Task<int> AddAsync(
         MemberCalls calls, string name, string[] urls, bool isLearner, InvocationConfiguration console)

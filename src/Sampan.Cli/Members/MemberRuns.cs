@@ -20,18 +20,22 @@ internal static class MemberRuns
     private static readonly TimeProvider _time = new BootTimeProvider();
 
     /// <summary>
-    /// Runs calls at the first endpoint that answers. Returns their exit code, or reports why they failed.
+    /// Runs calls at the first endpoint that answers. Returns their exit code, or reports why they failed. The member
+    /// <paramref name="leaving"/> will stop during the calls, so it only names the others.
     /// </summary>
     public static async Task<int> RunAsync(
         this ConnectionOptions connection,
         ParseResult parsed,
         Func<MemberCalls, Task<int>> run,
-        CancellationToken cancellation)
+        CancellationToken cancellation,
+        string? leaving = null)
     {
         var console = parsed.InvocationConfiguration;
         var failures = new List<string>();
-        foreach (var endpoint in connection.EndpointsOf(parsed))
+        var endpoints = connection.EndpointsOf(parsed).ToList();
+        for (var i = 0; i < endpoints.Count; i++)
         {
+            var endpoint = endpoints[i];
             using var channel = GrpcClient.Connect(endpoint, ReceiveBytesMax, connection.TlsOf(parsed));
             MemberCalls calls;
             try
@@ -47,6 +51,17 @@ internal static class MemberRuns
             catch (RpcException exception)
             {
                 return await Running.FailAsync(console, GrpcClient.ReasonOf(exception)).ConfigureAwait(false);
+            }
+
+            if (leaving is not null && calls.Find(leaving)?.ID == calls.Answering)
+            {
+                // A password must not go from an encrypted endpoint to a plain one.
+                var others = calls.Members.Where(member => member.ID != calls.Answering)
+                    .SelectMany(member => member.ClientURLs, (_, url) => new Uri(url))
+                    .Where(url => string.Equals(url.Scheme, endpoint.Scheme, StringComparison.Ordinal));
+                endpoints = [.. endpoints, .. others.Except(endpoints)];
+                failures.Add($"{endpoint.Authority} is {leaving} itself, and the command needs another member.");
+                continue;
             }
 
             try
