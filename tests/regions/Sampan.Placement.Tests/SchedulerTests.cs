@@ -363,6 +363,21 @@ public sealed class SchedulerTests
         Assert.Equal([1UL, 2], placement.Placement.State.Regions[2].Goal?.Voters);
     }
 
+    [Theory]
+    [InlineData(true, 10)]
+    [InlineData(false, 60)]
+    public void A_repair_does_not_wait_longer_after_each_failure(bool isRemoved, int seconds)
+    {
+        var placement = isRemoved ? Three().Apply(new RemoveStore(3)) : Three().Silent(3, minutes: 30);
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            Assert.NotNull(placement.Next());
+            placement.Apply(new EndGoal(1, placement.Placement.State.Regions[1].Goal?.Decision ?? 0, "it was refused"));
+            Assert.Null(placement.Next());
+            placement.Placement.Time += TimeSpan.FromSeconds(seconds);
+        }
+    }
+
     [Fact]
     public void Decisions_wait_longer_after_each_failure()
     {

@@ -21,6 +21,9 @@ public sealed class ClusterOverview
     // Fewer requests per second count as none. They vary too much, and leaders would move back and forth.
     private const long IdleRequests = 100;
 
+    // The replacement of a removed voter is tried so much more often than other goals.
+    private const int RepairsPerRetry = 6;
+
     // A store that has just stopped leads nothing, so it would get leaders. Each attempt blocks a region's writes.
     private static readonly TimeSpan _answerTime = TimeSpan.FromMilliseconds(500);
 
@@ -75,7 +78,7 @@ public sealed class ClusterOverview
         {
             if (region.Report is { } report && (region.Goal is null || IsStuck(region.Goal, report))
                 && !_targets.Contains(region.Region)
-                && !(time - region.FailureTime < DelayAfter(region.Failures)) && IsRunning(report))
+                && !(time - region.FailureTime < DelayAfter(region.Failures, report)) && IsRunning(report))
             {
                 _free.Add((region, report));
             }
@@ -258,7 +261,22 @@ public sealed class ClusterOverview
     private bool LacksCopy(ReportedRegion region) =>
         region.Voters.Count(voter => Find(voter) is { } store && !IsSilent(store)) < Rules.Find(region).Voters;
 
-    private TimeSpan DelayAfter(int failures) => Options.RetryDelay * (1 << Math.Clamp(failures - 1, 0, 6));
+    // A repair must not wait for an hour because other goals have failed, such as moves of the leader to a full disk.
+    private TimeSpan DelayAfter(int failures, ReportedRegion region)
+    {
+        var delay = Options.RetryDelay * (1 << Math.Clamp(failures - 1, 0, 6));
+        foreach (var voter in region.Voters)
+        {
+            if (Find(voter) is not { } store)
+            {
+                return Options.RetryDelay / RepairsPerRetry;
+            }
+
+            delay = IsAvailable(store) ? delay : Options.RetryDelay;
+        }
+
+        return delay;
+    }
 
     private void Add(KnownRegion region)
     {
