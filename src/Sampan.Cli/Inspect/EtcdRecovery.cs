@@ -24,7 +24,19 @@ internal sealed class EtcdRecovery(IFileSystem files, string dataPath)
 
         var name = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{state.Revision}.db");
         SavedPath = Path.Combine(dataPath, name);
-        Save(state, SavedPath);
+        try
+        {
+            Save(state, SavedPath);
+        }
+        catch (FileSystemException failure) when (failure.Failure == FileFailure.NoSpace)
+        {
+            // A truncated file would look like a backup.
+            files.DeleteFile(SavedPath);
+            using var backup = state.BeginBackup();
+            var advice = $"the disk is full. Free {(2 * backup.Measure() >> 20) + 1} MiB, and run the command again";
+            throw new FileSystemException(FileFailure.NoSpace, failure.Operation, SavedPath, advice);
+        }
+
         return MemberRestore.Recover(state, Durations.Now);
     }
 
