@@ -332,7 +332,9 @@ internal sealed class EtcdRequests
     {
         if (Options.FindDiversion(isWrite) is { } reason)
         {
-            throw new GrpcException(GrpcStatusCode.Unavailable, $"sampan: {reason}");
+            // Only with this exact text does etcd's Go client send a write again, to its next endpoint.
+            throw new GrpcException(
+                GrpcStatusCode.Unavailable, isWrite ? "there is no connection available" : $"sampan: {reason}");
         }
     }
 

@@ -281,6 +281,7 @@ public sealed class StoreServer : IAsyncDisposable
             Quota = Member.Etcd.Observers.Quota,
             Memory = Member.Etcd.Observers.Memory,
             FindRefusal = () => _host.Refusal,
+            FindDiversion = () => _host.Disk.FindDiversion(DiskState.Full),
             FindLost = store => store.Value == _options.Self.Id || _host.Transport?.IsConnected(store) == true
                 ? null
                 : Member.Text.Of(store.Value),

@@ -32,7 +32,9 @@ internal sealed class HealthChecks
                 // A store that finds damaged data stops.
                 ("data_corruption", _ => Task.FromResult(_health.HasFailed ? "STORE FAILED" : string.Empty)),
                 ("serializable_read", ended => ReadAsync(isSerializable: true, ended)),
-                ("linearizable_read", ended => ReadAsync(isSerializable: false, ended)),
+                ("linearizable_read", ended => _health.FindDiversion() is { } reason
+                    ? Task.FromResult(reason)
+                    : ReadAsync(isSerializable: false, ended)),
                 ("non_learner", _ => Task.FromResult(_health.IsLearner ? "not supported for learner" : string.Empty)),
                 (CaughtUp, cluster.CheckCaughtUpAsync),
             ],

@@ -38,6 +38,9 @@ internal sealed class StoreHealth
     /// <summary>Returns why the key-value store refuses writes for lack of space; null if it does not.</summary>
     public Func<string?> FindRefusal { get; init; } = () => null;
 
+    /// <summary>Returns why this store sends all writes to other members; null if it does not.</summary>
+    public Func<string?> FindDiversion { get; init; } = () => null;
+
     /// <summary>Whether the store has failed. It does not recover without a restart.</summary>
     public bool HasFailed => _events.Failure.IsCompleted;
 

@@ -50,7 +50,8 @@ public sealed class SickMemberTests : IDisposable
                 var refusal = await Assert.ThrowsAsync<RpcException>(
                     () => sick.CallAsync<PutRequest, PutResponse>(new() { Key = ByteString.CopyFromUtf8("a") }));
                 Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
-                Assert.Contains("does not respond", refusal.Message, StringComparison.Ordinal);
+                Assert.Equal("there is no connection available", refusal.Status.Detail);
+                await HealthCalls.UntilAsync(sick, "/readyz/linearizable_read", "does not respond");
                 var (status, _) = await HealthCalls.GetAsync(well, "/safe-to-stop");
                 Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
             }
