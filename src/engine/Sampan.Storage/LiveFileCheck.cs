@@ -28,19 +28,20 @@ internal sealed class LiveFileCheck(IFileSystem files, string dataPath, Incarnat
         .SkipLast(1)
         .Select(sequence => (PathOf(sequence), CheckSegment(sequence)));
 
-    /// <summary>Returns the checks of the complete snapshots.</summary>
-    public IEnumerable<(string Path, IEnumerable<int> Steps)> OfSnapshots()
+    /// <summary>Returns the checks of each group's newest snapshot, which the next start reads.</summary>
+    public IEnumerable<(string Path, GroupId Group, IEnumerable<int> Steps)> OfSnapshots()
     {
         foreach (var folder in List(StoreDirectory.SnapshotPathOf(dataPath)))
         {
-            if (ulong.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+            if (ulong.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+                && List(folder).Where(path => OrderOf(path) is not null).MaxBy(OrderOf) is { } newest)
             {
-                foreach (var path in List(folder).Where(path => SnapshotName.TryParse(Path.GetFileName(path), out _)))
-                {
-                    yield return (path, CheckSnapshot(path, new GroupId(id)));
-                }
+                yield return (newest, new GroupId(id), CheckSnapshot(newest, new GroupId(id)));
             }
         }
+
+        static (ulong Index, long Copy)? OrderOf(string path) =>
+            SnapshotName.TryParse(Path.GetFileName(path), out var name) ? (name.Index, name.Copy) : null;
     }
 
     private IEnumerable<int> CheckSegment(ulong sequence)

@@ -232,7 +232,10 @@ internal sealed class GroupRequests(
     {
         if (!isLocal)
         {
-            Divert(isCommand ? DiskState.Full : DiskState.Stopped);
+            // On a full disk, a region cannot apply the writes that a read waits for.
+            var isRegion = find(group) is { IsMovable: true };
+            var failing = isCommand || isRegion ? DiskState.Full : DiskState.Stopped;
+            Divert(isRegion && host.Disk.HasDamagedKeys() ? DiskState.Low : failing);
         }
 
         if (find(group)?.ObjectionTo(request.Span, isCommand) is { } objection)

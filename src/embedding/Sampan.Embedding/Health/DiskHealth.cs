@@ -42,13 +42,18 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         }
     }
 
+    /// <summary>
+    /// Whether the key-value store has known damage, so that a read could stop this store. Set before the store starts.
+    /// </summary>
+    public Func<bool> HasDamagedKeys { get; set; } = () => false;
+
     /// <summary>The state of this store's disk.</summary>
     public DiskState State => host.Store?.Disk switch
     {
         _ when IsStalled => DiskState.Stopped,
         { IsLogFull: true } => DiskState.Stopped,
         { IsOutOfSpace: true } => DiskState.Full,
-        _ => host.IsShortOfSpace ? DiskState.Low : DiskState.Healthy,
+        _ => host.IsShortOfSpace || HasDamagedKeys() ? DiskState.Low : DiskState.Healthy,
     };
 
     /// <summary>
@@ -121,7 +126,11 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         var better = answers.Where(one => one.Value.FirstOrDefault() < (byte)state).Select(one => one.Key).ToHashSet();
         var groups = host.Store.Groups.List();
         var isReplaceable = groups.Any(group => FindSuccessors(group.Status.Configuration, better).Length > 0);
-        var cause = IsStalled ? "does not respond" : state == DiskState.Low ? "is nearly full" : "is full";
+        var cause = state switch
+        {
+            DiskState.Low => HasDamagedKeys() ? "has damaged files" : "is nearly full",
+            _ => IsStalled ? "does not respond" : "is full",
+        };
         Divert(isReplaceable ? new(state, $"the disk of this member {cause}, so other members take over") : null);
         await HandOverAsync(groups, better, stopping).ConfigureAwait(false);
     }

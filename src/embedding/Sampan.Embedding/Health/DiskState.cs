@@ -6,7 +6,7 @@ internal enum DiskState : byte
     /// <summary>The disk accepts all writes.</summary>
     Healthy = 0,
 
-    /// <summary>A part refuses new data, to keep a reserve for deletions and for the log.</summary>
+    /// <summary>A part refuses new data, to keep a reserve for deletions and the log, or it has damage.</summary>
     Low = 1,
 
     /// <summary>A snapshot does not fit, so the store refuses all proposals. Its log still advances.</summary>

@@ -26,6 +26,7 @@ internal sealed class DamageHosting : ServerPart
         (_host, _queue, _options) = (host, queue, options);
         _repairs = new RepairJob(queue, host, logger);
         Checks = new FileCheckJob(host, queue, files, logger);
+        host.Disk.HasDamagedKeys = () => Checks.Damaged.Any(one => one.Kind == DamageKind.Keys);
         host.Questions.Answer(Question.FilePart, _repairs.AnswerPart);
         host.Questions.Answer(Question.KeepFiles, _repairs.AnswerKeep);
     }
@@ -114,11 +115,12 @@ internal sealed class DamageHosting : ServerPart
         var worst = damaged.MinBy(one => one.Kind);
         var advice = worst.Kind switch
         {
-            DamageKind.Log => "The member cannot start again while its log has this file. If the problem stays, "
-                + $"run `sampan member replace {Name}`.",
+            DamageKind.Log => "The member cannot start again while its log has this file. Run `sampan backup "
+                + $"save` now. If the problem stays, run `sampan member replace {Name}`.",
             DamageKind.Keys => "If other members have intact copies, stop this member, rename its folder regions, and "
                 + "start it. Otherwise restore a backup.",
-            _ => "Check the disk. The member replaces the snapshot after further writes, or at its next start.",
+            _ => "The member replaces the snapshot after the next write to its group. Until then, restart the member "
+                + "only if others have the data. Run `sampan backup save`, and check the disk.",
         };
         var text = $"Member {Name} has found damage in {Path.GetRelativePath(_queue.DataPath, worst.Path)}"
             + (damaged.Count > 1 ? $" (and {damaged.Count - 1} more)." : ".");

@@ -1,6 +1,6 @@
 namespace Sampan.Server.Damage;
 
-/// <summary>The data that a member does not repair while it runs. The most serious kind comes first.</summary>
+/// <summary>The kinds of damage outside of queue regions. The most serious kind comes first.</summary>
 internal enum DamageKind
 {
     /// <summary>A segment of the Raft log.</summary>

@@ -70,7 +70,7 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
             }
             else if (Damaged.Count > 0)
             {
-                await UseDiskAsync(MaybeForgetDeleted).ConfigureAwait(false);
+                await ReplaceSnapshotsAsync(stopping).ConfigureAwait(false);
             }
         }
     }
@@ -84,10 +84,32 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
             await Task.Delay(_pause, host.Time, stopping).ConfigureAwait(false);
         }
 
+        await ReplaceSnapshotsAsync(stopping).ConfigureAwait(false);
         lock (_gate)
         {
             _progress.Passes++;
         }
+    }
+
+    // The state in memory is intact, and can be the last copy. A new snapshot needs one entry after the damaged one.
+    private async Task ReplaceSnapshotsAsync(CancellationToken stopping)
+    {
+        foreach (var damaged in Damaged.Where(one => one.Kind == DamageKind.Snapshot))
+        {
+            if (host.Groups?.TryGet(damaged.Group, out var group) == true)
+            {
+                // After a failure, the damage stays listed, and the job tries again.
+                await group.TakeSnapshotAsync(stopping).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        await UseDiskAsync(MaybeForgetDeleted).ConfigureAwait(false);
+    }
+
+    private LiveFileCheck OpenStored()
+    {
+        Invariant.Holds(host.Store is not null);
+        return new LiveFileCheck(files, queue.DataPath, host.Store.Identity.Incarnation);
     }
 
     private Task<bool> UseDiskAsync(Func<bool> use) => FlushWorker.RunAsync("file-check", use, host.Time);
@@ -114,8 +136,7 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
 
     private IEnumerable<int> CheckAll()
     {
-        Invariant.Holds(host.Store is not null);
-        var stored = new LiveFileCheck(files, queue.DataPath, host.Store.Identity.Incarnation);
+        var stored = OpenStored();
 
         // On Windows, the store could not rename the folder of a snapshot while the check has a file open in it.
         var snapshots = OperatingSystem.IsWindows() ? [] : stored.OfSnapshots();
@@ -125,7 +146,7 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
             // In a fixed order, a member that restarts often would never reach its last regions.
             () => queue.Machines.Machines.OrderBy(_ => RandomBits.Next()).SelectMany(one => one.Upkeep.Check()),
             () => Check(keys, queue.Regions.Database.Check()),
-            () => snapshots.SelectMany(one => Check(new(DamageKind.Snapshot, one.Path), one.Steps)),
+            () => snapshots.SelectMany(one => Check(new(DamageKind.Snapshot, one.Path, one.Group), one.Steps)),
             () => stored.OfLog().SelectMany(one => Check(new(DamageKind.Log, one.Path), one.Steps)),
         ];
         return parts.SelectMany(part => part());
@@ -191,5 +212,7 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
         return Damaged.Count < before;
     }
 
-    private bool Exists(DamagedPath subject) => files.FileExists(subject.Path) || files.DirectoryExists(subject.Path);
+    private bool Exists(DamagedPath subject) => subject.Kind == DamageKind.Snapshot
+        ? OpenStored().OfSnapshots().Any(newest => string.Equals(newest.Path, subject.Path, StringComparison.Ordinal))
+        : files.FileExists(subject.Path) || files.DirectoryExists(subject.Path);
 }

@@ -51,7 +51,7 @@ public sealed class DamageTests : IDisposable
     }
 
     [Fact]
-    public async Task The_check_finds_damage_in_the_log_in_snapshots_and_in_the_key_value_store()
+    public async Task The_check_finds_damage_in_the_log_and_in_the_key_value_store_and_replaces_a_snapshot()
     {
         var options = WithoutChecks(1)[0] with { SnapshotEntries = 15 };
         await using var member = await new TestStore(options).StartAsync();
@@ -80,11 +80,12 @@ public sealed class DamageTests : IDisposable
         FlipBit(FindFile(member, "log", "*.log"), 4096 + 100);
         FlipBitInLargest(Path.Combine(options.DataPath, "regions"), "*.sst");
         FlipBitInLargest($"{FindSnapshot()}", "*");
+        await member.PutAsync("after", "the snapshot");
         await checks.CheckAsync(CancellationToken.None);
-        Assert.Equal(
-            Enum.GetValues<DamageKind>().Where(kind => kind != DamageKind.Snapshot || !OperatingSystem.IsWindows()),
-            checks.Damaged.Select(one => one.Kind).Order());
+        Assert.Equal([DamageKind.Log, DamageKind.Keys], checks.Damaged.Select(one => one.Kind).Order());
+        Assert.True(OperatingSystem.IsWindows() || Directory.GetDirectories(snapshots).Length > 1);
         await HealthCalls.UntilAsync(member, "/problems", "file_damaged");
+        Assert.Equal(Sampan.Health.DiskState.Low, member.Server.Host.Disk.State);
 
         string? FindSnapshot() => Directory.GetDirectories(snapshots).FirstOrDefault(path => !Path.HasExtension(path));
     }

@@ -267,7 +267,7 @@ internal sealed class RegionAgent
                 return false;
             case StepKind.TransferLeadership when present.Members.TryGetMember(step.NextLeader, out var sick)
                 && _host.Disk.StateOf(sick.Store.Value) > _host.Disk.State:
-                var reason = $"the disk of {state.NameOf(sick.Store.Value)} is nearly full or does not respond";
+                var reason = $"the disk of {state.NameOf(sick.Store.Value)} is nearly full, damaged or hung";
                 await EndAsync(region, state, reason, stopping).ConfigureAwait(false);
                 return false;
             case StepKind.TransferLeadership:
