@@ -110,7 +110,8 @@ internal sealed class Writers
                 await Task.Delay(TimeSpan.FromMilliseconds(5), MemberCluster.Time, CancellationToken.None);
             }
 
-            await Task.Delay(SharesCluster ? Trials.ClusterLoad.Pause : default, MemberCluster.Time, default);
+            // The keys of half an hour must fit into the quota of a small member.
+            await Task.Delay(SharesCluster ? 4 * Trials.ClusterLoad.Pause : default, MemberCluster.Time, default);
         }
 
         int NextMember() => Targets[SharesCluster ? writer % Targets.Length : prng.NextBelow(Targets.Length)];

@@ -10,7 +10,7 @@ namespace Sampan.Robustness.Tests.Trials;
 
 /// <summary>
 /// Purpose: one cluster serves all parts at once, and loses nothing under faults and upgrades. SAMPAN_ROUNDS sets the
-/// number of faults, and SAMPAN_SEED selects them.
+/// least number of faults, SAMPAN_MINUTES the least duration, and SAMPAN_SEED selects the faults.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
 [Trait("Level", "Slow")]
@@ -35,10 +35,17 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
         using var folder = new PowerDirectory();
         await using var network = new PeerNetwork();
         PowerDisk[] disks = [.. Enumerable.Range(0, 3).Select(i => new PowerDisk(folder, $"m{i}", "ext4", 4L << 30))];
-        string[] program = ["env", "DOTNET_GCTotalPhysicalMemory=0x20000000", TestedProgram.Path, "server"];
+        using var memory = new MemoryLimit(disks.Length, 512 << 20);
+        output.WriteLine(memory.IsEnforced ? "The kernel limits the memory." : "Only the heaps are limited.");
+        string[] program = [TestedProgram.Path, "server"];
         using var cluster = new MemberCluster(
             [.. disks.Select(disk => Path.Combine(disk.Path, "data"))], program, QueueClients.FlagsOf, network);
-        cluster.Members.ForEach(member => member.Start());
+        foreach (var (number, member) in cluster.Members.Index())
+        {
+            member.Program = [.. memory.PrefixOf(number), .. program];
+            member.Start();
+        }
+
         await using var load = new ClusterLoad(cluster, _prng.Next());
         var faults = new ClusterFaults(cluster, network, load) { Report = output.WriteLine };
         await RunAsync(cluster, load, [.. faults.WithDisks(disks), .. faults.All]);
@@ -77,7 +84,9 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
         MemberCluster cluster, ClusterLoad load, (string Name, Func<int, Task> InjectAsync)[] faults)
     {
         await load.StartAsync();
-        for (var round = 0; round < RunSettings.Read("SAMPAN_ROUNDS", faults.Length); round++)
+        var (begun, rounds) = (MemberCluster.Time.GetTimestamp(), RunSettings.Read("SAMPAN_ROUNDS", faults.Length));
+        var duration = TimeSpan.FromMinutes(RunSettings.Read("SAMPAN_MINUTES", 0));
+        for (var round = 0; round < rounds || MemberCluster.Time.GetElapsedTime(begun) < duration; round++)
         {
             // Each fault first hits the leader of etcd's keys. Every member leads some regions.
             var (fault, member) = round < faults.Length
