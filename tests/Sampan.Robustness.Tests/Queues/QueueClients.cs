@@ -162,8 +162,9 @@ internal sealed class QueueClients : IAsyncDisposable
 
         _isSending = false;
         await _end.CancelAsync();
-        await Task.WhenAll([.. _consumers, .. _sends])
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await _cluster.UntilAsync(
+            "the Kafka clients end, unless librdkafka is in a deadlock",
+            () => Task.FromResult(_consumers.Concat(_sends).All(task => task.IsCompleted)));
         Array.ForEach(_producers, producer => producer.Dispose());
         _end.Dispose();
         _hasTopic.Dispose();
@@ -280,7 +281,9 @@ internal sealed class QueueClients : IAsyncDisposable
                 Commit(consumer, group, new TopicPartitionOffset(read.TopicPartition, read.Offset + 1));
             }
 
-            if (reads % (ReadsPerCommit * CommitsPerRebalance) == 0)
+            // Each rebalance costs 3 s, so a consumer that also caused them while it lags would never catch up.
+            if (reads % (ReadsPerCommit * CommitsPerRebalance) == 0
+                && History.EndOf(read.Partition) - read.Offset.Value < ReadsPerCommit)
             {
                 consumer.Unsubscribe();
                 consumer.Subscribe(Topic);
