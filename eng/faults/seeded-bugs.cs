@@ -118,14 +118,26 @@ int Find()
     return found.Length == chosen.Length ? 0 : 1;
 }
 
+// Returns the number of a SimulatedWorkload, or of one of the hunter's other simulations. With 0, each seed draws one.
+static int WorkloadOf(string bug) => bug switch
+{
+    "X29" or "X34" or "X35" or "X36" => 3,
+    "R11" or "R12" or "R13" => 9,
+    ['Y', ..] => 4,
+    ['R', ..] => 5,
+    ['Q', '2', ..] => 7,
+    ['Q', ..] => 6,
+    ['T', ..] => 20,
+    _ => 0,
+};
+
 // Returns the first seed that fails with the bug and passes without it. A seed that also fails without the bug proves
 // nothing.
 Finding Look(Process hunter, Bug bug, int number)
 {
     var first = Read("--base", 1);
     hunter.StandardInput.WriteLine($"{number} {first} {Read("--seeds", 2000)} {Read("--events", 10_000)} "
-        + (bug.Name is "R11" or "R12" or "R13" ? 9 : bug.Name[0] == 'Q' ? (bug.Name[1] == '2' ? 7 : 6)
-            : bug.Name[0] == 'R' ? 5 : bug.Name[0] == 'Y' ? 4 : bug.Name[0] == 'T' ? 20 : 0));
+        + WorkloadOf(bug.Name));
     var answer = hunter.StandardOutput.ReadLine()
         ?? throw new InvalidOperationException($"{bug.Name}: the search process crashed, see above");
     return answer.Length == 0
