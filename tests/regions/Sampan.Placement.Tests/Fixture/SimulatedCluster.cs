@@ -349,10 +349,10 @@ internal sealed class SimulatedCluster
                     _placement.Apply(new EndGoal(region.Region, goal.Decision, "the store does not answer"));
                     return;
                 case StepKind.ChangeMembers:
-                    var before = VotersOf(region).Count();
+                    var before = CountCopies(region, state);
                     region.Members = Change(region.Members, step.Change?.Steps ?? []);
                     if ((region.Range is not null || region.IsQueue)
-                        && VotersOf(region).Count() < Math.Min(before, Voters))
+                        && CountCopies(region, state) < Math.Min(before, Voters))
                     {
                         Assert.Fail($"decision {goal.Decision} leaves region {region.Region} with fewer voters (I-90)\n"
                             + string.Join('\n', State.Decisions.TakeLast(10).Select(
@@ -372,6 +372,13 @@ internal sealed class SimulatedCluster
             }
         }
     }
+
+    // Until a store reports the loss of its disk, no leader can tell it from a store that is down and has its copy.
+    private int CountCopies(SimulatedRegion region, PlacementState state) => region.Members.Members.ToArray().Count(
+        member => member.Incarnation == IncarnationOf(member.Store.Value) || string.Equals(
+            state.Stores.GetValueOrDefault(member.Store.Value)?.Report.Incarnation,
+            member.Incarnation.ToString(),
+            StringComparison.Ordinal));
 
     // Returns 0 if no store can become the leader.
     private ulong NextLeader(SimulatedRegion region, RegionStep step) => VotersOf(region).FirstOrDefault(
