@@ -35,6 +35,20 @@ public sealed class Crc32CTests
         }
     }
 
+    /// <summary>Long inputs are divided into three lanes of 4 KiB.</summary>
+    [Theory]
+    [InlineData(12_287)]
+    [InlineData(12_288)]
+    [InlineData(12_294)]
+    [InlineData(100_003)]
+    public void A_long_input_agrees_with_the_definition(int length)
+    {
+        var bytes = new byte[length];
+        new Prng(4).Fill(bytes);
+        Assert.Equal(Naive(bytes), Crc32C.Of(bytes));
+        Assert.Equal(Naive(bytes), Crc32C.Append(Crc32C.Of(bytes.AsSpan(0, 5)), bytes.AsSpan(5)));
+    }
+
     private static uint Naive(ReadOnlySpan<byte> bytes)
     {
         var state = ~0u;

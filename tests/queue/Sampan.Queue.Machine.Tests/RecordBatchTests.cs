@@ -59,7 +59,7 @@ public sealed class RecordBatchTests
         new Prng(1).Fill(bytes);
         foreach (var length in (int[])[0, 1, 4075, 1 << 20, (1 << 21) - 1])
         {
-            var joined = CrcJoin.Of(Crc32C.Of(bytes.AsSpan(0, 21)), Crc32C.Of(bytes.AsSpan(21, length)), length);
+            var joined = Crc32C.Join(Crc32C.Of(bytes.AsSpan(0, 21)), Crc32C.Of(bytes.AsSpan(21, length)), length);
             Assert.Equal(Crc32C.Of(bytes.AsSpan(0, 21 + length)), joined);
         }
     }

@@ -174,7 +174,7 @@ internal sealed partial class CommandApplier
         const int From = RecordBatch.CheckedFromBytes;
         var crc = batch.Length < JoinedBytesMin
             ? Crc32C.Append(file.Crc, copy)
-            : CrcJoin.Of(Crc32C.Append(file.Crc, copy[..From]), RecordBatch.Crc(batch), batch.Length - From);
+            : Crc32C.Join(Crc32C.Append(file.Crc, copy[..From]), RecordBatch.Crc(batch), batch.Length - From);
         ArrayPool<byte>.Shared.Return(buffer);
         return crc;
     }
