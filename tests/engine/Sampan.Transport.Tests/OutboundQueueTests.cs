@@ -58,6 +58,41 @@ public sealed class OutboundQueueTests
         Assert.Equal(10, FrameFormat.LengthOf(buffer) - FrameFormat.HeaderBytes);
     }
 
-    private bool TryAdd(Traffic traffic, int bytes) =>
-        _queue.TryAdd(traffic, new GroupId(1), new byte[bytes]);
+    [Fact]
+    public void A_small_append_overtakes_the_large_ones_of_other_groups_but_not_those_of_its_own()
+    {
+        (ulong Group, int Bytes)[] added = [(1, 10), (1, 100_000), (1, 20), (2, 30), (3, 90_000), (2, 40)];
+        Assert.All(added, one => Assert.True(TryAdd(Traffic.Append, one.Bytes, one.Group)));
+        Assert.Equal([10, 30, 40, 100_000, 20, 90_000], TakeAll());
+
+        TryAdd(Traffic.Append, 90_000, group: 3);
+        TryAdd(Traffic.Append, 10, group: 1);
+        Assert.Equal([10, 90_000], TakeAll());
+    }
+
+    [Fact]
+    public void A_large_append_that_has_begun_is_finished_first_and_all_appends_precede_snapshots()
+    {
+        TryAdd(Traffic.Snapshot, 10);
+        TryAdd(Traffic.Append, FrameFormat.PayloadBytesMax + 20);
+        Assert.Equal([FrameFormat.PayloadBytesMax], TakeAll());
+
+        TryAdd(Traffic.Append, 30, group: 2);
+        Assert.Equal([20, 30, 10], TakeAll());
+    }
+
+    private List<int> TakeAll()
+    {
+        var (buffer, sizes) = (new byte[FrameFormat.FrameBytesMax], new List<int>());
+        var frames = buffer.AsSpan(0, _queue.Take(buffer));
+        for (; !frames.IsEmpty; frames = frames[FrameFormat.LengthOf(frames)..])
+        {
+            sizes.Add(FrameFormat.LengthOf(frames) - FrameFormat.HeaderBytes);
+        }
+
+        return sizes;
+    }
+
+    private bool TryAdd(Traffic traffic, int bytes, ulong group = 1) =>
+        _queue.TryAdd(traffic, new GroupId(group), new byte[bytes]);
 }

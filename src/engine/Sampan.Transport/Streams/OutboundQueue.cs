@@ -10,13 +10,20 @@ namespace Sampan.Transport.Streams;
 /// </summary>
 internal sealed class OutboundQueue
 {
+    private const int LargeBytes = 64 * 1024;
+
+    // Large appends have a queue of their own, behind those of the priority classes.
+    private const int Large = PriorityClasses.Count;
+
     private readonly PeerTransportOptions _options;
-    private readonly Queue<Waiting>[] _queues = [new(), new(), new()];
-    private readonly int[] _positions = new int[PriorityClasses.Count];
+    private readonly Queue<Waiting>[] _queues = [new(), new(), new(), new()];
+    private readonly int[] _positions = new int[Large + 1];
 
     // Queued bytes by kind of message.
     private readonly long[] _bytes = new long[(int)Traffic.Answer + 1];
-    private readonly Dictionary<GroupId, long> _groupBytes = [];
+
+    // The queued appends of each group, and the queue with its last one.
+    private readonly Dictionary<GroupId, (long Bytes, int Queue)> _groups = [];
 
     /// <summary>Creates an empty queue.</summary>
     public OutboundQueue(PeerTransportOptions options) => _options = options;
@@ -52,23 +59,26 @@ internal sealed class OutboundQueue
             return false;
         }
 
+        var priority = PriorityClasses.Of(traffic);
+        int queue = priority;
         if (traffic == Traffic.Append)
         {
-            var ofGroup = _groupBytes.GetValueOrDefault(group);
-            if (ofGroup > 0 && ofGroup + length > _options.GroupAppendBytesMax)
+            var queued = _groups.GetValueOrDefault(group);
+            if (queued.Bytes > 0 && queued.Bytes + length > _options.GroupAppendBytesMax)
             {
                 return false;
             }
 
-            _groupBytes[group] = ofGroup + length;
+            // Small appends overtake the large ones of other groups, but never those of their own group.
+            queue = length >= LargeBytes || queued.Queue == Large ? Large : queue;
+            _groups[group] = (queued.Bytes + length, queue);
         }
 
         bytes += length;
         Bytes += length;
-        var priority = PriorityClasses.Of(traffic);
         var frames = ArrayPool<byte>.Shared.Rent(length);
         FrameFormat.Cut(message, priority, frames);
-        _queues[priority].Enqueue(new Waiting(traffic, group, frames, length));
+        _queues[queue].Enqueue(new Waiting(traffic, group, frames, length));
         return true;
     }
 
@@ -78,24 +88,37 @@ internal sealed class OutboundQueue
     public int Take(Span<byte> into)
     {
         var count = 0;
-        for (var priority = 0; priority < PriorityClasses.Count; priority++)
+        while (FindNext() is { } queue)
         {
-            while (_queues[priority].TryPeek(out var first))
+            var first = _queues[queue].Peek();
+            var rest = first.Frames.AsSpan(_positions[queue]);
+            var frame = rest[..FrameFormat.LengthOf(rest)];
+            if (frame.Length > into.Length - count)
             {
-                var rest = first.Frames.AsSpan(_positions[priority]);
-                var frame = rest[..FrameFormat.LengthOf(rest)];
-                if (frame.Length > into.Length - count)
-                {
-                    return count;
-                }
-
-                frame.CopyTo(into[count..]);
-                count += frame.Length;
-                Advance(priority, first, frame.Length);
+                break;
             }
+
+            frame.CopyTo(into[count..]);
+            count += frame.Length;
+            Advance(queue, first, frame.Length);
         }
 
         return count;
+    }
+
+    private int? FindNext()
+    {
+        // The frames of two messages of one priority class must not be interleaved.
+        var data = _positions[Large] > 0 ? Large : PriorityClasses.Data;
+        foreach (var queue in (ReadOnlySpan<int>)[PriorityClasses.Control, data, Large, PriorityClasses.Snapshot])
+        {
+            if (_queues[queue].Count > 0)
+            {
+                return queue;
+            }
+        }
+
+        return null;
     }
 
     private long BytesMaxOf(Traffic traffic) => traffic switch
@@ -107,25 +130,25 @@ internal sealed class OutboundQueue
         _ => _options.SnapshotBytesMax,
     };
 
-    private void Advance(int priority, Waiting message, int count)
+    private void Advance(int queue, Waiting message, int count)
     {
-        _positions[priority] += count;
+        _positions[queue] += count;
         _bytes[(int)message.Traffic] -= count;
         Bytes -= count;
         if (message.Traffic == Traffic.Append)
         {
-            var left = _groupBytes[message.Group] - count;
-            _groupBytes[message.Group] = left;
-            if (left == 0)
+            var (queued, last) = _groups[message.Group];
+            _groups[message.Group] = (queued - count, last);
+            if (queued == count)
             {
-                _groupBytes.Remove(message.Group);
+                _groups.Remove(message.Group);
             }
         }
 
-        if (_positions[priority] == message.Length)
+        if (_positions[queue] == message.Length)
         {
-            _positions[priority] = 0;
-            _queues[priority].Dequeue();
+            _positions[queue] = 0;
+            _queues[queue].Dequeue();
             ArrayPool<byte>.Shared.Return(message.Frames);
         }
     }

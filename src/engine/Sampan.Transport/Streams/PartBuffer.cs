@@ -1,8 +1,10 @@
+using System.Buffers;
+
 namespace Sampan.Transport.Streams;
 
 /// <summary>
-/// Collects the parts of one message. Its size doubles when needed, so the cost of adding many small parts is linear.
-/// Used by one thread.
+/// Collects the parts of one message in pooled memory, so that only the complete message is allocated. The memory
+/// quadruples when needed, so the cost of adding many small parts is linear. Used by one thread.
 /// </summary>
 internal sealed class PartBuffer
 {
@@ -16,7 +18,10 @@ internal sealed class PartBuffer
     {
         if (_bytes.Length - Count < part.Length)
         {
-            Array.Resize(ref _bytes, Math.Max(Count + part.Length, (int)Math.Min(Count * 2L, Array.MaxLength)));
+            var larger = ArrayPool<byte>.Shared.Rent((int)Math.Min((Count + (long)part.Length) * 4, Array.MaxLength));
+            _bytes.AsSpan(0, Count).CopyTo(larger);
+            ArrayPool<byte>.Shared.Return(_bytes);
+            _bytes = larger;
         }
 
         part.CopyTo(_bytes.AsSpan(Count));
@@ -26,7 +31,9 @@ internal sealed class PartBuffer
     /// <summary>Returns all bytes and clears the buffer.</summary>
     public ReadOnlyMemory<byte> Take()
     {
-        var whole = _bytes.AsMemory(0, Count);
+        var whole = GC.AllocateUninitializedArray<byte>(Count);
+        _bytes.AsSpan(0, Count).CopyTo(whole);
+        ArrayPool<byte>.Shared.Return(_bytes);
         (_bytes, Count) = ([], 0);
         return whole;
     }
