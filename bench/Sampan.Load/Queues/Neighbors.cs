@@ -11,10 +11,10 @@ namespace Sampan.Load.Queues;
 /// </summary>
 internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnection etcd)
 {
-    private const string Topic = "bulk", Loops = "two CPU loops";
+    private const string Topic = "bulk", Loops = "two CPU loops", Producer = "a producer";
     private const int Partitions = 12, Messages = 150_000, ImportedKeys = 50_000, Replaced = 2;
 
-    private readonly List<(string Work, double Etcd, double Keys)> _results = [];
+    private readonly List<(string Work, double Etcd, double Keys, double Seconds)> _results = [];
     private int _puts;
 
     /// <summary>Returns the median times of puts, as multiples of those beside two CPU loops.</summary>
@@ -46,10 +46,17 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
         await cluster.Store.PutAsync("a", "1").ConfigureAwait(false);
         await etcd.WriteAsync(new EtcdTransaction().Put("a", "1", 0), run.Cancellation).ConfigureAwait(false);
         await ProduceAsync().ConfigureAwait(false);
+        var alone = new List<double>();
         for (var round = 0; round < run.Runs; round++)
         {
+            // Members hold large batches back for five seconds after the last write of a key.
+            await Task.Delay(TimeSpan.FromSeconds(6), run.Time, run.Cancellation).ConfigureAwait(false);
+            var begun = run.Time.GetTimestamp();
+            await ProduceAsync().ConfigureAwait(false);
+            alone.Add(run.Time.GetElapsedTime(begun).TotalSeconds);
+            run.Note($"the producer alone: {Messages / alone[^1]:N0} messages a second");
             await ProbeAsync(Loops, Task.WhenAll(SpinAsync(), SpinAsync())).ConfigureAwait(false);
-            await ProbeAsync("a producer", ProduceAsync()).ConfigureAwait(false);
+            await ProbeAsync(Producer, ProduceAsync()).ConfigureAwait(false);
             await ProbeAsync("an import", ImportAsync(file)).ConfigureAwait(false);
         }
 
@@ -61,8 +68,13 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
             Work: all.Key,
             Etcd: RegionRun.Median(all.Select(one => one.Etcd)),
             Keys: RegionRun.Median(all.Select(one => one.Keys)))).ToArray();
+        var shared = _results.Where(one => one.Work is Producer).Select(one => one.Seconds);
         return
         [
+            new("rate of the producer beside the puts", RegionRun.Median(alone) / RegionRun.Median(shared), 0.9, "x")
+            {
+                IsMinimum = true,
+            },
             .. medians.Skip(1).SelectMany(one => new Figure[]
             {
                 new($"etcd put beside {one.Work}", one.Etcd / medians[0].Etcd, 4, "x"),
@@ -111,7 +123,7 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
         await work.ConfigureAwait(false);
         var etcdPut = RegionRun.Median(await Task.WhenAll(ofEtcd).ConfigureAwait(false));
         var keyPut = RegionRun.Median(await Task.WhenAll(ofKeys).ConfigureAwait(false));
-        _results.Add((name, etcdPut, keyPut));
+        _results.Add((name, etcdPut, keyPut, seconds));
         run.Note($"beside {name} ({seconds:F1} s): etcd put {etcdPut:F1} ms, key-value put {keyPut:F1} ms");
     }
 

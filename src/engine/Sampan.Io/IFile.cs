@@ -16,6 +16,12 @@ public interface IFile : IDisposable
     void SetLength(long lengthBytes);
 
     /// <summary>
+    /// Extends an empty file with zeros that have their disk space, but are not written (fallocate). Returns false if
+    /// the file system cannot do this. The first sync after a write to such a block takes longer.
+    /// </summary>
+    bool TryReserve(long lengthBytes) => false;
+
+    /// <summary>
     /// Calls fdatasync. All earlier writes are then durable, and the length too if it is needed to read them. After a
     /// failure, the state of all unsynced writes is unknown, and a later success proves nothing, so the store must stop
     /// (F1). Therefore every failure is <see cref="FileFailure.Device"/>, even if the disk is full.

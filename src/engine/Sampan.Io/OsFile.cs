@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Sampan.Io.Unix;
 
 namespace Sampan.Io;
 
@@ -125,6 +126,25 @@ internal sealed class OsFile : IFile
         {
             throw SystemErrors.TooLarge("ftruncate", _path);
         }
+    }
+
+    /// <inheritdoc/>
+    public bool TryReserve(long lengthBytes)
+    {
+        ThrowIfReadOnly("fallocate");
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+        {
+            return false;
+        }
+
+        if (LibC.Allocate(_handle, mode: 0, offset: 0, lengthBytes) == 0)
+        {
+            return true;
+        }
+
+        // After any other failure, the caller writes zeros, which shows whether the disk has failed.
+        var failure = Errno.Last("fallocate", _path);
+        return failure.Failure == FileFailure.NoSpace ? throw failure : false;
     }
 
     /// <inheritdoc/>

@@ -66,6 +66,8 @@ public sealed class TimedFileSystem : IFileSystem
 
         public void SetLength(long lengthBytes) => file.SetLength(lengthBytes);
 
+        public bool TryReserve(long lengthBytes) => file.TryReserve(lengthBytes);
+
         public void SyncData()
         {
             var begun = owner._time.GetTimestamp();

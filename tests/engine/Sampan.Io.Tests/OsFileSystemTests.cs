@@ -38,6 +38,18 @@ public sealed class OsFileSystemTests : IDisposable
     }
 
     [Fact]
+    public void Reserved_space_reads_as_zeros()
+    {
+        using var file = _files.Open($"{_folder.Path}/f", FileOpenMode.CreateNew);
+        byte[] last = [1, 1];
+
+        var isReserved = file.TryReserve(1 << 20);
+
+        Assert.Equal(isReserved ? (1 << 20, 1) : (0, 0), (file.LengthBytes, file.Read((1 << 20) - 1, last)));
+        Assert.Equal(isReserved, last[0] == 0);
+    }
+
+    [Fact]
     public void A_link_is_deleted_and_not_followed()
     {
         _files.CreateDirectory($"{_folder.Path}/kept");

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Sampan.Io.Unix;
 
@@ -35,6 +36,10 @@ internal static partial class LibC
     /// </summary>
     [LibraryImport(Library, EntryPoint = "fcntl", SetLastError = true)]
     public static partial int Control(int descriptor, int command);
+
+    /// <summary>fallocate(2), which only Linux has. The offsets have this size only in a 64-bit process.</summary>
+    [LibraryImport(Library, EntryPoint = "fallocate", SetLastError = true)]
+    public static partial int Allocate(SafeFileHandle file, int mode, long offset, long length);
 
     /// <summary>flock(2).</summary>
     [LibraryImport(Library, EntryPoint = "flock", SetLastError = true)]

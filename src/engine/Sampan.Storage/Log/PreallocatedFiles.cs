@@ -37,6 +37,7 @@ internal sealed class PreallocatedFiles : IDisposable
     private long _unfinishedBytes;
     private ulong _lastNumber;
     private bool _isFull;
+    private bool _hasLargeBatches;
 
     /// <summary>Creates an empty pool. New files have numbers above <paramref name="lastNumber"/>.</summary>
     public PreallocatedFiles(IFileSystem files, string directory, int segmentBytes, ulong lastNumber)
@@ -69,6 +70,16 @@ internal sealed class PreallocatedFiles : IDisposable
     /// </summary>
     public bool IsFull => Volatile.Read(ref _isFull);
 
+    /// <summary>
+    /// Whether the log has large batches. New segments then only reserve their space: zeros would double what the disk
+    /// writes, to save a small part of each sync. The writer sets it.
+    /// </summary>
+    public bool HasLargeBatches
+    {
+        get => Volatile.Read(ref _hasLargeBatches);
+        set => Volatile.Write(ref _hasLargeBatches, value);
+    }
+
     /// <summary>Takes a ready segment, or returns null if there is none. Called by the writer.</summary>
     public PreallocatedFile? TryTake()
     {
@@ -100,7 +111,7 @@ internal sealed class PreallocatedFiles : IDisposable
         try
         {
             _taken = preallocated = Begin();
-            for (var bytes = 0L; bytes < _segmentBytes; bytes += _zeros.Length)
+            for (var bytes = Reserve(preallocated); bytes < _segmentBytes; bytes += _zeros.Length)
             {
                 WriteZeros(preallocated, bytes);
             }
@@ -297,12 +308,16 @@ internal sealed class PreallocatedFiles : IDisposable
     {
         if (_unfinished is null)
         {
-            _unfinishedBytes = 0;
             _unfinished = Begin();
+            _unfinishedBytes = Reserve(_unfinished);
         }
 
-        WriteZeros(_unfinished, _unfinishedBytes);
-        _unfinishedBytes += _zeros.Length;
+        if (_unfinishedBytes < _segmentBytes)
+        {
+            WriteZeros(_unfinished, _unfinishedBytes);
+            _unfinishedBytes += _zeros.Length;
+        }
+
         if (_unfinishedBytes >= _segmentBytes)
         {
             var preallocated = Finish(_unfinished);
@@ -321,6 +336,10 @@ internal sealed class PreallocatedFiles : IDisposable
         var path = Path.Combine(_directory, FileNames.Unfinished(NextNumber()));
         return new PreallocatedFile(path, _files.Open(path, FileOpenMode.CreateNew));
     }
+
+    // Returns the number of bytes that need no zeros.
+    private long Reserve(PreallocatedFile empty) =>
+        HasLargeBatches && empty.File.TryReserve(_segmentBytes) ? _segmentBytes : 0;
 
     // Writes the zeros instead of only reserving the space, because the first write to a reserved block is slow.
     private void WriteZeros(PreallocatedFile preallocated, long offset)

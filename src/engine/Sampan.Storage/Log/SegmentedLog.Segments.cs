@@ -183,6 +183,8 @@ public sealed partial class SegmentedLog
         }
 
         EraseUnfinished();
+        var batches = (long)(_lastBatch + 1 - _segments[^1].FirstBatch);
+        _preallocated.HasLargeBatches = OffsetOf(_nextBlock) >= batches * LargeBatchBytes;
         OpenSegment(_segments[^1].Sequence + 1);
         var hasSpace = _nextBlock + _batch.Blocks < _segments[^1].Blocks;
         Invariant.Holds(hasSpace, (ulong)_nextBlock, (ulong)_batch.Blocks);

@@ -49,6 +49,7 @@ public sealed partial class SegmentedLog : ILogStorage, IDisposable
     private const int ForwardBytes = 256 * 1024;
     private const int ForwardLooksMax = 64 * 1024;
     private const int SegmentsKept = 4;
+    private const int LargeBatchBytes = 32 * 1024;
 
     private readonly IFileSystem _files;
     private readonly string _directory;

@@ -71,6 +71,13 @@ internal sealed class SimulatedFile : IFile
         _owner.Leave(call);
     }
 
+    /// <summary>Reserved zeros need space, and a crash can lose them, just like written ones.</summary>
+    public bool TryReserve(long lengthBytes)
+    {
+        Write(0, new byte[lengthBytes]);
+        return true;
+    }
+
     /// <inheritdoc/>
     public void SyncData() => Sync(FileCallKind.SyncData);
 

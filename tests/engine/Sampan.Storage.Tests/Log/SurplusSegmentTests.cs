@@ -66,6 +66,22 @@ public sealed class SurplusSegmentTests
         }
     }
 
+    [Theory]
+    [InlineData(10_000, 3)]
+    [InlineData(100_000, 1)]
+    public void Only_a_log_with_small_batches_fills_a_new_segment_step_by_step(int entryBytes, int steps)
+    {
+        using var log = SegmentedLog.Open(_disk, LogScripts.Folder, _options, out _);
+        log.Append(LogScripts.Create(1));
+        Fill(log, segments: 2, entryBytes);
+
+        var statuses = Enumerable.Range(0, 5).Select(_ => log.Preallocate()).ToList();
+
+        Assert.Equal(steps, statuses.IndexOf(PreallocationStatus.Ready));
+        _disk.CapacityBytes = _disk.UsedBytes;
+        Fill(log, segments: 4, entryBytes);
+    }
+
     private SegmentedLog OpenCompacted()
     {
         var log = SegmentedLog.Open(_disk, LogScripts.Folder, _options, out _);
@@ -80,11 +96,11 @@ public sealed class SurplusSegmentTests
         return log;
     }
 
-    private void Fill(SegmentedLog log, int segments)
+    private void Fill(SegmentedLog log, int segments, int entryBytes = Mebibyte / 2)
     {
         while (log.SegmentCount < segments)
         {
-            log.Append(LogBatch.Of(LogScripts.Entries(group: 1, term: 1, ++_last, count: 1, bytes: Mebibyte / 2)));
+            log.Append(LogBatch.Of(LogScripts.Entries(group: 1, term: 1, ++_last, count: 1, bytes: entryBytes)));
         }
     }
 }
