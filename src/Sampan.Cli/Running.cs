@@ -54,14 +54,19 @@ internal static class Running
 
     /// <summary>
     /// Runs a started store as a service: <see cref="UntilEndAsync"/>, and the service manager is notified when the
-    /// store serves requests and when it stops.
+    /// store serves requests and when it stops. A <paramref name="restart"/> stops only the store.
     /// </summary>
     public static async Task<int> ServeAsync(
-        StoreServer server, InvocationConfiguration console, TimeProvider time, CancellationToken stop)
+        StoreServer server,
+        InvocationConfiguration console,
+        TimeProvider time,
+        CancellationToken stop,
+        CancellationToken restart)
     {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, restart);
         var notifier = new ServiceNotifier(
             Environment.GetEnvironmentVariable(ServiceNotifier.Variable), console.Error);
-        var ended = EndAsync(server, stop, CancellationToken.None);
+        var ended = EndAsync(server, end.Token, CancellationToken.None);
         using var waiting = new CancellationTokenSource();
         await Task.WhenAny(server.Published, ended, Task.Delay(_leaderTimeout, time, waiting.Token))
             .ConfigureAwait(false);
@@ -72,8 +77,12 @@ internal static class Running
             await ended.ConfigureAwait(false);
         }
 
-        await notifier.SendAsync(ServiceNotifier.Stopping).ConfigureAwait(false);
-        return await UntilEndAsync(server, console, stop, CancellationToken.None).ConfigureAwait(false);
+        if (!restart.IsCancellationRequested)
+        {
+            await notifier.SendAsync(ServiceNotifier.Stopping).ConfigureAwait(false);
+        }
+
+        return await UntilEndAsync(server, console, end.Token, CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>

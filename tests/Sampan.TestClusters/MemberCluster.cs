@@ -106,9 +106,19 @@ public sealed class MemberCluster : IDisposable
         using var http = new HttpClient();
         await UntilAsync($"{text} in {path} of m{member}", async () =>
         {
+            AssertNoCrash();
             using var answer = await http.GetAsync(new Uri(Members[member].Endpoint, path));
             return (await answer.Content.ReadAsStringAsync()).Contains(text, StringComparison.Ordinal);
         });
+    }
+
+    /// <summary>Fails, with its output, if a member has ended although the test did not end it.</summary>
+    public void AssertNoCrash()
+    {
+        if (Members.Find(member => member.HasCrashed) is { } crashed)
+        {
+            Assert.Fail($"{crashed.Name} has crashed:\n{string.Join('\n', crashed.Said.TakeLast(30))}");
+        }
     }
 
     /// <summary>Returns the leader, according to the running members.</summary>

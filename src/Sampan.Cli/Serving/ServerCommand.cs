@@ -148,13 +148,7 @@ internal static class ServerCommand
             var time = new BootTimeProvider();
             options = await new JoiningMember(options, new OsFileSystem(), time, logger).FitAsync(stopping)
                 .ConfigureAwait(false);
-            var server = new StoreServer(options, time, logs) { OwnsProcess = true };
-            await using (server.ConfigureAwait(false))
-            {
-                await server.StartAsync(stopping).ConfigureAwait(false);
-                using var export = StoreExport.Start();
-                return await Running.ServeAsync(server, console, time, stopping).ConfigureAwait(false);
-            }
+            return await ServeAsync(options, time, logs, console, stopping).ConfigureAwait(false);
         }
         catch (ServerFailedException exception)
         {
@@ -167,6 +161,31 @@ internal static class ServerCommand
                 : string.Empty;
             var code = await Running.FailAsync(console, exception.Message + comparison).ConfigureAwait(false);
             return exception.IsRemoved ? Running.Removed : code;
+        }
+    }
+
+    private static async Task<int> ServeAsync(
+        ServerOptions options,
+        TimeProvider time,
+        ILoggerFactory logs,
+        InvocationConfiguration console,
+        CancellationToken stopping)
+    {
+        while (true)
+        {
+            using var restart = new CancellationTokenSource();
+            var server = new StoreServer(options, time, logs) { OwnsProcess = true, Restart = restart.Cancel };
+            await using (server.ConfigureAwait(false))
+            {
+                await server.StartAsync(stopping).ConfigureAwait(false);
+                using var export = StoreExport.Start();
+                var code = await Running.ServeAsync(server, console, time, stopping, restart.Token)
+                    .ConfigureAwait(false);
+                if (code != 0 || !restart.IsCancellationRequested || stopping.IsCancellationRequested)
+                {
+                    return code;
+                }
+            }
         }
     }
 

@@ -241,6 +241,9 @@ internal sealed partial class Log : IStoreLog
     [LoggerMessage(8160, LogLevel.Warning, "{Path} is damaged: {Problem}. See `sampan status`")]
     public static partial void FileDamaged(ILogger logger, string path, string problem);
 
+    [LoggerMessage(8162, LogLevel.Warning, "this member restarts, to replace its damaged keys with intact copies")]
+    public static partial void RestartsForKeys(ILogger logger);
+
     [LoggerMessage(8161, LogLevel.Warning, "{Damage}. The member tries to repair the file")]
     public static partial void QueueFileDamaged(ILogger logger, string damage);
 

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Backups;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
@@ -10,12 +11,11 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
-using Sampan.Queue.Catalog;
-using Sampan.Queue.Hosting;
 using Sampan.Regions.Backups;
 using Sampan.Server.Alarms;
 using Sampan.Server.Discovery;
 using Sampan.Server.Options;
+using Sampan.Server.Parts;
 using Sampan.Storage.Backups;
 using Sampan.Storage.Identity;
 using Sampan.Storage.Recovery;
@@ -167,26 +167,19 @@ public sealed class MemberRestore
             .Select(parts => $"{string.Join('/', parts[..^4])}/restored").Except([RestoredKey], StringComparer.Ordinal),
     ];
 
-    private static FirstGroup[] Plan(BackupArchive backup, InitialMember members, ulong raise)
+    private List<FirstGroup> Plan(BackupArchive backup, InitialMember members, ulong raise)
     {
-        var groups = new RestoredGroups(backup, members.Members.Select(member => member.Id), raise);
-        if (SavedTopics.Decode(backup.Read(RecordKind.Topics)) is not { Length: > 0 } topics)
+        var layout = new RestoredGroups(backup, members.Members.Select(member => member.Id), raise);
+        var plan = new RestorePlan(backup, layout);
+        var none = new Dictionary<string, string>(StringComparer.Ordinal);
+        var defaults = ServerOptions.From(Settings.Gather(none, none, filePath: null));
+        var member = new ServerMember(defaults, _files, new BootTimeProvider(), NullLoggerFactory.Instance, []);
+        foreach (var part in member.Parts.Reverse())
         {
-            return [.. groups.Plan([])];
+            part.Restore(plan);
         }
 
-        var queue = groups.PlanQueue();
-        var catalog = groups.Typed(
-            CatalogAccess.Id,
-            CatalogCommands.CreateSet(),
-            state => topics = SavedTopics.Restore(state, topics, [.. queue.Select(region => region.Key.Value)]));
-        var regions = queue.Select(region => new FirstGroup
-        {
-            Group = region.Key,
-            Members = region.Value,
-            State = OffsetSkip.PlanRestore(topics, region.Key),
-        });
-        return [catalog, .. groups.Plan(queue.Select(region => region.Key)), .. regions];
+        return plan.Groups;
     }
 
     private static string Describe(IReadOnlyCollection<BackupFile> groups) => groups.Count == 0

@@ -92,6 +92,12 @@ public sealed class StoreServer : IAsyncDisposable
     /// </summary>
     public bool OwnsProcess { get; init; }
 
+    /// <summary>
+    /// Called when a restart would repair the member and is safe. It must not wait. The owner then calls
+    /// <see cref="HandOverAsync"/>, stops this server, and starts a new one. If it is null, an administrator must act.
+    /// </summary>
+    public Action? Restart { get => Member.Restart; init => Member.Restart = value; }
+
     /// <summary>The memory of the process.</summary>
     internal IProcessMemory Memory { get; init; } = new ProcessMemory();
 

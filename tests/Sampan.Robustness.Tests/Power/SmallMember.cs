@@ -17,6 +17,9 @@ internal static class SmallMember
     /// <summary>Printed when the store has stopped and closed all its files.</summary>
     public const string Ended = "ended";
 
+    /// <summary>Printed when the store stops because it has asked for a restart.</summary>
+    public const string RestartIsDue = "a restart is due";
+
     /// <summary>The start of the output if a store fails with an exception that has no message for operators.</summary>
     public const string Untold = "UNEXPECTED EXCEPTION";
 
@@ -55,13 +58,18 @@ internal static class SmallMember
     private static async Task LiveAsync(ServerOptions options, ILoggerFactory logs, CancellationToken end)
     {
         await Task.Yield();
-        var server = new StoreServer(options, new BootTimeProvider(), logs);
+        var restart = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var server = new StoreServer(options, new BootTimeProvider(), logs)
+        {
+            Restart = () => restart.TrySetResult(RestartIsDue),
+        };
         await using (server)
         {
             try
             {
                 await server.StartAsync(end);
-                await Console.Error.WriteLineAsync(await server.Failure.WaitAsync(end));
+                var reason = await Task.WhenAny(server.Failure, restart.Task).WaitAsync(end);
+                await Console.Error.WriteLineAsync(await reason);
             }
             catch (ServerFailedException exception)
             {

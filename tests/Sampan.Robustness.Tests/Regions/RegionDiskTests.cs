@@ -3,14 +3,13 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Robustness.Tests.Power;
 using Sampan.TestClusters;
-using Xunit.Abstractions;
 
 namespace Sampan.Robustness.Tests.Regions;
 
 /// <summary>Tests the key-value store of three real members on full disks and with damaged files of RocksDB.</summary>
 [Collection(MemberCluster.TestsName)]
 [Trait("Level", "Slow")]
-public sealed class RegionDiskTests(ITestOutputHelper output)
+public sealed class RegionDiskTests
 {
     private static readonly ulong _region = RegionNumber.ToGroup(RegionNumber.First).Value;
 
@@ -36,6 +35,55 @@ public sealed class RegionDiskTests(ITestOutputHelper output)
         await DamageAsync(cluster, writers, follower);
         cluster.AssertNoUntoldFailure();
     }
+
+    [Fact]
+    public async Task A_member_with_damaged_keys_keeps_running_and_replaces_them_when_that_is_safe()
+    {
+        using var cluster = new MemberCluster();
+        using var writers = new RegionWriters(cluster, seed: 1);
+        var (damaged, other) = (cluster.Members[0], cluster.Members[1]);
+        await writers.MoreAsync(20);
+        var part = await PutRandomValueAsync(cluster, writers);
+        await cluster.StopAsync(0);
+        await cluster.StopAsync(1);
+        Array.ForEach(Directory.GetFiles(Path.Combine(damaged.DataPath, "regions"), "*.sst"), file => Flip(file, part));
+
+        // The cluster needs the damaged member for its majority.
+        damaged.Start();
+        await cluster.ReadyAsync(0, 2);
+        await ScanUntilAsync(cluster, writers, 0, "regions is damaged");
+        await cluster.UntilAnswersAsync(2, "/problems", "keys_damaged");
+        await cluster.ReadyAsync(0, 2);
+        Assert.Empty(Directory.GetDirectories(damaged.DataPath, "regions-damaged-*"));
+
+        other.Start();
+        await cluster.UntilAnswersAsync(2, "/problems", "keys_replaced");
+        await writers.MoreAsync(20);
+        await writers.CheckAsync();
+        Assert.True(damaged.IsRunning);
+        Assert.Single(Directory.GetDirectories(damaged.DataPath, "regions-damaged-*"));
+    }
+
+    // Returns a part of the value. Compression does not change it, so it can be found in a table.
+    private static async Task<byte[]> PutRandomValueAsync(MemberCluster cluster, RegionWriters writers)
+    {
+        var value = new byte[10_000];
+        new Prng(1).Fill(value);
+        await cluster.UntilAsync("a write", async () => await writers.Client.KeyValues().PutAsync("key", value) > 0);
+        await writers.CheckAsync();
+        return value[5_000..5_016];
+    }
+
+    // Only a read finds the damage of a value.
+    private static Task ScanUntilAsync(MemberCluster cluster, RegionWriters writers, int member, string line) =>
+        cluster.UntilAsync(line, async () =>
+        {
+            using var brief = new CancellationTokenSource(TimeSpan.FromMilliseconds(200), MemberCluster.Time);
+            var scan = writers.ClientOf(member).KeyValues().ScanAsync("k", ReadConsistency.Local, brief.Token);
+            var failure = await Record.ExceptionAsync(() => scan.CountAsync().AsTask());
+            Assert.True(failure is null or RaftException or OperationCanceledException, $"{failure}");
+            return cluster.Members[member].Said.Any(said => said.Contains(line, StringComparison.Ordinal));
+        });
 
     private static async Task FillAsync(MemberCluster cluster, RegionWriters writers, PowerDisk[] disks, int follower)
     {
@@ -69,19 +117,21 @@ public sealed class RegionDiskTests(ITestOutputHelper output)
         await ReturnAsync(member, writers);
     }
 
-    private async Task DamageAsync(MemberCluster cluster, RegionWriters writers, int damaged)
+    private static async Task DamageAsync(MemberCluster cluster, RegionWriters writers, int damaged)
     {
         var member = cluster.Members[damaged];
         var folder = Path.Combine(member.DataPath, "regions");
 
-        // Compression does not change these bytes, so they can be found in a table. Only a read finds their damage.
-        var prng = new Prng(1);
-        byte[] value = [.. Enumerable.Range(0, 10_000).Select(_ => (byte)prng.Next())];
-        await cluster.UntilAsync("a write", async () => await writers.Client.KeyValues().PutAsync("key", value) > 0);
-        await writers.CheckAsync();
+        var part = await PutRandomValueAsync(cluster, writers);
+        await cluster.EndAsync(damaged);
+        Array.ForEach(Directory.GetFiles(folder, "*.sst"), file => Flip(file, part));
+        member.Press();
+        await ScanUntilAsync(cluster, writers, damaged, SmallMember.RestartIsDue);
+
+        // The first start completes that repair. Each later one finds its damage when it opens the database.
         (string Files, Action<string> Damage)[] damages =
         [
-            ("*.sst", file => Flip(file, value.AsSpan(5_000, 16))),
+            ("nothing", _ => { }),
             ("MANIFEST-*", file => Flip(file, [])),
             ("*.sst", File.Delete),
             ("CURRENT", File.Delete),
@@ -90,19 +140,6 @@ public sealed class RegionDiskTests(ITestOutputHelper output)
         {
             await cluster.EndAsync(damaged);
             Array.ForEach(Directory.GetFiles(folder, files), damage);
-            var advice = member.Said.Skip(member.Said.Count())
-                .Where(line => line.Contains("Start the store again", StringComparison.Ordinal));
-            member.Press();
-            await cluster.UntilAsync($"the damage of {files} is found", async () =>
-            {
-                using var brief = new CancellationTokenSource(TimeSpan.FromMilliseconds(200), MemberCluster.Time);
-                var scan = writers.ClientOf(damaged).KeyValues().ScanAsync("k", ReadConsistency.Local, brief.Token);
-                var failure = await Record.ExceptionAsync(() => scan.CountAsync().AsTask());
-                Assert.True(failure is null or RaftException or OperationCanceledException, $"{failure}");
-                return advice.Any();
-            });
-            output.WriteLine(advice.Last());
-            await cluster.EndAsync(damaged);
             await ReturnAsync(member, writers);
             Assert.Equal(index + 1, Directory.GetDirectories(member.DataPath, "regions-damaged-*").Length);
         }

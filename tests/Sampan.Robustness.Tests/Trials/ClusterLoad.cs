@@ -116,11 +116,7 @@ internal sealed class ClusterLoad : IAsyncDisposable
         Task? failed = null;
         await _queue.UntilAsync(what, () =>
         {
-            if (_cluster.Members.Find(member => member.HasCrashed) is { } crashed)
-            {
-                Assert.Fail($"{crashed.Name} has crashed:\n{string.Join('\n', crashed.Said.TakeLast(30))}");
-            }
-
+            _cluster.AssertNoCrash();
             return (failed = Array.Find(_running, task => task.IsFaulted)) is not null || condition();
         });
         await (failed ?? Task.CompletedTask);

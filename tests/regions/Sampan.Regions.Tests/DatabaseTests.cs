@@ -113,6 +113,23 @@ public sealed class DatabaseTests : IDisposable
         Assert.True(_files.DirectoryExists(Folder + "-damaged-1"));
     }
 
+    [Theory]
+    [InlineData("Corruption: block checksum mismatch", true, false)]
+    [InlineData("IO error: While appending to file: /data/regions/000012.sst: Disk quota exceeded", false, false)]
+    [InlineData("IO error: While fsync: /data/regions/000012.sst: Input/output error", false, true)]
+    public void Only_a_failed_disk_stops_a_store_whose_database_fails_alone(string error, bool isDamage, bool stops)
+    {
+        _files.CreateDirectory(Folder);
+        (_database.FailsAlone, _storage.Error) = (true, error);
+        _storage.Failures.Enqueue(FileFailure.Device);
+
+        Assert.Throws<FileSystemException>(() => _database.Write(BatchOf("a")));
+
+        Assert.Equal((isDamage, stops), (_database.Damage is not null, _database.Failed.IsCompleted));
+        _database.Locate(Folder, _files, _time);
+        Assert.Null(_database.SetAsideFolder);
+    }
+
     [Fact]
     public void Second_process_does_not_open_the_database()
     {
@@ -134,6 +151,8 @@ public sealed class DatabaseTests : IDisposable
     {
         private readonly SimulatedRegionStorage _storage = new();
 
+        public string Error { get; set; } = "Corruption: block checksum mismatch";
+
         public Queue<FileFailure> Failures { get; } = new();
 
         public string? FlushingThread { get; private set; }
@@ -144,7 +163,7 @@ public sealed class DatabaseTests : IDisposable
         {
             if (Failures.TryDequeue(out var failure))
             {
-                throw new FileSystemException(failure, "write", Folder, "Corruption: block checksum mismatch");
+                throw new FileSystemException(failure, "write", Folder, Error);
             }
 
             _storage.Write(batch);

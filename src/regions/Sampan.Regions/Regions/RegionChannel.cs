@@ -1,5 +1,6 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -50,9 +51,18 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
     {
         RequireLibrary(needsMajority: consistency != ReadConsistency.Local);
         await EnsureAsync(needsMajority: consistency != ReadConsistency.Local, cancellation).ConfigureAwait(false);
-        return _store is null
-            ? await _channel.ReadAsync(query, consistency, cancellation).ConfigureAwait(false)
-            : await ExpiryReads.ReadAsync(_channel, query, consistency, host.Time, cancellation).ConfigureAwait(false);
+        try
+        {
+            return _store is null
+                ? await _channel.ReadAsync(query, consistency, cancellation).ConfigureAwait(false)
+                : await ExpiryReads.ReadAsync(_channel, query, consistency, host.Time, cancellation)
+                    .ConfigureAwait(false);
+        }
+        catch (RaftException failure) when (failure.InnerException is FileSystemException cause)
+        {
+            // Another store can have an intact copy.
+            throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, cause.Message, cause);
+        }
     }
 
     private void RequireLibrary(bool needsMajority)

@@ -180,10 +180,23 @@ internal sealed class RegionStore : IDisposable
 
             var isDue = IsFlushDue(written - flushed.Bytes, host.Time.GetElapsedTime(flushed.Time))
                 || (written > flushed.Bytes && Machines.HasUnflushed(host.SnapshotEntries));
-            if (isDue && await FlushWorker.TryFlushAsync(Machines, host.Time).ConfigureAwait(false))
+            if (isDue && await TryFlushAsync(host.Time).ConfigureAwait(false))
             {
                 flushed = (written, host.Time.GetTimestamp());
             }
+        }
+    }
+
+    private async Task<bool> TryFlushAsync(TimeProvider time)
+    {
+        try
+        {
+            return await FlushWorker.TryFlushAsync(Machines, time).ConfigureAwait(false);
+        }
+        catch (FileSystemException) when (!Database.Failed.IsCompleted)
+        {
+            // The database fails alone. It refuses writes from now on, so each replica stops at its next command.
+            return false;
         }
     }
 }

@@ -25,7 +25,11 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
         new("cluster.clock", ["clock", "expiry_paused"]) { Delay = _delay },
         new("cluster.memory", ["memory"]) { IsOwn = true },
         new("cluster.disk", ["disk_stalled", "disk_full", "disk_low"]) { IsOwn = true },
-        new("cluster.damage", ["messages_damaged", "file_damaged", "replica_stopped"]) { IsOwn = true, Delay = _delay },
+        new("cluster.damage", ["messages_damaged", "keys_damaged", "file_damaged", "replica_stopped"])
+        {
+            IsOwn = true,
+            Delay = _delay,
+        },
         new("cluster.certificates", ["certificate"]) { IsOwn = true },
     ];
 

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Sampan.Composition;
 using Sampan.Grpc;
 using Sampan.Health;
@@ -19,14 +18,18 @@ internal sealed class DamageHosting : ServerPart
     private readonly QueueStore _queue;
     private readonly ServerOptions _options;
     private readonly RepairJob _repairs;
+    private readonly KeyRepair _keys;
 
     /// <summary>Creates it for a store that has not started.</summary>
-    public DamageHosting(StoreHost host, QueueStore queue, ServerOptions options, IFileSystem files, ILogger logger)
+    public DamageHosting(ServerMember member, IFileSystem files)
     {
-        (_host, _queue, _options) = (host, queue, options);
-        _repairs = new RepairJob(queue, host, logger);
-        Checks = new FileCheckJob(host, queue, files, logger);
-        host.Disk.HasDamagedKeys = () => Checks.Damaged.Any(one => one.Kind == DamageKind.Keys);
+        var host = member.Host;
+        (_host, _queue, _options) = (host, member.Queue.Store, member.Options);
+        _repairs = new RepairJob(_queue, host, member.Logger);
+        Checks = new FileCheckJob(host, _queue, files, member.Logger);
+        _keys = new KeyRepair(member, Checks, files);
+        member.KeyValues.Store.Database.FailsAlone = true;
+        host.Disk.HasDamagedKeys = () => _keys.IsDamaged;
         host.Questions.Answer(Question.FilePart, _repairs.AnswerPart);
         host.Questions.Answer(Question.KeepFiles, _repairs.AnswerKeep);
     }
@@ -36,14 +39,18 @@ internal sealed class DamageHosting : ServerPart
 
     private string Name => _options.Name;
 
+    private DamagedPath[] OtherThanKeys => [.. Checks.Damaged.Where(one => one.Kind != DamageKind.Keys)];
+
     /// <inheritdoc/>
+    /// <remarks>A member with a damaged log could not start again, so it must not report <c>keys_damaged</c>.</remarks>
     public override IEnumerable<Problem> FindProblems() =>
-        new[] { DescribeMessages(), DescribeReplicas(), DescribeFiles() }.OfType<Problem>();
+        new[] { DescribeMessages(), DescribeReplicas(), DescribeFiles() ?? _keys.FindProblem() }.OfType<Problem>();
 
     /// <inheritdoc/>
     public override Task StartAsync(CancellationToken cancellation)
     {
         _ = _host.Jobs.Start("repair files of messages", _repairs.RunAsync);
+        _host.Jobs.StartPeriodic("repair keys", KeyRepair.Interval, _keys.CheckAsync);
         if (_options.FileCheckInterval is var interval && interval > TimeSpan.Zero)
         {
             _ = _host.Jobs.Start("check files", stopping => Checks.RunAsync(interval, stopping));
@@ -56,7 +63,7 @@ internal sealed class DamageHosting : ServerPart
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
     {
         var (bytes, passes) = Checks.Progress;
-        var damaged = _repairs.GetDamaged().Length + Checks.Damaged.Count;
+        var damaged = _repairs.GetDamaged().Length + OtherThanKeys.Length + (_keys.IsDamaged ? 1 : 0);
         text.Counter("sampan_file_check_bytes_total", "Bytes that the background check of files has read.", bytes);
         text.Counter("sampan_file_checks_total", "Completed background checks of all files.", passes);
         text.Gauge("sampan_files_damaged", "Files that are known to be damaged.", damaged);
@@ -96,18 +103,23 @@ internal sealed class DamageHosting : ServerPart
     {
         var stopped = (_host.Groups?.List() ?? []).Select(group => group.Status)
             .Where(status => status is { IsRemoved: false, Failure: not null })
-            .Where(status => RegionNumber.IsQueue(RegionNumber.Of(status.Group))).ToArray();
+            .Where(status => IsReported(RegionNumber.Of(status.Group))).ToArray();
         return stopped is not [var first, ..] ? null : new(
             "replica_stopped", Severity.Warning, Name,
-            $"Member {Name} has stopped its replica of {string.Join(", ", stopped.Select(one => NameOf(one.Group)))}: "
-            + $"{first.Failure?.TrimEnd('.')}.",
+            $"Member {Name} has stopped its replica of region {NameOf(first.Group)}"
+            + (stopped.Length > 1 ? $" (and {stopped.Length - 1} more)" : string.Empty)
+            + $": {first.Failure?.TrimEnd('.')}.",
             "Remove the cause, and restart the member. Its other replicas keep running until then.");
+
+        // Damaged keys and a missing library have their own problems.
+        bool IsReported(ulong region) =>
+            RegionNumber.IsQueue(region) || (region > 0 && !_keys.IsDamaged && _queue.Regions.Problem is null);
     }
 
     private Problem? DescribeFiles()
     {
-        var damaged = Checks.Damaged;
-        if (damaged.Count == 0)
+        var damaged = OtherThanKeys;
+        if (damaged.Length == 0)
         {
             return null;
         }
@@ -117,13 +129,11 @@ internal sealed class DamageHosting : ServerPart
         {
             DamageKind.Log => "The member cannot start again while its log has this file. Run `sampan backup "
                 + $"save` now. If the problem stays, run `sampan member replace {Name}`.",
-            DamageKind.Keys => "If other members have intact copies, stop this member, rename its folder regions, and "
-                + "start it. Otherwise restore a backup.",
             _ => "The member replaces the snapshot after the next write to its group. Until then, restart the member "
                 + "only if others have the data. Run `sampan backup save`, and check the disk.",
         };
         var text = $"Member {Name} has found damage in {Path.GetRelativePath(_queue.DataPath, worst.Path)}"
-            + (damaged.Count > 1 ? $" (and {damaged.Count - 1} more)." : ".");
+            + (damaged.Length > 1 ? $" (and {damaged.Length - 1} more)." : ".");
         return new("file_damaged", Severity.Warning, Name, text, advice);
     }
 }

@@ -81,6 +81,21 @@ internal sealed class ClusterHealth
             && 2 * group.Voters.Intersect(group.FindOthers(member, IsReliable)).Count() > group.Voters.Length - 1;
     }
 
+    /// <summary>
+    /// Returns the member that should restart now, to replace its damaged keys with copies; null if there is none.
+    /// Each of its regions must have an intact copy elsewhere, and no group may lose its majority during the restart.
+    /// </summary>
+    public ulong? FindKeyRepairer()
+    {
+        return Reports.Keys.Where(member => Has(member, "keys_damaged") && Groups.All(group => Allows(group, member)))
+            .Min(member => (ulong?)member);
+
+        bool Allows(GroupHealth group, ulong member) => group.Plan.IsUnused || !group.HasVoter(member)
+            || (!group.Needs(member, IsPresent)
+                && (!group.Plan.IsOfKeys
+                    || (group.Commits && group.FindOthers(member, IsReliable).Any(group.HasVoter))));
+    }
+
     /// <summary>Whether a group has fewer voters on members of the cluster than it should have.</summary>
     public bool LacksCopies(GroupHealth group) => group.Voters.Count(Members.Contains)
         < Math.Min(group.Plan.Voters, Math.Max(Voters.Length, group.Voters.Length));
@@ -112,7 +127,11 @@ internal sealed class ClusterHealth
 
     // A member with damage may be unable to copy its data to others. Critical damage has no intact copy to protect.
     private bool IsReliable(ulong member) =>
-        Members.Contains(member) && !Leaving.Contains(member) && Reports[member].Disk < DiskState.Stopped
-        && !Reports[member].Problems.Any(
-            one => one is { Code: "file_damaged" or "messages_damaged", Severity: Severity.Warning });
+        IsPresent(member) && !Has(member, "file_damaged", "keys_damaged", "messages_damaged");
+
+    private bool IsPresent(ulong member) =>
+        Members.Contains(member) && !Leaving.Contains(member) && Reports[member].Disk < DiskState.Stopped;
+
+    private bool Has(ulong member, params string[] warnings) => Reports[member].Problems.Any(
+        one => one.Severity == Severity.Warning && warnings.Contains(one.Code, StringComparer.Ordinal));
 }

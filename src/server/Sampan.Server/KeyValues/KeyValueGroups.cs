@@ -77,7 +77,7 @@ internal sealed class KeyValueGroups : ServerPart
             group => Has(group) ? RegionChannel.Open(group, host)
                 : group == CatalogAccess.Id ? new CatalogChannel(queue, host)
                 : new LocalChannel(group, host));
-        var parts = new ServerParts(host, _member.Directory, queue);
+        var parts = new ServerParts(_member);
         queue.Regions.ServerParts = parts;
         var keys = SampanKeyValueExtensions.KeyValues(host, etcd.Options.RequestTimeout);
         return
@@ -118,6 +118,10 @@ internal sealed class KeyValueGroups : ServerPart
                 $"{char.ToUpperInvariant(advice[0])}{advice[1..]}.");
         }
     }
+
+    /// <inheritdoc/>
+    public override void Restore(RestorePlan plan) => plan.Groups.AddRange(plan.Layout.Plan(
+        [.. plan.Groups.Select(one => one.Group).Where(group => RegionNumber.IsQueue(RegionNumber.Of(group)))]));
 
     /// <summary>Whether a group belongs to the key-value store.</summary>
     public static bool Has(GroupId group) =>

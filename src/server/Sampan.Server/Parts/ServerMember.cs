@@ -65,7 +65,7 @@ internal sealed class ServerMember
         Parts =
         [
             Etcd, KeyValues, Queue, Alarms, new StoreDiscovery(this, registry), new UpgradeHosting(this),
-            new DamageHosting(Host, Queue.Store, options, files, Logger),
+            new DamageHosting(this, files),
             .. options.ConsulEndpoint is { } consul ? [new StoreConsul(options, consul, time, Logs)] : (ServerPart[])[],
         ];
     }
@@ -124,6 +124,9 @@ internal sealed class ServerMember
 
     /// <summary>The TLS of the client port, if it has any. The server sets it before the parts listen.</summary>
     public ClientTls? Tls { get; set; }
+
+    /// <summary>See <see cref="StoreServer.Restart"/>.</summary>
+    public Action? Restart { get; set; }
 
     private static SampanGroups Declare(IReadOnlyList<HostedGroup> groups)
     {

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Sampan.Grpc;
+using Sampan.Regions.Backups;
 using Sampan.Server.Health;
 
 namespace Sampan.Server.Parts;
@@ -33,6 +34,19 @@ internal abstract class ServerPart
 
     /// <summary>Writes its metrics. Any thread calls it.</summary>
     public virtual Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>
+    /// Returns its record of a backup, while the writes of all regions wait. The backup itself reads the regions.
+    /// </summary>
+    public virtual Task<FrozenPart?> FreezeAsync(CancellationToken cancellation) => Task.FromResult<FrozenPart?>(null);
+
+    /// <summary>
+    /// Adds its groups to a new cluster, before the parts on which it builds. This is the only call for such a member.
+    /// </summary>
+    public virtual void Restore(RestorePlan plan)
+    {
+        // Most parts keep their data in etcd keys, which are restored together with the members.
+    }
 
     /// <summary>Ends what needs the client port, which closes next.</summary>
     public virtual Task StopAsync() => Task.CompletedTask;

@@ -3,12 +3,15 @@ using Sampan.Grpc;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Queue.Catalog;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
+using Sampan.Regions.Backups;
 using Sampan.Server.Health;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
+using Sampan.Storage.Recovery;
 
 namespace Sampan.Server.Queue;
 
@@ -65,6 +68,36 @@ internal sealed class QueueGroups : ServerPart, IDisposable
     {
         _kafka?.Metrics.Write(text);
         return new QueueMetrics(Store, _kafka).WriteAsync(text, cancellation);
+    }
+
+    /// <inheritdoc/>
+    public override async Task<FrozenPart?> FreezeAsync(CancellationToken cancellation)
+    {
+        var catalog = await _member.Etcd.HasGroupAsync(CatalogAccess.Id, cancellation).ConfigureAwait(false)
+            ? await Store.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false)
+            : CatalogView.Empty;
+        return FrozenPart.Of(RecordKind.Topics, SavedTopics.Encode(catalog.Topics));
+    }
+
+    /// <inheritdoc/>
+    public override void Restore(RestorePlan plan)
+    {
+        if (SavedTopics.Decode(plan.Backup.Read(RecordKind.Topics)) is not { Length: > 0 } topics)
+        {
+            return;
+        }
+
+        var regions = plan.Layout.PlanQueue();
+        plan.Groups.Add(plan.Layout.Typed(
+            CatalogAccess.Id,
+            CatalogCommands.CreateSet(),
+            state => topics = SavedTopics.Restore(state, topics, [.. regions.Select(region => region.Key.Value)])));
+        plan.Groups.AddRange(regions.Select(region => new FirstGroup
+        {
+            Group = region.Key,
+            Members = region.Value,
+            State = OffsetSkip.PlanRestore(topics, region.Key),
+        }));
     }
 
     /// <summary>Returns a further sentence for a problem of the disk; nothing if no topic has a megabyte.</summary>

@@ -1,6 +1,7 @@
 using Sampan.Composition;
 using Sampan.Etcd;
 using Sampan.Etcd.Machine;
+using Sampan.Etcd.Machine.Backup;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Etcd.Runtime.Leases;
 using Sampan.Etcd.Runtime.Maintenance;
@@ -9,7 +10,10 @@ using Sampan.Etcd.Runtime.Watches;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
 using Sampan.Health;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Protocol.Etcd;
+using Sampan.Regions.Backups;
 using Sampan.Server.Health;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
@@ -94,6 +98,24 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
     public async Task CatchUpAsync(CancellationToken cancellation) => await CreateClient().ReadAsync(
         EtcdCodec.Encode(EtcdQueryKind.Status, []), ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
 
+    /// <summary>Returns the client URLs of the present members.</summary>
+    public async Task<IEnumerable<string>> ReadClientUrlsAsync(CancellationToken cancellation)
+    {
+        var records = await ReadRecordsAsync(cancellation).ConfigureAwait(false);
+        var members = _member.Cluster.Survey.Members.Select(member => member.Store.Value);
+        return records.Members.IntersectBy(members, record => record.ID).SelectMany(record => record.ClientURLs);
+    }
+
+    /// <summary>Whether the cluster has created a group that exists only on demand.</summary>
+    public async Task<bool> HasGroupAsync(GroupId group, CancellationToken cancellation) =>
+        (await ReadRecordsAsync(cancellation).ConfigureAwait(false)).Members.Any(record => record.ID == group.Value);
+
+    /// <inheritdoc/>
+    public override async Task<FrozenPart?> FreezeAsync(CancellationToken cancellation) =>
+        (await ReadAsync(EtcdQueryKind.Backup, cancellation).ConfigureAwait(false)).View is EtcdBackup etcd
+            ? new FrozenPart(RecordKind.Etcd, etcd.Measure, etcd.Write, etcd)
+            : throw new RaftException(RaftErrorCode.ReadFailed, RequestOutcome.NotApplied, "etcd's group has no state");
+
     /// <inheritdoc/>
     public override Task StartAsync(CancellationToken cancellation)
     {
@@ -167,4 +189,14 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
         LeaderLossTimeout = 3 * options.ElectionTimeout,
         LeaseTtlMin = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds),
     };
+
+    private async Task<MemberListResponse> ReadRecordsAsync(CancellationToken cancellation)
+    {
+        var read = await ReadAsync(EtcdQueryKind.MemberList, cancellation).ConfigureAwait(false);
+        EtcdCodec.Decode(read.Answer, out var bytes);
+        return MemberListResponse.Parser.ParseFrom(bytes.Span);
+    }
+
+    private ValueTask<ReadResult> ReadAsync(EtcdQueryKind kind, CancellationToken cancellation) =>
+        CreateClient().ReadAsync(EtcdCodec.Encode(kind, []), ReadConsistency.Linearizable, cancellation);
 }

@@ -72,9 +72,8 @@ internal sealed class StoreWatch
     {
         foreach (var group in _groups.List())
         {
-            // A queue region has its own files, so its replica stops alone. The list of problems names it.
-            if (group.Status is { IsRemoved: false, Failure: { } reason }
-                && !RegionNumber.IsQueue(RegionNumber.Of(group.Id))
+            // The replica of a region stops alone. The list of problems names it.
+            if (group.Status is { IsRemoved: false, Failure: { } reason } && RegionNumber.Of(group.Id) == 0
                 && _hosted.Any(hosted => hosted.Problem is null
                     && hosted.Id.CompareTo(group.Id) <= 0 && group.Id.CompareTo(hosted.Last) <= 0))
             {

@@ -10,7 +10,8 @@ namespace Sampan.Server.Tests.Health;
 /// <summary>
 /// Purpose: the answers about a cluster follow from its reports. A cluster is a string with one letter for each of the
 /// members 1, 2 and so on: up to date (u), behind in the region (b), without its replica (n), down (d), removed (r),
-/// leaving (l), with a hung disk (h), with a corrupt file (c), or of an earlier release (e).
+/// leaving (l), with a hung disk (h), with a corrupt file (c), with damaged keys (k), or of an earlier
+/// release (e).
 /// </summary>
 public sealed class ClusterHealthTests
 {
@@ -23,6 +24,7 @@ public sealed class ClusterHealthTests
     [InlineData("uud", "123", false, false)]
     [InlineData("uuh", "123", false, false)]
     [InlineData("uuc", "123", false, false)]
+    [InlineData("uuk", "123", false, false)]
     [InlineData("cuu", "123", true, true)]
     [InlineData("uulnn", "123", false, false)]
     [InlineData("uurn", "123", false, false)] // The replacement has no copy yet.
@@ -62,6 +64,21 @@ public sealed class ClusterHealthTests
         Assert.Equal(codes, string.Join(' ', problems.Select(problem => problem.Code)));
         Assert.Equal(hasCaughtUp, health.FindUnfinished(1) is []);
     }
+
+    [Theory]
+    [InlineData("uuu", "123", null)]
+    [InlineData("uku", "123", 2)]
+    [InlineData("ukk", "123", 2)] // One at a time.
+    [InlineData("kkk", "123", null)] // No copy is known to be intact.
+    [InlineData("kkc", "123", null)]
+    [InlineData("kud", "123", null)] // The restart would cost the majority.
+    [InlineData("kub", "123", null)]
+    [InlineData("kkkuu", "234", 1)]
+    [InlineData("ukkku", "234", null)]
+    [InlineData("k", "1", null)]
+    public void A_member_replaces_damaged_keys_only_if_it_may_stop_and_another_has_them_intact(
+        string cluster, string voters, int? repairer) =>
+        Assert.Equal((ulong?)repairer, HealthOf(cluster, voters).FindKeyRepairer());
 
     [Theory]
     [InlineData(10, false)]
@@ -134,7 +151,9 @@ public sealed class ClusterHealthTests
             one => one.state == 'e' ? MemberReport.OfEarlierRelease : new MemberReport
             {
                 Disk = one.state == 'h' ? DiskState.Stopped : DiskState.Healthy,
-                Problems = one.state == 'c' ? [new("file_damaged", Severity.Warning, "m", "text", "advice")] : [],
+                Problems = one.state is 'c' or 'k'
+                    ? [new(one.state == 'c' ? "file_damaged" : "keys_damaged", Severity.Warning, "m", "text", "advice")]
+                    : [],
                 Leaving = one.state == 'l' ? [one.Id] : [],
                 Replicas = one.state == 'n'
                     ? [etcd]

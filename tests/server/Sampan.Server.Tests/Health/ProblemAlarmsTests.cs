@@ -30,6 +30,7 @@ public sealed class ProblemAlarmsTests
     [InlineData("disk_low", "cluster.disk/b", 0)]
     [InlineData("disk_stalled", "cluster.disk/b", 0)]
     [InlineData("file_damaged", "cluster.damage/b", 60)]
+    [InlineData("keys_damaged", "cluster.damage/b", 60)]
     [InlineData("certificate", "cluster.certificates/b", 0)]
     public async Task A_problem_raises_one_alarm_that_a_restarted_leader_keeps(string code, string alarm, int delay)
     {

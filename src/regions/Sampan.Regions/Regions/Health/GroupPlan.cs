@@ -20,6 +20,9 @@ internal sealed record GroupPlan(string Name, string Part)
     /// <summary>The estimated size of one copy; 0 if it is unknown.</summary>
     public long Bytes { get; init; }
 
+    /// <summary>Whether the group is a region of the key-value store.</summary>
+    public bool IsOfKeys { get; init; }
+
     /// <summary>Whether the group is a region that has no keys, so that no client needs it.</summary>
     public bool IsUnused { get; init; }
 
@@ -32,6 +35,7 @@ internal sealed record GroupPlan(string Name, string Part)
         return new GroupPlan($"region {RegionNumber.NameOf(number)}", part)
         {
             Voters = rule.Voters,
+            IsOfKeys = !RegionNumber.IsQueue(number),
             Allows = member => state.Stores.GetValueOrDefault(member) is not { } store
                 || (store.IsAvailable && rule.AllowsVoterIn(store.Report.Zone)),
             RecordedVoters = known?.Report?.Voters ?? [],

@@ -13,6 +13,7 @@ namespace Sampan.Regions.Storage;
 /// <remarks>
 /// While the disk is full, writes wait. After any other failure, the database can no longer be trusted:
 /// <see cref="Failed"/> completes, and the store must stop. If the data is damaged, the next start sets it aside.
+/// <see cref="FailsAlone"/> makes two exceptions.
 /// </remarks>
 internal sealed class RegionDatabase : IRegionStorage, IDisposable
 {
@@ -30,6 +31,7 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     private volatile IRegionStorage? _opened;
     private (string Folder, IFileSystem Files, TimeProvider Time)? _place;
     private volatile bool _isStopping;
+    private volatile string? _damage;
     private long _writtenBytes;
 
     // An earlier process may have deleted keys.
@@ -40,6 +42,18 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
 
     /// <summary>Completes with the reason when the database can no longer be used.</summary>
     public Task<FileSystemException> Failed => _failed.Task;
+
+    /// <summary>
+    /// Whether damage and an exceeded disk quota fail only the calls that meet them, so that the store's other parts
+    /// continue. The owner then watches <see cref="Damage"/>. Set before <see cref="Locate"/>.
+    /// </summary>
+    public bool FailsAlone { get; set; }
+
+    /// <summary>The first damage that a call has met; null if there was none.</summary>
+    public string? Damage => _damage;
+
+    /// <summary>The folder of a damaged database that was set aside, if the start has found one.</summary>
+    public string? SetAsideFolder { get; private set; }
 
     /// <summary>How many bytes were written since the start.</summary>
     public long WrittenBytes => Interlocked.Read(ref _writtenBytes);
@@ -57,33 +71,31 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     public void Locate(string folder, IFileSystem files, TimeProvider time, bool opens = true)
     {
         _place = (folder, files, time);
-        if (!opens || !files.DirectoryExists(folder))
+        if (opens && files.DirectoryExists(folder))
         {
-            return;
-        }
-
-        // The store locks its directory only afterwards.
-        using var held = StoreDirectory.Lock(files, DataPath);
-        if (files.FileExists(Path.Combine(folder, DamageMark)))
-        {
-            var number = 1;
-            while (files.DirectoryExists($"{folder}-{DamageMark}-{number}"))
+            // The store locks its directory only afterwards.
+            using var held = StoreDirectory.Lock(files, DataPath);
+            if (files.FileExists(Path.Combine(folder, DamageMark)) || !TryOpenIntact())
             {
-                number++;
+                files.Rename(folder, NamesAside(folder).First(name => !files.DirectoryExists(name)));
+                files.SyncDirectory(DataPath);
             }
-
-            files.Rename(folder, $"{folder}-{DamageMark}-{number}");
-            files.SyncDirectory(DataPath);
-            return;
         }
 
-        try
+        SetAsideFolder = NamesAside(folder).TakeWhile(files.DirectoryExists).LastOrDefault();
+    }
+
+    /// <summary>Makes the next start set the database aside, and get all regions from their leaders.</summary>
+    public void MarkDamaged()
+    {
+        Invariant.Holds(_place is not null);
+        var (folder, files, _) = _place.Value;
+        lock (_gate)
         {
-            Open();
-        }
-        catch (FileSystemException failure)
-        {
-            throw Report(failure);
+            if (!files.FileExists(Path.Combine(folder, DamageMark)))
+            {
+                files.Open(Path.Combine(folder, DamageMark), FileOpenMode.CreateNew).Dispose();
+            }
         }
     }
 
@@ -194,6 +206,33 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     /// <inheritdoc/>
     public void Dispose() => (_opened as IDisposable)?.Dispose();
 
+    private static IEnumerable<string> NamesAside(string folder) =>
+        Enumerable.Range(1, int.MaxValue).Select(number => $"{folder}-{DamageMark}-{number}");
+
+    private static bool IsDamage(FileSystemException failure) =>
+        failure.Message.Contains("Corruption", StringComparison.Ordinal);
+
+    // Unlike a full disk, an exceeded quota makes RocksDB refuse all writes until it is opened again.
+    private static bool IsOverQuota(FileSystemException failure) =>
+        failure.Message.Contains("quota exceeded", StringComparison.OrdinalIgnoreCase);
+
+    private bool TryOpenIntact()
+    {
+        try
+        {
+            Open();
+            return true;
+        }
+        catch (FileSystemException failure) when (FailsAlone && IsDamage(failure))
+        {
+            return false;
+        }
+        catch (FileSystemException failure)
+        {
+            throw Report(failure);
+        }
+    }
+
     private IRegionStorage Open()
     {
         if (_opened is { } opened)
@@ -208,25 +247,32 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
         }
     }
 
-    // The store stops. If the data is damaged, a file in the folder tells this to the next start. Returns the failure
-    // with what to do.
+    // Returns the failure with what to do.
     private FileSystemException Report(FileSystemException failure)
     {
         Invariant.Holds(_place is not null);
-        var (folder, files, _) = _place.Value;
-        var isDamaged = failure.Message.Contains("Corruption", StringComparison.Ordinal);
+        var isDamaged = IsDamage(failure);
+        if (FailsAlone && (isDamaged || IsOverQuota(failure)))
+        {
+            _damage ??= isDamaged ? failure.Message : null;
+            return failure;
+        }
+
         var explained = !isDamaged ? failure : new FileSystemException(
             $"the data of the key-value store is damaged: {failure.Message.TrimEnd('.', ' ')}. Start the store again: "
-            + $"it renames the folder to {Path.GetFileName(folder)}-{DamageMark}-N, and gets its regions from their "
-            + "other copies. If there are none, restore the data directory instead",
+            + $"it renames the folder to {Path.GetFileName(_place.Value.Folder)}-{DamageMark}-N, and gets its regions "
+            + "from their other copies. If there are none, restore the data directory instead",
             failure);
-        lock (_gate)
+        try
+        {
+            if (isDamaged)
+            {
+                MarkDamaged();
+            }
+        }
+        finally
         {
             _failed.TrySetResult(explained);
-            if (isDamaged && !files.FileExists(Path.Combine(folder, DamageMark)))
-            {
-                files.Open(Path.Combine(folder, DamageMark), FileOpenMode.CreateNew).Dispose();
-            }
         }
 
         return explained;

@@ -1,0 +1,17 @@
+using Sampan.Regions.Backups;
+using Sampan.Storage.Recovery;
+
+namespace Sampan.Server.Parts;
+
+/// <summary>The groups with which a restored cluster begins. All members compute the same plan.</summary>
+internal sealed class RestorePlan(BackupArchive backup, RestoredGroups layout)
+{
+    /// <summary>The backup.</summary>
+    public BackupArchive Backup => backup;
+
+    /// <summary>Distributes groups over the members.</summary>
+    public RestoredGroups Layout => layout;
+
+    /// <summary>The groups that the parts have added.</summary>
+    public List<FirstGroup> Groups { get; } = [];
+}
