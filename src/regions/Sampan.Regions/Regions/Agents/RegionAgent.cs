@@ -9,6 +9,7 @@ using Sampan.Placement.State;
 using Sampan.Placement.Steps;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Moves;
+using Sampan.Regions.Storage;
 using Sampan.Routing;
 using Sampan.Sessions;
 
@@ -28,6 +29,7 @@ internal sealed class RegionAgent
 
     private readonly StoreHost _host;
     private readonly RegionReplicas _replicas;
+    private readonly DurableRegions _machines;
     private readonly QueuePlacement _queue;
     private readonly UngroupedWrites _ungrouped;
     private readonly RegionReporter _reporter;
@@ -48,6 +50,7 @@ internal sealed class RegionAgent
     {
         _host = host;
         _replicas = regions.Replicas;
+        _machines = regions.Machines;
         _queue = regions.Queue;
         _ungrouped = regions.Ungrouped;
         _reporter = reporter;
@@ -114,37 +117,41 @@ internal sealed class RegionAgent
         var present = isPartial ? state.Regions.Keys
             : (_host.Groups?.List() ?? []).Select(group => RegionNumber.Of(group.Id));
         var led = present.Where(Leads).ToList();
-        var isRegular = !isPartial && _reporter.MaybeMeasure();
-        await ReportAsync(state, led, isRegular, stopping).ConfigureAwait(false);
-        var generation = placement.Status.Configuration.RecoveryGeneration;
-        var isCreating = await CreateAndDeleteAsync(state, generation, led, stopping).ConfigureAwait(false);
 
         // After a recovery, the regions are at different points in time. No keys move until that is repaired.
-        foreach (var region in generation == state.RecoveryGeneration ? led : [])
-        {
-            if (_running.TryGetValue(region, out var running))
-            {
-                if (!running.IsCompleted)
-                {
-                    continue;
-                }
+        var generation = placement.Status.Configuration.RecoveryGeneration;
+        var movable = generation == state.RecoveryGeneration ? led : [];
 
-                _running.Remove(region);
-                await running.ConfigureAwait(false);
-            }
-
-            if (state.Regions.GetValueOrDefault(region)?.Goal is not null
-                || _reporter.Find(region) is { HasOpenMove: true })
-            {
-                _running.Add(region, WorkAsync(region, state, stopping));
-            }
-        }
-
+        // The keys of an open move are unavailable, so it does not wait until the placement group takes a report.
+        await BeginWorkAsync(movable.Where(region => FindOpenMove(region) is not null), state, stopping)
+            .ConfigureAwait(false);
+        var isRegular = !isPartial && _reporter.MaybeMeasure();
+        await ReportAsync(state, led, isRegular, stopping).ConfigureAwait(false);
+        var isCreating = await CreateAndDeleteAsync(state, generation, led, stopping).ConfigureAwait(false);
+        await BeginWorkAsync(
+            movable.Where(region => state.Regions.GetValueOrDefault(region)?.Goal is not null), state, stopping)
+            .ConfigureAwait(false);
         await (isPartial ? Task.CompletedTask : _queue.ContinueAsync(_host, placement, stopping)).ConfigureAwait(false);
         var hasGoals = state.Rescue > 0
             || state.Regions.Values.Any(region => region.Goal is not null || region.Creator != 0);
         return isCreating ? _creationInterval : hasGoals ? _interval : _idleInterval;
     }
+
+    private async Task BeginWorkAsync(IEnumerable<ulong> regions, PlacementState state, CancellationToken stopping)
+    {
+        foreach (var (region, ended) in _running.Where(one => one.Value.IsCompleted).ToArray())
+        {
+            _running.Remove(region);
+            await ended.ConfigureAwait(false);
+        }
+
+        foreach (var region in regions.Where(region => !_running.ContainsKey(region)))
+        {
+            _running.Add(region, WorkAsync(region, state, stopping));
+        }
+    }
+
+    private OpenMove? FindOpenMove(ulong region) => _machines.Find(RegionNumber.ToGroup(region))?.Report.Move;
 
     private async Task<PlacementState> SurveyAsync(IRaftGroup placement, CancellationToken stopping)
     {
@@ -225,7 +232,13 @@ internal sealed class RegionAgent
         }
         catch (RaftException)
         {
-            // A region has no leader, or another store leads it by now. The next check tries again.
+            // A region has no leader, or another store leads it by now. The next check tries again. If only this store
+            // is cut off from the leader of the target region, another one must end the move.
+            if (FindOpenMove(region) is { } move && _host.Groups?.TryGet(move.Target, out var target) == true
+                && (target.Status.Leader == ReplicaId.None || target.Status.Failure is not null))
+            {
+                await _host.HandOverAsync(group => RegionNumber.Of(group) == region, stopping).ConfigureAwait(false);
+            }
         }
     }
 
