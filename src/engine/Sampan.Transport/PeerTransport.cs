@@ -125,7 +125,7 @@ public sealed class PeerTransport : ITransport, IDisposable
     public IReadOnlyList<PeerTraffic> GetTraffic()
     {
         var traffic = new List<PeerTraffic>();
-        foreach (var (store, peer) in _peers.OrderBy(pair => pair.Key))
+        foreach (var (store, peer) in _peers.ToArray().OrderBy(pair => pair.Key))
         {
             var (sent, received, failures) = peer.Counter.Read();
             var current = peer.Current;
@@ -149,7 +149,7 @@ public sealed class PeerTransport : ITransport, IDisposable
     {
         _handler = handler;
         _sums = _time.CreateTimer(_ => _warnings.Sum(), null, RateLimitedWarnings.Window, RateLimitedWarnings.Window);
-        foreach (var (store, schedule) in _schedules.OrderBy(pair => pair.Key))
+        foreach (var (store, schedule) in _schedules.ToArray().OrderBy(pair => pair.Key))
         {
             StartDialing(store, schedule);
         }

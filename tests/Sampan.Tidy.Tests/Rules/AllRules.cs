@@ -15,6 +15,6 @@ internal static class AllRules
         new FieldsInMainPart(), new ConstructorParameters(), new OnePublicType(), new NamespaceIsFolder(),
         new PureProject(), new MutableStatic(), new StringKeyedIteration(), new Threads(), new CatchAll(),
         new Markers(), new Waiting(), new TypeNames(), new LogEvents(), new KindsOfType(), new NullForgiving(),
-        new Signatures(), new Injection(), new CoinedNames(_words), new CoinedWords(_words),
+        new Signatures(), new Injection(), new CoinedNames(_words), new CoinedWords(_words), new ConcurrentCopies(),
     ];
 }

@@ -20,7 +20,8 @@ internal sealed class PeerRoundTrips
     public PeerRoundTrips(PeerTransport transport) => _transport = transport;
 
     /// <summary>The histograms of all members to which a connection was open, in the order of their IDs.</summary>
-    public IEnumerable<KeyValuePair<StoreId, DurationHistogram>> All => _histograms.OrderBy(pair => pair.Key);
+    public IEnumerable<KeyValuePair<StoreId, DurationHistogram>> All =>
+        _histograms.ToArray().OrderBy(pair => pair.Key);
 
     /// <summary>Takes a sample of each open connection.</summary>
     public Task SampleAsync(CancellationToken cancellation)
