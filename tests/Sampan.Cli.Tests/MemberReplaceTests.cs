@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Sampan.Cli.Tests.Troubleshooting;
 using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
@@ -40,6 +41,12 @@ public sealed class MemberReplaceTests : IDisposable
         var printed = await ServerRuns.ChangeMembersAsync(leader, "replace", leader.Options.Name);
 
         Assert.Contains("was added", printed, StringComparison.Ordinal);
+
+        // Until it has stopped, the replaced member must not answer with an empty list.
+        await leader.Server.Failure;
+        var refusal = await Assert.ThrowsAsync<RpcException>(
+            () => leader.CallAsync<MemberListRequest, MemberListResponse>(new MemberListRequest()));
+        Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
     }
 
     [Fact]

@@ -214,7 +214,8 @@ internal static class EtcdErrors
         };
     }
 
-    private static GrpcException Stopped => Error(GrpcStatusCode.Unavailable, "etcdserver: server stopped");
+    /// <summary>This member cannot serve the request, so the client should ask another one.</summary>
+    public static GrpcException Stopped => Error(GrpcStatusCode.Unavailable, "etcdserver: server stopped");
 
     private static GrpcException Error(GrpcStatusCode code, string text) => new(code, text);
 }

@@ -42,7 +42,10 @@ internal sealed class ClusterService
     private async ValueTask<MemberListResponse> ListAsync(MemberListRequest request, GrpcCall call)
     {
         _requests.RequireLeader(call);
-        return (await ReadAsync(request.Linearizable, call).ConfigureAwait(false)).Response;
+        var (response, _) = await ReadAsync(request.Linearizable, call).ConfigureAwait(false);
+
+        // Such a member was removed and is about to stop, or has not joined yet.
+        return response.Members.Count == 0 ? throw EtcdErrors.Stopped : response;
     }
 
     private async ValueTask<MemberAddResponse> AddAsync(MemberAddRequest request, GrpcCall call)
