@@ -35,8 +35,9 @@ internal static class RescuePreview
                     + $"not arrived there, or {all} if no replica is usable.";
             }
 
-            // A queue region is also lost if its voters are members, but have no checkpoint.
-            return region.IsQueue && !await AnswersAsync(client, region, cancellation).ConfigureAwait(false)
+            // The placement group learns of a removal a moment later. A queue region is also lost if its voters are
+            // members, but have no checkpoint.
+            return !await AnswersAsync(client, region, cancellation).ConfigureAwait(false)
                 ? $"{name} does not answer. If no replica is usable, a rescue loses {all}."
                 : null;
         }
@@ -51,9 +52,10 @@ internal static class RescuePreview
                 .ReadAsync(ReadOnlyMemory<byte>.Empty, cancellation).ConfigureAwait(false);
             return true;
         }
-        catch (RaftException)
+        catch (RaftException failure)
         {
-            return false;
+            // A region of keys knows no empty query.
+            return !region.IsQueue && failure.Code == RaftErrorCode.ReadFailed;
         }
     }
 }

@@ -7,6 +7,7 @@ using Sampan.Backups;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Backup;
+using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -54,6 +55,7 @@ public sealed class MemberRestore
     /// <summary>Returns etcd's state after a recovery, with a raised revision and paused sagas.</summary>
     public static ISnapshotWriter Recover(RestoredState state, DateTimeOffset now)
     {
+        EndHold(state);
         state.RaiseRevisionTo(now.UtcTicks);
         MarkSagas(state, state.Revision.ToString(CultureInfo.InvariantCulture));
         return state.BeginSnapshot();
@@ -108,6 +110,7 @@ public sealed class MemberRestore
         if (raisedBy == ToClock)
         {
             BackupChecks.Reset(state);
+            EndHold(state);
             state.RaiseRevisionAtStart();
         }
         else if (raisedBy > 0)
@@ -147,6 +150,9 @@ public sealed class MemberRestore
 
         bool IsOwn(Configuration group) => group.IsVoter(new ReplicaId(members.Self.Id));
     }
+
+    // No earlier release can open the new cluster, and a hold would keep its offsets from continuing at the time.
+    private static void EndHold(RestoredState state) => state.Delete(FeatureTable.HoldKey);
 
     private static bool HasSagas(RestoredState state) => state.Contains($"{StoreRegistry.Root}/sagas/");
 

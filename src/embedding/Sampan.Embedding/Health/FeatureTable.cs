@@ -56,13 +56,17 @@ internal sealed class FeatureTable(StoreHost host)
             return Refuse(RaftErrorCode.Unavailable, "this member does not know the others yet");
         }
 
-        return await ReadHoldAsync(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature)
+        return await IsHeldAsync(feature, cancellation).ConfigureAwait(false)
             ? Refuse(RaftErrorCode.UnknownCommand, "new formats are held back: run `sampan upgrade finish`")
             : null;
 
         RaftException Refuse(RaftErrorCode code, string reason) =>
             new(code, RequestOutcome.NotApplied, $"the format for {feature.Purpose} cannot be used, because {reason}");
     }
+
+    /// <summary>Whether the administrator holds a feature back.</summary>
+    public async Task<bool> IsHeldAsync(Feature feature, CancellationToken cancellation) =>
+        await ReadHoldAsync(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature);
 
     /// <summary>Asks the members in advance, so that a feature can also be used while one of them is down.</summary>
     public Task PrepareAsync(Feature feature, Configuration group, CancellationToken cancellation) => Task.WhenAll(

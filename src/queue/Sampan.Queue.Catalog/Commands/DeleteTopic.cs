@@ -10,6 +10,10 @@ internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogS
 {
     private const int RememberedNamesMax = 1000;
 
+    /// <summary>Whether a running consumer group has subscribed to the topic.</summary>
+    public bool IsInUse(CatalogState state) =>
+        state.Consumers.Groups.Values.Any(group => group.Membership.FindTopics()?.Contains(Name) == true);
+
     /// <inheritdoc/>
     public TopicResult Apply(CatalogState state, CommandContext context)
     {
@@ -22,8 +26,7 @@ internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogS
         state.DeletedTopics.Remove(Name);
         state.DeletedTopics.Add(Name);
         state.DeletedTopics.RemoveRange(0, Math.Max(0, state.DeletedTopics.Count - RememberedNamesMax));
-        var isInUse = state.Consumers.Groups.Values.Any(group => group.Membership.FindTopics()?.Contains(Name) == true);
-        var inUse = (state.DeletedInUse ?? []).Concat(isInUse ? [Name] : [])
+        var inUse = (state.DeletedInUse ?? []).Concat(IsInUse(state) ? [Name] : [])
             .Intersect(state.DeletedTopics, StringComparer.Ordinal).ToArray();
         state.DeletedInUse = inUse.Length > 0 ? inUse : null;
         state.Consumers.RemoveTopic(Name);

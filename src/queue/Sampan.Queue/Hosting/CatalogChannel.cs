@@ -1,6 +1,9 @@
+using System.Text.Json;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Catalog.Commands;
 using Sampan.Sessions;
 
 namespace Sampan.Queue.Hosting;
@@ -33,6 +36,11 @@ internal sealed class CatalogChannel(QueueStore queue, StoreHost host) : IGroupC
             await queue.Regions.Queue.DemandAsync(host, cancellation).ConfigureAwait(false);
         }
 
+        if (FindDeletion(command.Span) is { } deletion)
+        {
+            await queue.Skips.RequireGapAsync(deletion, cancellation).ConfigureAwait(false);
+        }
+
         return await _channel.ProposeAsync(command, term, cancellation).ConfigureAwait(false);
     }
 
@@ -40,4 +48,20 @@ internal sealed class CatalogChannel(QueueStore queue, StoreHost host) : IGroupC
     public ValueTask<ReadResult> ReadAsync(
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation) =>
         _channel.ReadAsync(query, consistency, cancellation);
+
+    private static DeleteTopic? FindDeletion(ReadOnlySpan<byte> command)
+    {
+        var json = RequestFormat.TryReadCommand(command, out _) ? RequestFormat.NamedPartOf(command) : [];
+        try
+        {
+            return RequestFormat.TryReadName(ref json, out var name) && name.SequenceEqual("delete-topic"u8)
+                ? JsonSerializer.Deserialize(json, CatalogJson.Default.DeleteTopic)
+                : null;
+        }
+        catch (JsonException)
+        {
+            // The catalog refuses the command.
+            return null;
+        }
+    }
 }

@@ -1,4 +1,5 @@
 using Sampan.Composition;
+using Sampan.GroupAccess;
 using Sampan.Health;
 using Sampan.Machine;
 using Sampan.Model;
@@ -58,6 +59,25 @@ internal sealed class OffsetSkip(QueueStore queue, Func<StoreHost> host)
         {
             var command = QueueCommands.BeginAtClock([.. PartitionsOf(topic, region)]);
             await queue.ProposeAsync(region, command, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Throws a <see cref="RaftException"/> if the next topic with this name could not get its gap.</summary>
+    public async Task RequireGapAsync(DeleteTopic deletion, CancellationToken cancellation)
+    {
+        if (!await host().Features.IsHeldAsync(Feature.ClockOffsets, cancellation).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        var isInUse = new StateReader<CatalogState, bool>(deletion.IsInUse);
+        await new LocalChannel(CatalogAccess.Id, host()).Group
+            .ReadAsync(isInUse, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+        if (isInUse.Result)
+        {
+            var reason = $"consumers have subscribed to {deletion.Name}, and would skip the messages of a new topic "
+                + "with this name while new formats are held back: stop them, or run `sampan upgrade finish`";
+            throw new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, reason) { IsFinal = true };
         }
     }
 

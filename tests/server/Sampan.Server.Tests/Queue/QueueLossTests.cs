@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using Sampan.Cli.Tests;
 using Sampan.Io;
 using Sampan.Model;
@@ -193,6 +194,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await SendAsync(producer, _orders, "lost");
         await client.KeyValues().PutAsync("z", "saved");
         await RunAsync("region pause");
+        await HoldAsync();
         await RunAsync($"backup save {backup}");
 
         // The client learns of a region that the backup lacks.
@@ -216,6 +218,12 @@ public sealed partial class QueueLossTests : IAsyncLifetime
             Assert.Empty(ReadToEnd(_orders, offset + 1));
             await SendAsync(producer, _orders, name);
             offset = Assert.Single(ReadToEnd(_orders, offset + 1)).Offset;
+            Assert.Contains("clock-offsets: allowed", await RunAsync("upgrade status"));
+
+            // A rescue raises the revisions to the versions, and the next restore continues at the time.
+            await UntilAsync(() => State.Regions.GetValueOrDefault(RegionNumber.First)?.Report is not null);
+            var now = (ulong)_running[0].Server.Host.Time.GetUtcNow().ToUnixTimeMilliseconds() * 1000;
+            Assert.InRange(State.Regions[RegionNumber.First].Report?.Version ?? 0, (ulong)ClockMin, now);
         }
     }
 
@@ -245,6 +253,34 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         var stored = Read(due, Offset.Beginning, 2);
         Assert.Equal(stored, ReadToEnd(due, position));
     }
+
+    [Fact]
+    public async Task A_topic_in_use_is_not_deleted_while_its_successor_could_get_no_gap()
+    {
+        await StartClusterAsync(1);
+        await RunAsync("topics create orders --partitions 1");
+        await RunAsync("topics create unused --partitions 1");
+        using var producer = Producer();
+        using var consumer = Consumer();
+        using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+        using var limit = new CancellationTokenSource(_limit, new BootTimeProvider());
+        await SendAsync(producer, _orders, "old");
+        Commit(new TopicPartitionOffset(_orders, 0));
+        consumer.Subscribe(_orders.Topic);
+        consumer.Consume(limit.Token);
+        await HoldAsync();
+
+        var run = await CommandRun.OfAsync("topics", "delete", "orders", "--endpoints", _options[0].ClientUrls[0]);
+        var refusal = await Assert.ThrowsAsync<DeleteTopicsException>(() => admin.DeleteTopicsAsync(["orders"]));
+
+        Assert.Contains("sampan upgrade finish", run.Error);
+        Assert.Equal(ErrorCode.PolicyViolation, refusal.Results[0].Error.Code);
+        await RunAsync("topics delete unused");
+        await RunAsync("upgrade finish");
+        await RunAsync("topics delete orders");
+    }
+
+    private Task<long> HoldAsync() => _running[0].PutAsync(Sampan.Health.FeatureTable.HoldKey, "key-expiry");
 
     private static async Task SendAsync(IProducer<Null, string> producer, TopicPartition to, params string[] values)
     {

@@ -99,11 +99,12 @@ internal sealed class TopicRequests(QueueStore store)
 
             response.WriteTags();
 
-            Task<TopicResult> DeleteOneAsync()
+            async Task<TopicResult> DeleteOneAsync()
             {
                 var command = new DeleteTopic(name, found?.Id ?? 0);
                 call.Audit("delete-topic", command);
-                return store.Catalog.ProposeAsync(command, term: null, cancellation).AsTask();
+                await store.Skips.RequireGapAsync(command, cancellation).ConfigureAwait(false);
+                return await store.Catalog.ProposeAsync(command, term: null, cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -20,9 +20,13 @@ internal sealed class RestoredGroups(BackupArchive backup, IEnumerable<ulong> st
     private readonly ulong[] _stores = [.. stores.Order()];
     private readonly PlacementRule[]? _rules = backup.ReadRules();
 
-    // Above the versions and log positions that clients of the lost cluster know. A position identifies a session.
-    private readonly ulong _start = raisedBy
-        + (ulong)Math.Max(1, (backup.Time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+    // Above the versions that clients of the lost cluster know. A rescue raises revisions to the versions, so a version
+    // must not be ahead of the clock.
+    private readonly ulong _version =
+        (ulong)Math.Max(1, (backup.Time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+
+    // Above the log positions that those clients know. A position identifies a session.
+    private ulong Start => raisedBy + _version;
 
     /// <summary>Returns empty queue regions with their members.</summary>
     public KeyValuePair<GroupId, Configuration>[] PlanQueue() =>
@@ -50,7 +54,7 @@ internal sealed class RestoredGroups(BackupArchive backup, IEnumerable<ulong> st
         {
             state.Rules.AddRange(_rules ?? []);
             state.LastRegion = regions.Select(region => RegionNumber.Of(region.Group)).Append(state.LastRegion).Max();
-            (state.RoutingVersion, state.AreRegionsUpgraded) = (_start, regions.Count > 0);
+            (state.RoutingVersion, state.AreRegionsUpgraded) = (Start, regions.Count > 0);
             foreach (var region in queueRegions)
             {
                 QueueRegions.Ensure(state, RegionNumber.Of(region));
@@ -62,8 +66,10 @@ internal sealed class RestoredGroups(BackupArchive backup, IEnumerable<ulong> st
         return regions.Select((region, position) => GroupOf(
             region.Group,
             VotersFrom(position, region.Group == first ? _stores.Length : VotersOf(region.Report)),
-            new RestoredRegion(region.Report with { Version = Math.Max(region.Report.Version, _start) }, region.Pages)))
+            new RestoredRegion(Raise(region.Report), region.Pages)))
             .Prepend(placement);
+
+        RegionReport Raise(in RegionReport region) => region with { Version = Math.Max(region.Version, _version) };
 
         int VotersOf(in RegionReport region) => rules.Find((region.Range ?? default).Start.Span).Voters;
     }
@@ -78,7 +84,7 @@ internal sealed class RestoredGroups(BackupArchive backup, IEnumerable<ulong> st
     }
 
     private FirstGroup GroupOf(GroupId group, Configuration members, ISnapshotWriter state) =>
-        new() { Group = group, Members = members, State = state, Last = new LogId(1, _start) };
+        new() { Group = group, Members = members, State = state, Last = new LogId(1, Start) };
 
     private Configuration VotersFrom(int position, int count) => StoreHost.VotersOn(
         Enumerable.Range(position, Math.Min(count, _stores.Length)).Select(next => _stores[next % _stores.Length]));
