@@ -147,7 +147,7 @@ internal sealed class GroupRequests(
     /// <summary>Sends the state of this store's replica, or for group 0 a backup of the cluster, in parts.</summary>
     public Task SaveAsync(SaveRequest request, Func<SaveResponse, Task> send, CancellationToken cancellation)
     {
-        Divert(DiskState.Stopped);
+        Divert(host.Disk.HasDamagedKeys() ? DiskState.Low : DiskState.Stopped);
         return request.Group == 0
             ? host.SendBackupAsync(SendAsync, cancellation)
             : host.Backups.SendAsync(Find(request.Group), SendAsync, cancellation);

@@ -30,6 +30,7 @@ internal sealed class DamageHosting : ServerPart
         _keys = new KeyRepair(member, Checks, files);
         member.KeyValues.Store.Database.FailsAlone = true;
         host.Disk.HasDamagedKeys = () => _keys.IsDamaged;
+        member.Cluster.MayBeDamaged = _keys.MayBeDamaged;
         host.Questions.Answer(Question.FilePart, _repairs.AnswerPart);
         host.Questions.Answer(Question.KeepFiles, _repairs.AnswerKeep);
     }
@@ -109,11 +110,12 @@ internal sealed class DamageHosting : ServerPart
             $"Member {Name} has stopped its replica of region {NameOf(first.Group)}"
             + (stopped.Length > 1 ? $" (and {stopped.Length - 1} more)" : string.Empty)
             + $": {first.Failure?.TrimEnd('.')}.",
-            "Remove the cause, and restart the member. Its other replicas keep running until then.");
+            _keys.IsDamaged
+                ? "The replica continues when the member has replaced its damaged keys."
+                : "Remove the cause, and restart the member. Its other replicas keep running until then.");
 
-        // Damaged keys and a missing library have their own problems.
-        bool IsReported(ulong region) =>
-            RegionNumber.IsQueue(region) || (region > 0 && !_keys.IsDamaged && _queue.Regions.Problem is null);
+        // A missing library has its own problem.
+        bool IsReported(ulong region) => RegionNumber.IsQueue(region) || (region > 0 && _queue.Regions.Problem is null);
     }
 
     private Problem? DescribeFiles()

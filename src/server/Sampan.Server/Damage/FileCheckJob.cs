@@ -145,7 +145,7 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
         [
             // In a fixed order, a member that restarts often would never reach its last regions.
             () => queue.Machines.Machines.OrderBy(_ => RandomBits.Next()).SelectMany(one => one.Upkeep.Check()),
-            () => Check(keys, queue.Regions.Database.Check()),
+            () => Check(keys, queue.Regions.Database.Check(KeyRange.All)),
             () => snapshots.SelectMany(one => Check(new(DamageKind.Snapshot, one.Path, one.Group), one.Steps)),
             () => stored.OfLog().SelectMany(one => Check(new(DamageKind.Log, one.Path), one.Steps)),
         ];

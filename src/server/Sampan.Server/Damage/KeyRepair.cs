@@ -1,4 +1,5 @@
 using Sampan.Io;
+using Sampan.Model;
 using Sampan.Regions.Storage;
 using Sampan.Server.Health;
 using Sampan.Server.Parts;
@@ -19,6 +20,9 @@ internal sealed class KeyRepair(ServerMember member, FileCheckJob checks, IFileS
     private bool _isSetAsideDeleted;
     private bool _isLogged;
 
+    // Only the job replaces it, with a complete set. It is null until the job has read all regions.
+    private HashSet<GroupId>? _intact;
+
     /// <summary>The interval between two checks.</summary>
     public static TimeSpan Interval { get; } = TimeSpan.FromSeconds(5);
 
@@ -29,6 +33,10 @@ internal sealed class KeyRepair(ServerMember member, FileCheckJob checks, IFileS
 
     // Otherwise a disk that keeps damaging data would fill up with old databases.
     private bool MayRestart => member.Restart is not null && SetAside is null && !member.Host.IsShortOfSpace;
+
+    /// <summary>Whether other members cannot rely on this member's copy of a group.</summary>
+    public bool MayBeDamaged(GroupId group) =>
+        IsDamaged && member.KeyValues.Store.Machines.Find(group) is not null && _intact?.Contains(group) != true;
 
     /// <summary>Describes the damage, or the folder that remains after a repair.</summary>
     public Problem? FindProblem()
@@ -41,13 +49,19 @@ internal sealed class KeyRepair(ServerMember member, FileCheckJob checks, IFileS
         }
 
         var text = $"Member {_name} has found damage in the files of the key-value store.";
-        return MayRestart
-            ? new("keys_damaged", Severity.Warning, _name, text,
-                "It restarts and copies its regions when the other members can replace it, so start all of them. If no "
-                + "member has an intact copy, restore a backup.")
-            : new("file_damaged", Severity.Warning, _name, text,
-                $"Check the disk. If other members have intact copies, run `sampan member replace {_name}`. Otherwise "
-                + "restore a backup.");
+        if (!MayRestart)
+        {
+            var advice = SetAside is { } old
+                ? $"Replace the disk. To let the member repair itself once more, delete its folder {old}."
+                : $"If other members have intact copies, run `sampan member replace {_name}`. Otherwise restore a "
+                    + "backup.";
+            return new("file_damaged", Severity.Warning, _name, text, advice);
+        }
+
+        return new(
+            "keys_damaged", Severity.Warning, _name, text,
+            "It copies its regions again when the other members run and have intact copies. If a region has no such "
+            + "copy, restore a backup.");
     }
 
     /// <summary>Requests the restart if it is needed and safe.</summary>
@@ -64,13 +78,31 @@ internal sealed class KeyRepair(ServerMember member, FileCheckJob checks, IFileS
             Log.FileDamaged(member.Logger, Path.Combine(_database.DataPath, "regions"), damage);
         }
 
-        if (IsDamaged && MayRestart
-            && (await member.Cluster.Survey.ReadAsync(stopping).ConfigureAwait(false)).FindKeyRepairer() is { } repairer
-            && repairer == member.Options.Self.Id)
+        if (!IsDamaged)
+        {
+            _intact = null;
+        }
+        else if (MayRestart && await IsRepairerAsync(stopping).ConfigureAwait(false))
         {
             _database.MarkDamaged();
             Log.RestartsForKeys(member.Logger);
             member.Restart?.Invoke();
         }
+        else if (_intact is null)
+        {
+            // If all members are damaged, one of them can only repair itself from the intact regions of the others.
+            await FlushWorker.RunAsync("key-check", () => FindIntact(stopping), member.Time).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<bool> IsRepairerAsync(CancellationToken stopping) =>
+        (await member.Cluster.Survey.ReadAsync(stopping).ConfigureAwait(false)).FindKeyRepairer()
+            == member.Options.Self.Id;
+
+    private bool FindIntact(CancellationToken stopping)
+    {
+        var regions = member.KeyValues.Store.Machines.All.Select(region => region.Key);
+        _intact = [.. regions.Where(region => _database.IsIntact(region, stopping))];
+        return true;
     }
 }

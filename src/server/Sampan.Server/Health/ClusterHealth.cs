@@ -87,13 +87,16 @@ internal sealed class ClusterHealth
     /// </summary>
     public ulong? FindKeyRepairer()
     {
-        return Reports.Keys.Where(member => Has(member, "keys_damaged") && Groups.All(group => Allows(group, member)))
+        var damaged = Reports.SelectMany(one => one.Value.Damaged.Select(group => (one.Key, group))).ToHashSet();
+        return Reports.Keys
+            .Where(member => Has(member, "keys_damaged") && _groups.All(one => Allows(one.Key, one.Value, member)))
             .Min(member => (ulong?)member);
 
-        bool Allows(GroupHealth group, ulong member) => group.Plan.IsUnused || !group.HasVoter(member)
-            || (!group.Needs(member, IsPresent)
-                && (!group.Plan.IsOfKeys
-                    || (group.Commits && group.FindOthers(member, IsReliable).Any(group.HasVoter))));
+        bool Allows(GroupId id, GroupHealth group, ulong member) => group.Plan.IsUnused || !group.HasVoter(member)
+            || (!group.Needs(member, IsPresent) && (!group.Plan.IsOfKeys || HasSource(id, group, member)));
+
+        bool HasSource(GroupId id, GroupHealth group, ulong member) => group.Commits
+            && group.FindOthers(member, IsPresent).Any(one => group.HasVoter(one) && !damaged.Contains((one, id)));
     }
 
     /// <summary>Whether a group has fewer voters on members of the cluster than it should have.</summary>

@@ -59,7 +59,9 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
 
         foreach (var behind in used.Where(group => group.Commits)
             .SelectMany(group => group.Voters.Except(group.UpToDate), (group, member) => (group, member))
-            .Where(one => health.Reports.ContainsKey(one.member))
+            .Where(one => health.Reports.TryGetValue(one.member, out var report)
+                && (one.group.Running.Contains(one.member)
+                    || !report.Problems.Any(problem => problem.Code is "replica_stopped")))
             .GroupBy(one => nameOf(one.member), one => one.group, StringComparer.Ordinal))
         {
             yield return new(
@@ -89,7 +91,7 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
         {
             { Length: > 0 } names => $"Start {names}.",
             _ when missing.Except(health.Members).Any() => "Voters were removed: see `sampan region rescue --help`.",
-            _ => "Look for problems of the members in `sampan status`, and read their logs.",
+            _ => "Solve the problems of the members first, and read their logs.",
         };
         var text = $"Requests to the {part} fail, because {GroupHealth.NamesOf(groups)} cannot commit.";
         return new("unavailable", Severity.Critical, part, text, advice) { MayPass = missing.Length == 0 };

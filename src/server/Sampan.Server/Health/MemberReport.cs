@@ -25,6 +25,9 @@ internal sealed class MemberReport
     /// <summary>The replicas that run.</summary>
     public required ReplicaReport[] Replicas { get; init; }
 
+    /// <summary>The regions of keys whose copies on the member may be damaged.</summary>
+    public GroupId[] Damaged { get; init; } = [];
+
     /// <summary>Reads an answer; returns null if it is malformed.</summary>
     public static MemberReport? Decode(byte[] answer) =>
         answer.Length == 0 ? OfEarlierRelease : StoreQuestions.Decode(answer, Read);
@@ -54,6 +57,7 @@ internal sealed class MemberReport
             WriteList(writer, replica.Voters, writer.Write);
             WriteList(writer, replica.OutgoingVoters, writer.Write);
         });
+        WriteList(writer, Damaged, group => writer.Write(group.Value));
     });
 
     private static MemberReport Read(BinaryReader reader) => new()
@@ -78,6 +82,9 @@ internal sealed class MemberReport
             Voters = ReadList(reader, reader.ReadUInt64),
             OutgoingVoters = ReadList(reader, reader.ReadUInt64),
         }),
+        Damaged = reader.BaseStream.Position == reader.BaseStream.Length
+            ? []
+            : ReadList(reader, () => new GroupId(reader.ReadUInt64())),
     };
 
     private static void WriteList<T>(BinaryWriter writer, T[] items, Action<T> write)

@@ -1,6 +1,7 @@
 using Sampan.Answers;
 using Sampan.GroupAccess;
 using Sampan.Grpc;
+using Sampan.Health;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Hosting;
@@ -108,6 +109,14 @@ internal sealed class KeyValueGroups : ServerPart
             yield return new(
                 "part_missing", Severity.Critical, name, $"On member {name}, {reason.TrimEnd('.')}.",
                 "Then restart the member.");
+        }
+
+        if (Store.Database.IsOutOfSpace && host.Disk.State < DiskState.Full)
+        {
+            yield return new(
+                "disk_full", Severity.Critical, name,
+                $"The disk of member {name} has no space for recent writes of keys, so its regions wait.",
+                "Delete other files, or enlarge the disk. Deletions of keys need this space too.");
         }
 
         if (Store.Space.Warning?.Split(": ", 2) is [var warning, var advice])

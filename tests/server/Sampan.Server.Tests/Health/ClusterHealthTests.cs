@@ -10,8 +10,8 @@ namespace Sampan.Server.Tests.Health;
 /// <summary>
 /// Purpose: the answers about a cluster follow from its reports. A cluster is a string with one letter for each of the
 /// members 1, 2 and so on: up to date (u), behind in the region (b), without its replica (n), down (d), removed (r),
-/// leaving (l), with a hung disk (h), with a corrupt file (c), with damaged keys (k), or of an earlier
-/// release (e).
+/// leaving (l), with a hung disk (h), with a corrupt file (c), with damaged keys in the region (k) or elsewhere
+/// (o), or of an earlier release (e).
 /// </summary>
 public sealed class ClusterHealthTests
 {
@@ -70,7 +70,7 @@ public sealed class ClusterHealthTests
     [InlineData("uku", "123", 2)]
     [InlineData("ukk", "123", 2)] // One at a time.
     [InlineData("kkk", "123", null)] // No copy is known to be intact.
-    [InlineData("kkc", "123", null)]
+    [InlineData("kko", "123", 1)]
     [InlineData("kud", "123", null)] // The restart would cost the majority.
     [InlineData("kub", "123", null)]
     [InlineData("kkkuu", "234", 1)]
@@ -118,13 +118,17 @@ public sealed class ClusterHealthTests
             Leaving = [7],
             Problems = [new("a", Severity.Warning, "b", "c", "d")],
             Replicas = [Replica(EtcdGroup.Id, "2/3", applied: 9)],
+            Damaged = [new(4)],
         };
         var bytes = Convert.FromHexString(
-            $"017602 0107{Z} 01016101016201630164 0101{Z} 00{Z} 0A{Z} 09{Z} 0100 0102{Z} 0103{Z}"
+            $"017602 0107{Z} 01016101016201630164 0101{Z} 00{Z} 0A{Z} 09{Z} 0100 0102{Z} 0103{Z} 0104{Z}"
                 .Replace(" ", string.Empty, StringComparison.Ordinal));
         Assert.Equal(bytes, report.Encode());
         Assert.Equal(bytes, MemberReport.Decode([.. bytes, 42])?.Encode());
-        Assert.All(Enumerable.Range(1, bytes.Length - 1), length => Assert.Null(MemberReport.Decode(bytes[..length])));
+
+        // The last list is optional.
+        var readable = Enumerable.Range(1, bytes.Length - 1).Where(end => MemberReport.Decode(bytes[..end]) != null);
+        Assert.Equal([bytes.Length - 9], readable);
     }
 
     private static ulong[] IdsOf(string digits) => [.. digits.Select(digit => (ulong)(digit - '0'))];
@@ -151,9 +155,10 @@ public sealed class ClusterHealthTests
             one => one.state == 'e' ? MemberReport.OfEarlierRelease : new MemberReport
             {
                 Disk = one.state == 'h' ? DiskState.Stopped : DiskState.Healthy,
-                Problems = one.state is 'c' or 'k'
+                Problems = one.state is 'c' or 'k' or 'o'
                     ? [new(one.state == 'c' ? "file_damaged" : "keys_damaged", Severity.Warning, "m", "text", "advice")]
                     : [],
+                Damaged = one.state == 'k' ? [RegionNumber.ToGroup(1)] : [],
                 Leaving = one.state == 'l' ? [one.Id] : [],
                 Replicas = one.state == 'n'
                     ? [etcd]

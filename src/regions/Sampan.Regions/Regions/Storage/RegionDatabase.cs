@@ -1,7 +1,9 @@
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Io;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Regions.Machine.State;
 using Sampan.Storage.Identity;
 
 namespace Sampan.Regions.Storage;
@@ -32,6 +34,7 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     private (string Folder, IFileSystem Files, TimeProvider Time)? _place;
     private volatile bool _isStopping;
     private volatile string? _damage;
+    private int _waitingWrites;
     private long _writtenBytes;
 
     // An earlier process may have deleted keys.
@@ -51,6 +54,9 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
 
     /// <summary>The first damage that a call has met; null if there was none.</summary>
     public string? Damage => _damage;
+
+    /// <summary>Whether a write waits, because the disk has no space for the database.</summary>
+    public bool IsOutOfSpace => Volatile.Read(ref _waitingWrites) > 0;
 
     /// <summary>The folder of a damaged database that was set aside, if the start has found one.</summary>
     public string? SetAsideFolder { get; private set; }
@@ -179,12 +185,12 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     }
 
     /// <summary>
-    /// Reads all keys, so that the database verifies their checksums. Each step returns the bytes that it has read, or
-    /// throws a <see cref="FileSystemException"/>. The store continues then, because it may have the last copy.
+    /// Reads a range of keys, so that the database verifies their checksums. Each step returns the bytes that it has
+    /// read, or throws a <see cref="FileSystemException"/>. The store continues, because it may have the last copy.
     /// </summary>
-    public IEnumerable<int> Check()
+    public IEnumerable<int> Check(KeyRange keys)
     {
-        for (KeyRange? rest = KeyRange.All; rest is { } range && _opened is { } opened;)
+        for (KeyRange? rest = keys; rest is { } range && _opened is { } opened;)
         {
             // One view for all steps would keep deleted keys on the disk for hours.
             var bytes = 0;
@@ -196,10 +202,25 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
                     bytes += cursor.Key.Length + cursor.Value.Length;
                 }
 
-                rest = bytes >= CheckStepBytes && cursor.Next() ? KeyRange.From(cursor.Key) : null;
+                rest = bytes < CheckStepBytes || !cursor.Next() ? null
+                    : keys.IsUnbounded ? KeyRange.From(cursor.Key)
+                    : KeyRange.Between(cursor.Key, keys.End);
             }
 
             yield return bytes;
+        }
+    }
+
+    /// <summary>Reads all data of a region, and returns whether that has succeeded. It can take long.</summary>
+    public bool IsIntact(GroupId region, CancellationToken cancellation)
+    {
+        try
+        {
+            return Check(new RegionKeys(region).All).All(_ => !cancellation.IsCancellationRequested);
+        }
+        catch (FileSystemException)
+        {
+            return false;
         }
     }
 
@@ -284,6 +305,8 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
         using var isOver = new ManualResetEventSlim();
         using var timer = _place.Value.Time.CreateTimer(
             _ => isOver.Set(), state: null, _retryInterval, Timeout.InfiniteTimeSpan);
+        Interlocked.Increment(ref _waitingWrites);
         isOver.Wait();
+        Interlocked.Decrement(ref _waitingWrites);
     }
 }
