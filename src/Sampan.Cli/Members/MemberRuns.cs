@@ -146,7 +146,7 @@ internal static class MemberRuns
         "etcdserver: user name is empty" => $"The cluster needs a user: {UserArgument.HowToGive}.",
         "etcdserver: permission denied" => "Only a user with the role root may change members.",
         "etcdserver: unhealthy cluster" => "The change was refused because a voter is not connected: etcdserver: "
-            + "unhealthy cluster. Start that member, or replace it first.",
+            + $"unhealthy cluster. Start that member, or replace it first. {ReplacementCheck.JustStarted}",
         "etcdserver: re-configuration failed due to not enough started members" =>
             "The change was refused because too few voters would be left: etcdserver: re-configuration failed due to "
             + "not enough started members.",

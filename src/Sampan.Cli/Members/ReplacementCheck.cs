@@ -9,6 +9,10 @@ namespace Sampan.Cli.Members;
 /// </summary>
 internal static class ReplacementCheck
 {
+    /// <summary>The advice about a member that seems absent, but may be starting.</summary>
+    public const string JustStarted =
+        "If it has just started, wait until it has copied its regions: run `sampan member safe-to-stop NAME --wait`.";
+
     /// <summary>Returns why the cluster would refuse the new member; null if no reason is known.</summary>
     /// <param name="members">All members.</param>
     /// <param name="lost">The member to replace.</param>
@@ -30,7 +34,7 @@ internal static class ReplacementCheck
             && voters.FirstOrDefault(member => member.Name.Length == 0) is { } added)
         {
             return $"The member {NameOf(added)} was added but has not started. Start it, or remove it with "
-                + $"`sampan member remove {NameOf(added)}`.";
+                + $"`sampan member remove {NameOf(added)}`. {JustStarted}";
         }
 
         // Without a majority of answers, either the CLI cannot reach the client URLs, or the cluster refuses the
