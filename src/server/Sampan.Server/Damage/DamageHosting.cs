@@ -30,7 +30,7 @@ internal sealed class DamageHosting : ServerPart
         _keys = new KeyRepair(member, Checks, files);
         member.KeyValues.Store.Database.FailsAlone = true;
         host.Disk.HasDamagedKeys = () => _keys.IsDamaged;
-        member.Cluster.MayBeDamaged = _keys.MayBeDamaged;
+        member.Cluster.DescribeCopies = _keys.DescribeCopies;
         host.Questions.Answer(Question.FilePart, _repairs.AnswerPart);
         host.Questions.Answer(Question.KeepFiles, _repairs.AnswerKeep);
     }

@@ -1,5 +1,6 @@
 using Sampan.Io;
 using Sampan.Model;
+using Sampan.Placement;
 using Sampan.Regions.Storage;
 using Sampan.Server.Health;
 using Sampan.Server.Parts;
@@ -34,9 +35,19 @@ internal sealed class KeyRepair(ServerMember member, FileCheckJob checks, IFileS
     // Otherwise a disk that keeps damaging data would fill up with old databases.
     private bool MayRestart => member.Restart is not null && SetAside is null && !member.Host.IsShortOfSpace;
 
-    /// <summary>Whether other members cannot rely on this member's copy of a group.</summary>
-    public bool MayBeDamaged(GroupId group) =>
-        IsDamaged && member.KeyValues.Store.Machines.Find(group) is not null && _intact?.Contains(group) != true;
+    /// <summary>Returns <see cref="MemberReport.Copies"/>.</summary>
+    public KeyCopy[] DescribeCopies()
+    {
+        var (isDamaged, intact) = (IsDamaged, _intact);
+        return
+        [
+            .. from status in (member.Host.Groups?.List() ?? []).Select(one => one.Status)
+               where RegionNumber.Of(status.Group) is > 0 and var region && !RegionNumber.IsQueue(region)
+               let mayBeDamaged = isDamaged && intact?.Contains(status.Group) != true
+               where mayBeDamaged || status.Failure is not null || status.Leader == ReplicaId.None
+               select new KeyCopy(status.Group, status.LastIndex, mayBeDamaged),
+        ];
+    }
 
     /// <summary>Describes the damage, or the folder that remains after a repair.</summary>
     public Problem? FindProblem()

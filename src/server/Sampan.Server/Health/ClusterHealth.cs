@@ -87,16 +87,22 @@ internal sealed class ClusterHealth
     /// </summary>
     public ulong? FindKeyRepairer()
     {
-        var damaged = Reports.SelectMany(one => one.Value.Damaged.Select(group => (one.Key, group))).ToHashSet();
+        var copies = Reports.SelectMany(one => one.Value.Copies.Select(copy => (Member: one.Key, Copy: copy)))
+            .ToLookup(one => one.Copy.Group);
         return Reports.Keys
             .Where(member => Has(member, "keys_damaged") && _groups.All(one => Allows(one.Key, one.Value, member)))
             .Min(member => (ulong?)member);
 
+        // A region that has already lost its majority has nothing more to lose.
         bool Allows(GroupId id, GroupHealth group, ulong member) => group.Plan.IsUnused || !group.HasVoter(member)
-            || (!group.Needs(member, IsPresent) && (!group.Plan.IsOfKeys || HasSource(id, group, member)));
+            || ((!group.Needs(member, IsPresent) || (group.Plan.IsOfKeys && !group.Commits))
+                && (!group.Plan.IsOfKeys || group.FindOthers(member, IsPresent).Any(one => IsSource(id, group, one))));
 
-        bool HasSource(GroupId id, GroupHealth group, ulong member) => group.Commits
-            && group.FindOthers(member, IsPresent).Any(one => group.HasVoter(one) && !damaged.Contains((one, id)));
+        // A member without its keys cannot lead, and it votes only for a log that is as long as its own.
+        bool IsSource(GroupId id, GroupHealth group, ulong member) =>
+            copies[id].FirstOrDefault(one => one.Member == member).Copy is { MayBeDamaged: false } own
+            && group.HasVoter(member)
+            && (group.Commits || (own.LastIndex > 0 && copies[id].All(one => one.Copy.LastIndex <= own.LastIndex)));
     }
 
     /// <summary>Whether a group has fewer voters on members of the cluster than it should have.</summary>

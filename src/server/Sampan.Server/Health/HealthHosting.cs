@@ -1,6 +1,5 @@
 using Sampan.Composition;
 using Sampan.Health;
-using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Regions.Health;
 
@@ -43,8 +42,8 @@ internal sealed class HealthHosting
     /// <summary>The problems of the latest survey.</summary>
     public ProblemList Problems { get; }
 
-    /// <summary>Whether this member's copy of a group may be damaged. Set before the store starts.</summary>
-    public Func<GroupId, bool> MayBeDamaged { get; set; } = _ => false;
+    /// <summary>Returns <see cref="MemberReport.Copies"/>. Set before the store starts.</summary>
+    public Func<KeyCopy[]> DescribeCopies { get; set; } = () => [];
 
     /// <summary>Whether the latest survey did not get the own problems of the member with this name.</summary>
     public bool IsUnreported(string member) => _unreported.Contains(member, StringComparer.Ordinal);
@@ -83,6 +82,6 @@ internal sealed class HealthHosting
             .. (_host.Groups?.List() ?? []).Select(group => group.Status).Where(status => status.Failure is null)
                 .Select(ReplicaReport.Of),
         ],
-        Damaged = [.. (_host.Groups?.List() ?? []).Select(group => group.Id).Where(MayBeDamaged)],
+        Copies = DescribeCopies(),
     };
 }

@@ -25,8 +25,8 @@ internal sealed class MemberReport
     /// <summary>The replicas that run.</summary>
     public required ReplicaReport[] Replicas { get; init; }
 
-    /// <summary>The regions of keys whose copies on the member may be damaged.</summary>
-    public GroupId[] Damaged { get; init; } = [];
+    /// <summary>The replicas of keys that are not well.</summary>
+    public KeyCopy[] Copies { get; init; } = [];
 
     /// <summary>Reads an answer; returns null if it is malformed.</summary>
     public static MemberReport? Decode(byte[] answer) =>
@@ -57,7 +57,12 @@ internal sealed class MemberReport
             WriteList(writer, replica.Voters, writer.Write);
             WriteList(writer, replica.OutgoingVoters, writer.Write);
         });
-        WriteList(writer, Damaged, group => writer.Write(group.Value));
+        WriteList(writer, Copies, copy =>
+        {
+            writer.Write(copy.Group.Value);
+            writer.Write(copy.LastIndex);
+            writer.Write(copy.MayBeDamaged);
+        });
     });
 
     private static MemberReport Read(BinaryReader reader) => new()
@@ -82,9 +87,9 @@ internal sealed class MemberReport
             Voters = ReadList(reader, reader.ReadUInt64),
             OutgoingVoters = ReadList(reader, reader.ReadUInt64),
         }),
-        Damaged = reader.BaseStream.Position == reader.BaseStream.Length
+        Copies = reader.BaseStream.Position == reader.BaseStream.Length
             ? []
-            : ReadList(reader, () => new GroupId(reader.ReadUInt64())),
+            : ReadList(reader, () => new KeyCopy(new(reader.ReadUInt64()), reader.ReadUInt64(), reader.ReadBoolean())),
     };
 
     private static void WriteList<T>(BinaryWriter writer, T[] items, Action<T> write)

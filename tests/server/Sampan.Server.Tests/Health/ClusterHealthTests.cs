@@ -81,6 +81,31 @@ public sealed class ClusterHealthTests
         Assert.Equal((ulong?)repairer, HealthOf(cluster, voters).FindKeyRepairer());
 
     [Theory]
+    [InlineData(12, 1)]
+    [InlineData(11, null)]
+    public void Stopped_replicas_are_repaired_from_the_last_one_only_if_it_can_win_an_election(
+        ulong lastIndex, int? repairer)
+    {
+        var (region, etcd) = (RegionNumber.ToGroup(1), Replica(EtcdGroup.Id, "123", applied: 10));
+        var stopped = new MemberReport
+        {
+            Problems = [new("keys_damaged", Severity.Warning, "m", "text", "advice")],
+            Replicas = [etcd],
+            Copies = [new(region, LastIndex: 12, MayBeDamaged: false)],
+        };
+        var intact = new MemberReport
+        {
+            Replicas = [etcd, Replica(region, "123", applied: 10, isLed: false)],
+            Copies = [new(region, lastIndex, MayBeDamaged: false)],
+        };
+        var reports = new Dictionary<ulong, MemberReport> { [1] = stopped, [2] = stopped, [3] = intact };
+
+        var health = new ClusterHealth(reports, reports, new PlacementState()) { Members = [1, 2, 3] };
+
+        Assert.Equal((ulong?)repairer, health.FindKeyRepairer());
+    }
+
+    [Theory]
     [InlineData(10, false)]
     [InlineData(20, true)]
     public void A_busy_group_must_commit_and_its_voters_need_only_the_entries_of_the_first_round(
@@ -118,17 +143,17 @@ public sealed class ClusterHealthTests
             Leaving = [7],
             Problems = [new("a", Severity.Warning, "b", "c", "d")],
             Replicas = [Replica(EtcdGroup.Id, "2/3", applied: 9)],
-            Damaged = [new(4)],
+            Copies = [new(new(4), LastIndex: 5, MayBeDamaged: true)],
         };
         var bytes = Convert.FromHexString(
-            $"017602 0107{Z} 01016101016201630164 0101{Z} 00{Z} 0A{Z} 09{Z} 0100 0102{Z} 0103{Z} 0104{Z}"
+            $"017602 0107{Z} 01016101016201630164 0101{Z} 00{Z} 0A{Z} 09{Z} 0100 0102{Z} 0103{Z} 0104{Z} 05{Z} 01"
                 .Replace(" ", string.Empty, StringComparison.Ordinal));
         Assert.Equal(bytes, report.Encode());
         Assert.Equal(bytes, MemberReport.Decode([.. bytes, 42])?.Encode());
 
         // The last list is optional.
         var readable = Enumerable.Range(1, bytes.Length - 1).Where(end => MemberReport.Decode(bytes[..end]) != null);
-        Assert.Equal([bytes.Length - 9], readable);
+        Assert.Equal([bytes.Length - 18], readable);
     }
 
     private static ulong[] IdsOf(string digits) => [.. digits.Select(digit => (ulong)(digit - '0'))];
@@ -158,7 +183,7 @@ public sealed class ClusterHealthTests
                 Problems = one.state is 'c' or 'k' or 'o'
                     ? [new(one.state == 'c' ? "file_damaged" : "keys_damaged", Severity.Warning, "m", "text", "advice")]
                     : [],
-                Damaged = one.state == 'k' ? [RegionNumber.ToGroup(1)] : [],
+                Copies = one.state == 'k' ? [new(RegionNumber.ToGroup(1), LastIndex: 10, MayBeDamaged: true)] : [],
                 Leaving = one.state == 'l' ? [one.Id] : [],
                 Replicas = one.state == 'n'
                     ? [etcd]
