@@ -80,25 +80,15 @@ public sealed class MemberProcess : IDisposable
     public void Start()
     {
         var flags = MoreFlags.Concat(_flags).Chunk(2).DistinctBy(pair => pair[0], StringComparer.Ordinal);
-        var start = new ProcessStartInfo(Program[0], [.. Program.Skip(1), .. flags.SelectMany(pair => pair)]);
-
-        // The environment variables of the tests are not settings of the server.
-        foreach (var name in start.Environment.Keys.Where(
-            name => name.StartsWith("SAMPAN_", StringComparison.Ordinal)).ToList())
-        {
-            start.Environment.Remove(name);
-        }
-
         _earlierOutput += _process?.Output;
-        _process = new ChildProcess(start);
+        _process = new ChildProcess(StartOf(Program[0], [.. Program.Skip(1), .. flags.SelectMany(pair => pair)]));
         _isEndExpected = false;
     }
 
     /// <summary>Runs a command of <c>sampan</c>. Returns its exit code and its output.</summary>
     public static async Task<(int Code, string Said)> RunAsync(params string[] arguments)
     {
-        var (code, output, error) = await ChildProcess.RunAsync(
-            new ProcessStartInfo(TestedProgram.Path, arguments));
+        var (code, output, error) = await ChildProcess.RunAsync(StartOf(TestedProgram.Path, arguments));
         return (code, output + error);
     }
 
@@ -182,4 +172,17 @@ public sealed class MemberProcess : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _process?.Dispose();
+
+    // The environment variables of the tests are not settings of the server, which `backup restore` reads too.
+    private static ProcessStartInfo StartOf(string program, string[] arguments)
+    {
+        var start = new ProcessStartInfo(program, arguments);
+        foreach (var name in start.Environment.Keys.Where(
+            name => name.StartsWith("SAMPAN_", StringComparison.Ordinal)).ToList())
+        {
+            start.Environment.Remove(name);
+        }
+
+        return start;
+    }
 }
