@@ -44,7 +44,7 @@ internal static class SampanCommand
                 "Manage .NET services",
                 [
                     ConfigCommand.Create(), ServicesCommand.Create(), DiscoveryCommand.Create(), JobsCommand.Create(),
-                    SagasCommand.Create(), ShardsCommand.Create(),
+                    SagasCommand.Create(), ShardsCommand.Create(), GrantCommand.Create(),
                 ]),
             new("Work with Kubernetes", [KmsCommand.Create(), PodsCommand.Create()]),
             new("Manage applications that embed Sampan", [GroupCommand.Create()]),

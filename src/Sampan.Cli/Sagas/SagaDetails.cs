@@ -60,6 +60,7 @@ internal static class SagaDetails
     private static IEnumerable<(string Name, string? Text)> Rows(StoredSaga saga, DateTimeOffset now)
     {
         yield return ("state", saga.State);
+        yield return ("tenant", Tenants.Tenant.Parse(saga.Open?.Tenant ?? saga.Ended?.Tenant)?.Name);
         yield return ("step", saga.Open?.Call);
         yield return ("error", saga.Open?.Error);
         yield return ("reason", saga.Open?.Reason ?? saga.Ended?.Reason);

@@ -17,6 +17,9 @@ internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting
     /// <summary>The longest name, as in Kafka.</summary>
     public const int NameLengthMax = 249;
 
+    /// <summary>The end of the name of a topic with dead letters.</summary>
+    public const string DeadSuffix = ".dead";
+
     /// <summary>The number of partitions.</summary>
     [JsonIgnore]
     public int Partitions => Regions.Length;
@@ -60,7 +63,11 @@ internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting
     }
 
     /// <summary>Returns the value of one of <see cref="TopicSettings.All"/>, or its default.</summary>
-    public string GetSetting(string name) => FindSetting(name) ?? TopicSettings.GetDefault(name);
+    /// <remarks>Dead letters wait for a person, so by default they do not expire.</remarks>
+    public string GetSetting(string name) => FindSetting(name)
+        ?? (name is TopicSettings.RetentionMs && Name.EndsWith(DeadSuffix, StringComparison.Ordinal)
+            ? "-1"
+            : TopicSettings.GetDefault(name));
 
     private long GetNumber(string name) => long.Parse(GetSetting(name), CultureInfo.InvariantCulture);
 

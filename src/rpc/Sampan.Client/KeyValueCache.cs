@@ -1,5 +1,8 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.Extensions.Caching.Distributed;
+using Sampan.Calls;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan;
@@ -13,11 +16,16 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
     private const byte Format = 1;
     private const int SlidingAt = 1, AbsoluteAt = 9, HeaderBytes = 17;
 
+    // The limit of the store.
+    private const int KeyBytesMax = 4096;
+
+    private readonly OutageGate _gate = new(time);
+
     /// <inheritdoc/>
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
         // Another value is a miss, so the application replaces it.
-        var found = await store.GetAsync(KeyOf(key), cancellation: token).ConfigureAwait(false);
+        var found = await _gate.CallAsync(() => store.GetAsync(KeyOf(key), cancellation: token)).ConfigureAwait(false);
         if (found is not { Value: { Length: >= HeaderBytes, Span: [Format, ..] } value })
         {
             return null;
@@ -29,7 +37,7 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
             {
                 // If the condition fails, another caller has just renewed, replaced or removed the entry.
                 var renewal = KeyWrite.Append(found.Key, default).IfRevision(found.Revision).ExpireAfter(life);
-                await store.WriteAsync([renewal], token).ConfigureAwait(false);
+                await WriteAsync(renewal, token).ConfigureAwait(false);
             }
             catch (RaftException refusal) when (refusal.Code == RaftErrorCode.NoSpace)
             {
@@ -60,7 +68,7 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(SlidingAt), options.SlidingExpiration?.Ticks ?? 0);
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(AbsoluteAt), end?.UtcTicks ?? 0);
         var put = KeyWrite.Put(KeyOf(key), entry);
-        await store.WriteAsync([LifeOf(entry) is { } life ? put.ExpireAfter(life) : put], token).ConfigureAwait(false);
+        await WriteAsync(LifeOf(entry) is { } life ? put.ExpireAfter(life) : put, token).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -68,7 +76,7 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
 
     /// <inheritdoc/>
     public Task RemoveAsync(string key, CancellationToken token = default) =>
-        store.WriteAsync([KeyWrite.Delete(KeyOf(key))], token).AsTask();
+        WriteAsync(KeyWrite.Delete(KeyOf(key)), token);
 
     // The interface has synchronous methods, but the store has none.
 #pragma warning disable RS0030, VSTHRD002
@@ -88,7 +96,17 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
 
     private static TimeSpan Limit(long ticks) => new(Math.Clamp(ticks, 1, KeyWrite.TimeToLiveMax.Ticks));
 
-    private Bytes KeyOf(string key) => prefix + (key ?? throw new ArgumentNullException(nameof(key)));
+    private async Task WriteAsync(KeyWrite write, CancellationToken token) =>
+        await _gate.CallAsync(() => store.WriteAsync([write], token)).ConfigureAwait(false);
+
+    // The byte 0xFF occurs in no text, so a hash never equals a short key.
+    private Bytes KeyOf(string key)
+    {
+        var whole = Encoding.UTF8.GetBytes(prefix + (key ?? throw new ArgumentNullException(nameof(key))));
+        return whole.Length <= KeyBytesMax
+            ? whole
+            : (byte[])[.. Encoding.UTF8.GetBytes(prefix), 0xFF, .. SHA256.HashData(whole)];
+    }
 
     private TimeSpan? LifeOf(Bytes entry)
     {

@@ -1,6 +1,7 @@
 using Grpc.Net.ClientFactory;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Sampan.Calls;
 using Sampan.Wire;
 
@@ -33,7 +34,8 @@ public static class SampanClientServiceExtensions
         Action<SampanClientOptions> configure,
         Action<IHttpClientBuilder>? grpc = null)
     {
-        if (services.Any(service => service.ServiceType == typeof(SampanClient)))
+        if (services.Any(service => service.ServiceType == typeof(SampanClient)
+            && service.ImplementationFactory?.Target is not DefaultClient))
         {
             throw new InvalidOperationException(
                 "AddSampanClient can be called only once. Create other clients with `new`.");
@@ -73,7 +75,7 @@ public static class SampanClientServiceExtensions
 
     /// <summary>
     /// Makes the key-value store the application's <see cref="IDistributedCache"/>, which ASP.NET Core's sessions and
-    /// <c>HybridCache</c> use. It needs <c>AddSampanClient</c>, or an embedded store with <c>AddKeyValues</c>.
+    /// <c>HybridCache</c> use. It needs <c>AddSampanServices</c>, <c>AddSampanClient</c> or <c>AddKeyValues</c>.
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <param name="prefix">The beginning of all keys of the cache. Applications with one prefix share entries.</param>
@@ -82,10 +84,25 @@ public static class SampanClientServiceExtensions
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         return services.AddSingleton<IDistributedCache>(provider => new KeyValueCache(
             provider.GetService<KeyValueStore>() ?? provider.GetService<SampanClient>()?.KeyValues()
-                ?? throw new InvalidOperationException("AddSampanCache needs AddSampanClient or AddKeyValues."),
+                ?? throw new InvalidOperationException(
+                    "AddSampanCache needs AddSampanServices, AddSampanClient or AddKeyValues."),
             prefix,
             provider.GetService<TimeProvider>() ?? SampanClient.RealTime));
     }
 
+    /// <summary>Adds a client unless the application has one. A later <c>AddSampanClient</c> replaces it.</summary>
+    internal static IServiceCollection AddDefaultSampanClient(
+        this IServiceCollection services, Func<SampanClientOptions> options)
+    {
+        services.TryAddSingleton<SampanClient>(new DefaultClient(options).Create);
+        return services;
+    }
+
     private static string NameOf(string address) => $"Sampan {address}";
+
+    private sealed class DefaultClient(Func<SampanClientOptions> options)
+    {
+        public SampanClient Create(IServiceProvider provider) =>
+            new(options(), provider.GetService<TimeProvider>() ?? SampanClient.RealTime);
+    }
 }

@@ -1,3 +1,4 @@
+using Confluent.Kafka;
 using Sampan.Messaging;
 
 namespace Sampan;
@@ -8,7 +9,9 @@ public sealed class MessageHandlerBuilder
     private const int ConcurrencyMax = 256;
     private const int RetriesMax = 100;
 
-    internal MessageHandlerBuilder(string topic) => Settings = new HandlerSettings(topic);
+    private readonly Type _type;
+
+    internal MessageHandlerBuilder(string topic, Type type) => (Settings, _type) = (new HandlerSettings(topic), type);
 
     internal HandlerSettings Settings { get; private set; }
 
@@ -41,7 +44,10 @@ public sealed class MessageHandlerBuilder
         return Set(Settings with { ChosenDelays = [.. delays] });
     }
 
-    /// <summary>Sets how many calls of the handler run at the same time in one instance. The default is 16.</summary>
+    /// <summary>
+    /// Sets how many calls of the handler run at the same time in one instance. The default is 16. One tenant gets at
+    /// most half of the calls that other tenants are not using.
+    /// </summary>
     public MessageHandlerBuilder Concurrency(int calls) => calls is >= 1 and <= ConcurrencyMax
         ? Set(Settings with { Concurrency = calls })
         : throw new ArgumentException($"The concurrency is {calls}; it must be 1 to {ConcurrencyMax}.", nameof(calls));
@@ -51,6 +57,26 @@ public sealed class MessageHandlerBuilder
     /// </summary>
     public MessageHandlerBuilder TimeLimit(TimeSpan limit) =>
         Set(Settings with { TimeLimit = CheckTime(limit, TimeSpan.FromMinutes(20), nameof(limit)) });
+
+    /// <summary>Passes the stored bytes to a handler of <c>byte[]</c>, or their UTF-8 text to one of strings.</summary>
+    public MessageHandlerBuilder Raw() => _type == typeof(byte[]) || _type == typeof(string)
+        ? Set(Settings with { IsRaw = true })
+        : throw new InvalidOperationException($"The handler reads {_type.Name}; Raw needs byte[] or string.");
+
+    /// <summary>Passes null for a message without a value (a tombstone), which is otherwise a dead letter.</summary>
+    public MessageHandlerBuilder AllowNull() => !_type.IsValueType || Nullable.GetUnderlyingType(_type) is not null
+        ? Set(Settings with { AllowsNull = true })
+        : throw new InvalidOperationException($"The handler reads {_type.Name}; AllowNull needs {_type.Name}?.");
+
+    /// <summary>
+    /// Changes the settings of the Kafka consumer. The application does not start if the function changes the group,
+    /// the assignment strategy, or how offsets are committed.
+    /// </summary>
+    public MessageHandlerBuilder ConfigureClient(Action<ConsumerConfig> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        return Set(Settings with { ClientChanges = [.. Settings.ClientChanges, configure] });
+    }
 
     private static TimeSpan CheckTime(TimeSpan time, TimeSpan most, string name) =>
         time >= TimeSpan.FromMilliseconds(1) && time <= most

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Text;
-using System.Text.Json;
 using Confluent.Kafka;
 using Sampan.Messaging;
 
@@ -14,12 +12,10 @@ namespace Sampan;
 /// </summary>
 public sealed class MessageSender
 {
-    // The rest of the cluster's limit of 1 MiB is left for the headers of retries and dead letters.
-    private const int BytesMax = 1_000_000;
-
     private readonly QueueClient _client;
+    private readonly MessageWriter _writer;
 
-    internal MessageSender(QueueClient client) => _client = client;
+    internal MessageSender(QueueClient client, MessageWriter writer) => (_client, _writer) = (client, writer);
 
     /// <summary>Sends a message. The topic is created if it does not exist.</summary>
     /// <param name="topic">The topic.</param>
@@ -27,7 +23,7 @@ public sealed class MessageSender
     /// <param name="key">Messages with the same key keep their order. Null if the order does not matter.</param>
     /// <param name="stop">Ends the wait for the acknowledgment.</param>
     public Task SendAsync<T>(string topic, T value, string? key, CancellationToken stop) =>
-        SendAsync(topic, value, key, Guid.NewGuid().ToString(), delay: null, stop);
+        SendValueAsync(topic, value, key, delay: null, stop);
 
     /// <summary>Sends a message that appears in the topic after a delay. Delayed messages have no order.</summary>
     /// <param name="topic">The topic, which must exist.</param>
@@ -38,30 +34,26 @@ public sealed class MessageSender
     public Task SendLaterAsync<T>(string topic, T value, string? key, TimeSpan delay, CancellationToken stop)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
-        return SendAsync(topic, value, key, Guid.NewGuid().ToString(), delay, stop);
+        return SendValueAsync(topic, value, key, delay, stop);
     }
 
-    internal async Task SendAsync<T>(
-        string topic, T value, string? key, string id, TimeSpan? delay, CancellationToken stop)
+    /// <summary>Sends a message with an ID, headers, a delay or raw bytes. Its value can be null.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="value">The value. Null is stored as a message without a value (a tombstone).</param>
+    /// <param name="key">Messages with the same key keep their order. Null if the order does not matter.</param>
+    /// <param name="options">The further settings.</param>
+    /// <param name="stop">Ends the wait for the acknowledgment.</param>
+    public async Task SendAsync<T>(string topic, T value, string? key, MessageOptions options, CancellationToken stop)
     {
-        TopicNames.Check(topic, nameof(topic));
-        ArgumentNullException.ThrowIfNull(value);
-        var message = new Message<byte[]?, byte[]?>
-        {
-            Key = key is null ? null : Encoding.UTF8.GetBytes(key),
-            Value = JsonSerializer.SerializeToUtf8Bytes(value, _client.Json),
-            Headers = [],
-        };
-        if (MessageHeaders.SizeOf(message) is > BytesMax and var size)
-        {
-            throw new ArgumentException(
-                $"The key and the JSON of the message have {size} bytes; the limit is {BytesMax}.", nameof(value));
-        }
-
         using var activity = _client.Activities.StartActivity($"send {topic}", ActivityKind.Producer);
-        activity?.SetTag("messaging.system", "kafka").SetTag("messaging.destination.name", topic);
-        MessageHeaders.Add(message.Headers, MessageHeaders.Id, id);
-        MessageHeaders.Add(message.Headers, MessageHeaders.TraceParent, Activity.Current?.Id);
-        await _client.SendAsync(topic, message, delay, stop).ConfigureAwait(false);
+        var message = _writer.Write(topic, value, key, options);
+        activity?.SetTag("messaging.system", "kafka").SetTag("messaging.destination.name", message.Topic);
+        await _client.SendAsync(message.Topic, message.ToKafka(), message.Delay, stop).ConfigureAwait(false);
+    }
+
+    private async Task SendValueAsync<T>(string topic, T value, string? key, TimeSpan? delay, CancellationToken stop)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        await SendAsync(topic, value, key, new MessageOptions { Delay = delay }, stop).ConfigureAwait(false);
     }
 }

@@ -26,9 +26,17 @@ public sealed class ReceivedMessage<T>(T value)
 
     /// <summary>
     /// This message as an entry of the inbox. With Entity Framework Core, call
-    /// <c>message.Inbox.RunOnceAsync(context, work)</c> from the package Sampan.Sagas.EntityFrameworkCore.
+    /// <c>message.Inbox.RunOnceAsync(context, work)</c> from the package Sampan.Sagas.EntityFrameworkCore. If the
+    /// work throws a <see cref="SagaRefusedException"/>, the message becomes a dead letter.
     /// </summary>
-    public SagaCall Inbox => new(Id, Receiver, isFinal: true);
+    public SagaCall Inbox =>
+        new(Id, Receiver, isFinal: true) { Attempts = Attempts, Answered = answer => LastAnswer = answer };
+
+    /// <summary>The last answer of the inbox; null if it was not called.</summary>
+    internal SagaAnswer? LastAnswer { get; private set; }
+
+    /// <summary>Is told when the work of the inbox begins.</summary>
+    internal Inbox.InboxAttempts? Attempts { get; init; }
 
     /// <summary>The topic and the consumer group. Each consumer group handles the message once.</summary>
     internal string Receiver { get; init; } = "message";

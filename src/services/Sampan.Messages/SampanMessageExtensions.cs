@@ -1,6 +1,8 @@
+using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Sampan.Inbox;
 using Sampan.Messaging;
 using Sampan.Records;
 
@@ -16,9 +18,29 @@ public static class SampanMessageExtensions
     /// <summary>Adds the <see cref="MessageSender"/>.</summary>
     public static IServiceCollection AddMessageSender(this IServiceCollection services)
     {
-        services.TryAddSingleton(provider => new QueueClient(provider));
-        services.TryAddSingleton(provider => new MessageSender(provider.GetRequiredService<QueueClient>()));
-        return services;
+        if (services.Any(service => service.ServiceType == typeof(QueueClient)))
+        {
+            return services;
+        }
+
+        SampanSagaExtensions.AddWorkContext(services);
+        services.TryAddSingleton(provider => new Stalls(ClusterOf(provider).Connection.Time));
+        services.AddHealthChecks().AddCheck<Stalls>("sampan-messages");
+        return services
+            .AddSingleton(provider => new QueueClient(provider))
+            .AddSingleton(one => new MessageWriter(ClientOf(one), one.GetRequiredService<InboxAttempts>()))
+            .AddSingleton(one => new MessageSender(ClientOf(one), one.GetRequiredService<MessageWriter>()));
+    }
+
+    /// <summary>
+    /// Changes the settings of the Kafka producer, for example its compression. The function must not
+    /// change <c>acks</c>, <c>enable.idempotence</c> or <c>transactional.id</c>.
+    /// </summary>
+    public static IServiceCollection ConfigureMessageSender(
+        this IServiceCollection services, Action<ProducerConfig> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        return services.AddMessageSender().AddSingleton(new QueueClient.ProducerChange(configure));
     }
 
     /// <summary>
@@ -31,16 +53,21 @@ public static class SampanMessageExtensions
     public static MessageHandlerBuilder AddMessageHandler<T, THandler>(this IServiceCollection services, string topic)
         where THandler : IMessageHandler<T>
     {
-        var builder = new MessageHandlerBuilder(TopicNames.Check(topic, nameof(topic)));
-        services.AddMessageSender().AddSingleton(builder).AddSingleton<IHostedService>(provider =>
+        var builder = new MessageHandlerBuilder(TopicNames.Check(topic, nameof(topic)), typeof(T));
+        services.AddStallAlarms().AddHostedService(provider => new GroupClaim(
+            ClientOf(provider),
+            ClusterOf(provider),
+            () => provider.GetServices<MessageHandlerBuilder>().Select(one => Complete(one, provider).Group)
+                .OfType<string>().Distinct(StringComparer.Ordinal)));
+        services.AddSingleton(builder).AddSingleton<IHostedService>(provider =>
         {
-            var client = provider.GetRequiredService<QueueClient>();
-            var settings = builder.Settings.Complete(
-                provider.GetService<ServiceName>()?.Value,
-                provider.GetServices<MessageHandlerBuilder>().Select(other => other.Settings));
-            var call = new HandlerCall<T, THandler>(
-                provider.GetRequiredService<IServiceScopeFactory>(), client.Json, settings);
-            return new TopicConsumer(client, settings, call.CallAsync);
+            var (client, settings) = (ClientOf(provider), Complete(builder, provider));
+            var scopes = provider.GetRequiredService<IServiceScopeFactory>();
+            var call = new HandlerCall<T, THandler>(scopes, client.Json, settings)
+            {
+                Attempts = provider.GetRequiredService<InboxAttempts>(),
+            };
+            return new TopicConsumer(client, ClusterOf(provider), settings, call.CallAsync);
         });
         return builder;
     }
@@ -69,4 +96,22 @@ public static class SampanMessageExtensions
                 key),
             isCode: true);
     }
+
+    /// <summary>Adds the sender, and the alarms for handlers and outboxes that make no progress.</summary>
+    internal static IServiceCollection AddStallAlarms(this IServiceCollection services) =>
+        services.AddMessageSender().AddHostedService(
+            provider => new StallAlarms(ClientOf(provider).Stalls, ClusterOf(provider), ClientOf(provider).Logger));
+
+    /// <summary>Returns the connection, or throws if the application has none.</summary>
+    internal static EtcdSharedSession ClusterOf(IServiceProvider provider) =>
+        provider.GetService<EtcdSharedSession>() ?? throw new InvalidOperationException(
+            "Messages need the connection to a cluster: call AddSampanServices or AddEtcdClient too.");
+
+    private static QueueClient ClientOf(IServiceProvider provider) => provider.GetRequiredService<QueueClient>();
+
+    private static HandlerSettings Complete(MessageHandlerBuilder builder, IServiceProvider provider) =>
+        builder.Settings.Complete(
+            provider.GetService<ServiceName>()?.Value,
+            provider.GetServices<MessageHandlerBuilder>().Select(other => other.Settings),
+            ClientOf(provider).Prefix);
 }

@@ -3,8 +3,11 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Sampan.Contexts;
+using Sampan.Sharding;
+using Sampan.Tenants;
 
 namespace Sampan;
 
@@ -23,6 +26,7 @@ public static class ShardedDbContextExtensions
     /// <remarks>
     /// The context looks up the server whenever it opens a connection, so <c>EnableRetryOnFailure</c> follows a move.
     /// It throws an <see cref="InvalidOperationException"/> if the scope has no tenant, or if the tenant changes.
+    /// In the steps of a saga and in message handlers, it uses the <see cref="CurrentTenant"/>.
     /// </remarks>
     /// <param name="builder">The builder of the application.</param>
     /// <param name="name">The name of the shard map.</param>
@@ -48,6 +52,8 @@ public static class ShardedDbContextExtensions
             builder.AddShardedNpgsql(name);
         }
 
+        services.AddCurrentTenant().AddSingleton(new ShardedContext(typeof(TContext), name))
+            .TryAddSingleton(new TenantSource(key, name));
         var interceptor = new ShardInterceptor();
         services.AddDbContextPool<TContext>(options => Configure(options, interceptor, configure));
         services.AddSingleton(provider => new ShardedDbContextFactory<TContext>(
@@ -63,7 +69,9 @@ public static class ShardedDbContextExtensions
         services.AddKeyedScoped(typeof(TContext), (scope, _) =>
         {
             var shards = scope.GetRequiredKeyedService<ShardedDataSource>(name);
-            return interceptor.Bind(new ShardBinding((TContext)lease(scope), shards, () => key(scope)));
+            var (current, map) = (scope.GetRequiredService<CurrentTenant>(), new TenantMap(shards));
+            return interceptor.Bind(
+                new ShardBinding((TContext)lease(scope), shards, () => current.KeyOf(map, () => key(scope))));
         });
         services.AddScoped(scope => (TContext)scope.GetRequiredKeyedService<ShardBinding>(typeof(TContext)).Context);
         return builder;

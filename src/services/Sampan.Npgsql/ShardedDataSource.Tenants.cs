@@ -12,6 +12,49 @@ public sealed partial class ShardedDataSource
     private const int TenantLengthMax = 63;
 
     /// <summary>
+    /// Creates a map of tenants without any tenant, as <c>sampan shards create</c> does. A test calls it before it
+    /// starts the application. It does not connect to the servers, and does nothing if the map has these servers.
+    /// </summary>
+    /// <param name="cluster">The connection to the cluster.</param>
+    /// <param name="name">The name of the map.</param>
+    /// <param name="servers">The connection strings without passwords, by the names of their servers.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="ShardsException">A server is wrong, or a map with this name has other servers.</exception>
+    public static Task CreateMapAsync(
+        EtcdConnection cluster,
+        string name,
+        IReadOnlyDictionary<string, string> servers,
+        CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(cluster);
+        ArgumentNullException.ThrowIfNull(servers);
+        ShardMapReader.CheckName(name);
+        var document = new MapDocument(new ClusterAccess(cluster, Environment.MachineName, cluster.Time), name);
+        return document.ChangeAsync(Create, "create", cancellation);
+
+        void Create(SortedDictionary<string, string?> values)
+        {
+            var isNew = values.Count == 0;
+            foreach (var (server, connection) in servers)
+            {
+                var settings = ShardMapReader.Parse($"The server {server}", connection);
+                if ((settings.Password ?? settings.SslPassword) is not null)
+                {
+                    throw new ShardsException(
+                        $"The server {server} has a password, which every application could read in the map. Set it "
+                        + $"in ConnectionStrings:{name} instead.");
+                }
+
+                var setting = document.Setting($"Servers:{server.ToLowerInvariant()}");
+                var isKnown = string.Equals(values.GetValueOrDefault(setting), connection, StringComparison.Ordinal);
+                values[setting] = isNew || isKnown
+                    ? connection
+                    : throw new ShardsException($"The shard map {name} exists, and does not have the server {server}.");
+            }
+        }
+    }
+
+    /// <summary>
     /// Creates a new database, migrates it, and then adds the tenant to the map. If the migration throws, the call
     /// deletes the database and throws the same exception.
     /// </summary>
@@ -103,14 +146,26 @@ public sealed partial class ShardedDataSource
     /// <inheritdoc cref="ShardOf" path="/exception"/>
     public bool IsSuspended(string tenant) => _router.Map.Marks.Suspended.Contains(ShardOf(tenant));
 
-    /// <summary>The shard of a request. Throws if the tenant is unknown or suspended.</summary>
-    internal string ActiveShardOf(string key) =>
-        ShardOf(key) is var shard && !_router.Map.Marks.Suspended.Contains(shard)
+    /// <summary>The shard of a request. Throws if the tenant is unknown, suspended or replaced.</summary>
+    internal string ActiveShardOf(string key)
+    {
+        var shard = ShardOf(key);
+        if (Current?.Entered is { IsUser: false } stored && string.Equals(stored.Name, shard, StringComparison.Ordinal)
+            && !new TenantMap(this).Describe(shard).Is(stored))
+        {
+            throw new ShardNotFoundException(
+                $"This work belongs to a removed tenant. Another tenant of {Name} now has the name {shard}.",
+                shard,
+                isRetryable: false);
+        }
+
+        return !_router.Map.Marks.Suspended.Contains(shard)
             ? shard
             : throw new ShardNotFoundException($"Tenant {shard} of {Name} is suspended.", shard, isRetryable: false)
             {
                 IsSuspended = true,
             };
+    }
 
     private static string TenantOf(string tenant, int lengthMax = int.MaxValue) =>
         tenant?.Length <= lengthMax && ShardMapReader.IsTenant(tenant)

@@ -80,6 +80,9 @@ public sealed partial class ShardedDataSource : IDisposable
     /// <summary>All shards, for work on each of them: the numbers from 0, or the names of the tenants.</summary>
     public IReadOnlyList<string> Shards => _router.Map.Shards;
 
+    /// <summary>The tenant of the calling code; null without dependency injection.</summary>
+    internal CurrentTenant? Current { get; init; }
+
     /// <summary>Opens shards.</summary>
     internal ShardRouter Router => _router;
 

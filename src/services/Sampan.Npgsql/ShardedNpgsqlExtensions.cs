@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Sampan.Sharding;
+using Sampan.Tenants;
 
 namespace Sampan;
 
@@ -32,9 +33,13 @@ public static class ShardedNpgsqlExtensions
         ShardMapReader.CheckName(name);
         var configuration = builder.Configuration;
         MapSource.MaybeAdd(configuration, name);
-        builder.Services.AddKeyedSingleton(
-            name, (provider, _) => new ShardedDataSource(
-                name, configuration, configure, provider.GetService<ILoggerFactory>()));
+        builder.Services.AddCurrentTenant().AddKeyedSingleton(name, (provider, _) =>
+            new ShardedDataSource(name, configuration, configure, provider.GetService<ILoggerFactory>())
+            {
+                Current = provider.GetRequiredService<CurrentTenant>(),
+            });
+        builder.Services.AddSingleton<ITenantMap>(
+            provider => new TenantMap(provider.GetRequiredKeyedService<ShardedDataSource>(name)));
         builder.Services.TryAddSingleton(provider => provider.GetRequiredKeyedService<ShardedDataSource>(name));
         builder.Services.AddSingleton<IHostedService>(provider => new MapAtStart(provider, name));
         return builder;

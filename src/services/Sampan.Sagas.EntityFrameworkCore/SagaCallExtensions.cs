@@ -75,6 +75,11 @@ public static class SagaCallExtensions
                 + "the call, because the call can be retried. For earlier queries, use AsNoTracking() or another "
                 + "context.");
         }
+
+        if (IUnsavedChanges.Of(context).Any(changes => changes.Exist(context)))
+        {
+            throw new InvalidOperationException("The context has unsaved messages. Send them in the work of the call.");
+        }
     }
 
     private static async Task<SagaAnswer> RepeatAsync(
@@ -93,6 +98,7 @@ public static class SagaCallExtensions
                 {
                     if (await TryAsync(attempts, dialect, context, work).ConfigureAwait(false) is { } answer)
                     {
+                        call.Answered?.Invoke(answer);
                         return answer;
                     }
                 }
@@ -141,6 +147,7 @@ public static class SagaCallExtensions
             if (!isSaved)
             {
                 context.ChangeTracker.Clear();
+                IUnsavedChanges.Of(context).ToList().ForEach(changes => changes.Discard(context));
             }
         }
 

@@ -38,6 +38,9 @@ public sealed record InboxDialect
             "insert ignore into sampan_inbox (saga, step, state, time) values (@saga, @step, @state, utc_timestamp())",
         NowSql = "utc_timestamp()",
         IsTableMissing = failure => failure.SqlState is "42S02",
+
+        // With innodb_snapshot_isolation, MariaDB reports a conflict as error 1020, which has no SQL state of its own.
+        IsConflict = failure => failure.SqlState is "40001" || failure.Data["Server Error Code"] is 1020,
         KeyBytesMax = 750,
     };
 

@@ -5,21 +5,28 @@ using Sampan.Steps;
 namespace Sampan;
 
 /// <summary>
-/// Starts sagas, and reads how far they are. A program gets it by dependency injection after <c>AddSaga</c>. Any
-/// thread.
+/// Starts sagas, and reads how far they are. A program gets it by dependency injection after <c>AddSaga</c>. The IDs
+/// that callers choose belong to the <see cref="CurrentTenant"/>. Any thread.
 /// </summary>
 /// <typeparam name="T">The input of the saga.</typeparam>
 public sealed class Saga<T>
 {
     private readonly SagaContext _context;
     private readonly SagaStarter _starter;
-    private readonly IReadOnlyList<SagaStepRecord> _steps;
+    private readonly SagaDefinition _definition;
     private readonly SagaInput<T> _input;
+    private readonly Func<T, IReadOnlyList<SagaStepRecord>> _select;
 
-    internal Saga(SagaContext context, SagaHost host, IReadOnlyList<SagaStepRecord> steps, SagaInput<T> input)
+    internal Saga(
+        SagaContext context,
+        SagaHost host,
+        SagaDefinition definition,
+        SagaInput<T> input,
+        Func<T, IReadOnlyList<SagaStepRecord>> select,
+        CurrentTenant tenants)
     {
-        (_context, Host, _steps, _input) = (context, host, steps, input);
-        _starter = new SagaStarter(context, host);
+        (_context, Host, _definition, _input, _select) = (context, host, definition, input, select);
+        _starter = new SagaStarter(context, host) { Tenants = tenants };
     }
 
     /// <summary>Executes the sagas in this process.</summary>
@@ -33,7 +40,7 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> RunAsync(T input, CancellationToken cancellation = default) =>
-        _starter.RunAsync(_steps, _input.Write(input), id: null, cancellation);
+        _starter.RunAsync(StepsOf(input), _input.Write(input), id: null, cancellation);
 
     /// <summary>
     /// The same with an ID of the caller, such as the number of an order. If the ID is known, no other saga starts, and
@@ -45,14 +52,14 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> RunAsync(T input, string id, CancellationToken cancellation = default) =>
-        _starter.RunAsync(_steps, _input.Write(input), SagaStarter.Checked(id), cancellation);
+        _starter.RunAsync(StepsOf(input), _input.Write(input), SagaStarter.Checked(id), cancellation);
 
     /// <summary>Starts a saga, and returns when the cluster has stored it.</summary>
     /// <exception cref="EtcdException">
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> StartAsync(T input, CancellationToken cancellation = default) =>
-        _starter.StartAsync(_steps, _input.Write(input), id: null, cancellation);
+        _starter.StartAsync(StepsOf(input), _input.Write(input), id: null, cancellation);
 
     /// <summary>The same with an ID of the caller, such as the number of an order.</summary>
     /// <exception cref="ArgumentException">The ID is not allowed.</exception>
@@ -61,14 +68,19 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> StartAsync(T input, string id, CancellationToken cancellation = default) =>
-        _starter.StartAsync(_steps, _input.Write(input), SagaStarter.Checked(id), cancellation);
+        _starter.StartAsync(StepsOf(input), _input.Write(input), SagaStarter.Checked(id), cancellation);
 
     /// <summary>
     /// Returns how far a saga is; null if it is unknown. Results are kept for <see cref="SagaBuilder{T}.KeepResults"/>.
     /// </summary>
     /// <exception cref="EtcdException">The cluster did not answer, or refused it.</exception>
     public async Task<SagaResult?> FindAsync(string id, CancellationToken cancellation = default) =>
-        (await _starter.ReadAsync(SagaStarter.Checked(id), cancellation).ConfigureAwait(false)).Result;
+        await _starter.FindAsync(SagaStarter.Checked(id), cancellation).ConfigureAwait(false) switch
+        {
+            { Open: { } open } => _context.ResultOf(id, open),
+            { Ended: { } ended } => _context.ResultOf(id, ended),
+            _ => null,
+        };
 
     /// <summary>
     /// Lets a saga continue after a step of <see cref="SagaBuilder{T}.WaitFor"/>, also if the saga has not reached the
@@ -89,9 +101,12 @@ public sealed class Saga<T>
         return SendAsync(id, step, PlainText.Line(reason), cancellation);
     }
 
+    private IReadOnlyList<SagaStepRecord> StepsOf(T input) =>
+        _select(input ?? throw new ArgumentNullException(nameof(input)));
+
     private Task<SignalOutcome> SendAsync(string id, string step, string? refusal, CancellationToken cancellation)
     {
-        var waits = _steps.Where(one => one.Wait is not null).Select(one => one.Name).ToList();
+        var waits = _definition.Steps.Where(one => one.Record.Wait is not null).Select(one => one.Record.Name).ToList();
         if (!waits.Contains(step, StringComparer.Ordinal))
         {
             throw new ArgumentException(
@@ -101,7 +116,12 @@ public sealed class Saga<T>
         }
 
         var signal = new SagaSignal { Refusal = refusal, At = _context.Time.GetUtcNow() };
-        return new SignalSender(_context.Cluster, _context.Keys)
-            .SendAsync(SagaStarter.Checked(id), step, signal, cancellation);
+        return SendAsync(SagaStarter.Checked(id), step, signal, cancellation);
     }
+
+    private async Task<SignalOutcome> SendAsync(string id, string step, SagaSignal signal, CancellationToken stop) =>
+        await _starter.FindAsync(id, stop).ConfigureAwait(false) is { Uuid: { } uuid } found
+            ? await new SignalSender(_context.Cluster, _context.Keys)
+                .SendAsync(found.Key, step, signal with { Uuid = uuid }, stop).ConfigureAwait(false)
+            : SignalOutcome.NotFound;
 }

@@ -12,12 +12,13 @@ namespace Sampan;
 /// one without an undo must succeed: they are called until they do.
 /// </summary>
 /// <typeparam name="T">The input, which all steps get.</typeparam>
-public sealed class SagaBuilder<T>
+public sealed partial class SagaBuilder<T>
 {
     private const int StepsMax = 50;
     private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
 
     private readonly List<StepDefinition> _steps = [];
+    private readonly List<StepGroup<T>> _groups = [];
 
     internal SagaBuilder()
     {
@@ -68,7 +69,7 @@ public sealed class SagaBuilder<T>
 
     /// <summary>
     /// A step that is code of this program. Its parameters come from dependency injection. It can be undone if it is an
-    /// <see cref="IUndoableStep{T}"/>.
+    /// <see cref="IUndoableStep{T}"/>, and it is a reservation if it is an <see cref="IConfirmableStep{T}"/>.
     /// </summary>
     /// <typeparam name="TStep">The class.</typeparam>
     /// <param name="name">The name, unique in the saga.</param>
@@ -76,12 +77,14 @@ public sealed class SagaBuilder<T>
         string name)
         where TStep : ISagaStep<T>
     {
+        var hasConfirm = typeof(IConfirmableStep<T>).IsAssignableFrom(typeof(TStep));
         return Add(
             new SagaStepRecord { Name = name, Undo = typeof(IUndoableStep<T>).IsAssignableFrom(typeof(TStep)) },
             provider => new CodeStep<T, TStep>(
                 provider.GetRequiredService<IServiceScopeFactory>(),
                 SampanSagaExtensions.TypeOf<T>(provider)),
-            isCode: true);
+            isCode: true)
+            .Change(nameof(Step), step => step with { HasConfirm = hasConfirm });
     }
 
     /// <summary>The same for a step that answers with <see cref="SagaAnswer.DoneWith"/>.</summary>
@@ -111,7 +114,10 @@ public sealed class SagaBuilder<T>
     /// <typeparam name="TStep">The class.</typeparam>
     public SagaBuilder<T> Finally<[DynamicallyAccessedMembers(Constructors)] TStep>(string name)
         where TStep : ISagaStep<T> => Step<TStep>(name)
-        .Change(nameof(Finally), step => step with { Record = new SagaStepRecord { Name = name, Finally = true } });
+        .Change(nameof(Finally), step => step with
+        {
+            Record = new SagaStepRecord { Name = name, Finally = true }, HasConfirm = false,
+        });
 
     /// <summary>
     /// Sets what the preceding step and its undo post. The function gets the input and a call with the earlier
@@ -218,7 +224,7 @@ public sealed class SagaBuilder<T>
 
     private SagaBuilder<T> Change(string method, Func<StepDefinition, StepDefinition> change)
     {
-        var changed = _steps is [.., { Record.Wait: null } last]
+        var changed = _steps is [.., { Record.Wait: null, FindItemLoss: null } last]
             ? change(last)
             : throw new ArgumentException($"{method} must follow a step that makes a call.", nameof(method));
         _steps[^1] = changed;
@@ -266,6 +272,14 @@ public sealed class SagaBuilder<T>
     /// <summary>Adds a step, or throws if its name is wrong.</summary>
     internal SagaBuilder<T> Add(SagaStepRecord step, Func<IServiceProvider, IStepCode> create, bool isCode = false)
     {
+        CheckName(step);
+        _groups.Add(new StepGroup<T>(_steps.Count));
+        _steps.Add(new StepDefinition(step, create) { IsCode = isCode });
+        return this;
+    }
+
+    private void CheckName(SagaStepRecord step)
+    {
         if (!SagaKeys.IsName(step.Name))
         {
             throw new ArgumentException($"The name of a step is \"{step.Name}\"; {SagaKeys.NameRule}.", nameof(step));
@@ -275,8 +289,5 @@ public sealed class SagaBuilder<T>
         {
             throw new ArgumentException($"Two steps have the name \"{step.Name}\". Each needs its own.", nameof(step));
         }
-
-        _steps.Add(new StepDefinition(step, create) { IsCode = isCode });
-        return this;
     }
 }

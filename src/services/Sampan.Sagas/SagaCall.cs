@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Sampan.Inbox;
 using Sampan.Steps;
 
@@ -15,6 +16,9 @@ public sealed class SagaCall
 {
     /// <summary>The header with the key of a call.</summary>
     public const string HeaderName = "Idempotency-Key";
+
+    /// <summary>The header with the tenant of a saga or a message.</summary>
+    internal const string TenantHeaderName = "sampan-tenant";
 
     private const string Undo = "undo";
     private const string Final = "final";
@@ -56,6 +60,18 @@ public sealed class SagaCall
     /// <summary>How the saga ends, for the code or the body of its step at the end; otherwise null.</summary>
     public SagaResult? Outcome { get; internal init; }
 
+    /// <summary>The tenant of the saga, in the application that executes it.</summary>
+    internal Tenants.Tenant? Tenant { get; init; }
+
+    /// <summary>Is told when the work of the inbox begins; null outside of an application.</summary>
+    internal InboxAttempts? Attempts { get; set; }
+
+    /// <summary>Is told each answer of the inbox.</summary>
+    internal Action<SagaAnswer>? Answered { get; init; }
+
+    /// <summary>Whether this call confirms a reservation.</summary>
+    internal bool IsConfirm { get; init; }
+
     /// <summary>The JSON options of the application; null for the defaults of ASP.NET Core.</summary>
     internal JsonSerializerOptions? Json { get; set; }
 
@@ -71,6 +87,7 @@ public sealed class SagaCall
         ArgumentNullException.ThrowIfNull(httpContext);
         var call = Read(httpContext.Request.Headers[HeaderName].ToString());
         call.Json = ResultType.OptionsOf(httpContext.RequestServices);
+        call.Attempts = httpContext.RequestServices?.GetService<InboxAttempts>();
         return ValueTask.FromResult(call);
     }
 

@@ -1,11 +1,16 @@
 using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
+using Sampan.Inbox;
 using Sampan.Records;
 using Sampan.Running;
 using Sampan.Steps;
+using Sampan.Tenants;
 
 namespace Sampan;
 
@@ -57,14 +62,42 @@ public static class SampanSagaExtensions
         configure(builder);
         var definition = builder.Build(name);
         AddSagaClient(services);
+        AddWorkContext(services);
         foreach (var client in definition.Steps.Select(step => step.Http?.Client).OfType<string>())
         {
             StepClients.Add(services, client);
         }
 
         services.AddSingleton(definition);
-        services.AddSingleton(provider => Create<T>(definition, provider));
+        services.AddSingleton(provider => Create(definition, builder, provider));
         return services.AddSingleton<IHostedService>(provider => provider.GetRequiredService<Saga<T>>().Host);
+    }
+
+    /// <summary>
+    /// Makes endpoints work for the tenant of the saga that calls them. The tenant is read from a header, so allow only
+    /// your own services to call these endpoints.
+    /// </summary>
+    public static TBuilder WithSagaTenant<TBuilder>(this TBuilder endpoints)
+        where TBuilder : IEndpointConventionBuilder => endpoints.AddEndpointFilter(async (context, next) =>
+        {
+            var http = context.HttpContext;
+            var tenants = http.RequestServices.GetService<CurrentTenant>() ?? throw new InvalidOperationException(
+                "WithSagaTenant needs AddTenants, AddShardedNpgsql or AddShardedDbContext.");
+            using var entered = Tenant.Parse(http.Request.Headers[SagaCall.TenantHeaderName]) is { } tenant
+                ? tenants.Restore(tenant)
+                : null;
+            return await next(context).ConfigureAwait(false);
+        });
+
+    /// <summary>Adds what passes from a request to its sagas and messages.</summary>
+    internal static void AddWorkContext(IServiceCollection services)
+    {
+        services.AddCurrentTenant().AddHttpContextAccessor().TryAddSingleton(_ => new InboxAttempts());
+        services.TryAddSingleton(provider =>
+        {
+            var requests = provider.GetRequiredService<IHttpContextAccessor>();
+            return new RequestScope(() => requests.HttpContext?.RequestServices);
+        });
     }
 
     /// <summary>Adds what all sagas of a program share.</summary>
@@ -115,18 +148,21 @@ public static class SampanSagaExtensions
         provider.GetService<EtcdSharedSession>() ?? throw new InvalidOperationException(
             "Sagas need the connection to a cluster: call AddSampanServices or AddEtcdClient too.");
 
-    private static Saga<T> Create<T>(SagaDefinition definition, IServiceProvider provider)
+    private static Saga<T> Create<T>(SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider)
     {
         var input = new SagaInput<T>(definition.Name, TypeOf<T>(provider), definition.HasCode);
+        var tenants = provider.GetRequiredService<CurrentTenant>();
         var (context, host) = CreateHost(
             definition.Name,
             connection => new StepCalls(definition, provider, connection.Activities, connection.Time)
             {
                 FindLoss = input.FindLoss,
+                Tenants = tenants,
+                Attempts = provider.GetRequiredService<InboxAttempts>(),
             },
             definition.TimeLimit,
             definition.KeepResults,
             provider);
-        return new Saga<T>(context, host, [.. definition.Steps.Select(step => step.Record)], input);
+        return new Saga<T>(context, host, definition, input, builder.CreateSelection(provider), tenants);
     }
 }

@@ -4,6 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Http.Resilience;
+using Sampan.Calls;
+using Sampan.Connections;
 using Sampan.Hosts;
 using Sampan.Telemetry;
 
@@ -18,7 +20,8 @@ public static class SampanServicesExtensions
     private const string SharedDocument = "shared";
 
     /// <summary>
-    /// Configures the program by the documents <c>shared</c> and that of the service, registers it, and adds locks.
+    /// Configures the program by the documents <c>shared</c> and that of the service, registers it, and adds locks
+    /// and the <see cref="SampanClient"/> of the key-value store.
     /// Each <c>HttpClient</c> finds other services by their names, as in <c>http://payments</c>, and retries failed
     /// requests. The health checks fail while the program stops, and it serves requests for <c>DrainTime</c> before.
     /// </summary>
@@ -55,6 +58,7 @@ public static class SampanServicesExtensions
         // Before the registration, so that the first requests of callers have spans.
         builder.Services.AddEtcdClient(session)
             .AddSingleton(new ServiceName(service))
+            .AddDefaultSampanClient(() => ClientOptionsOf(session.Connection))
             .AddTelemetry(service)
             .AddSampanLocks()
             // The last filter is the innermost one: the registry observes the addresses that this one has found.
@@ -80,6 +84,21 @@ public static class SampanServicesExtensions
         });
         return builder;
     }
+
+    // The key-value store has the same addresses, user and certificates as the etcd keys.
+    private static SampanClientOptions ClientOptionsOf(EtcdConnection cluster) => new()
+    {
+        Addresses = [.. cluster.Addresses.Select(address => address.GetLeftPart(UriPartial.Authority))],
+        LearnsMembers = cluster.Options.LearnsMembers,
+        UserName = cluster.Options.UserName,
+        Password = cluster.Options.Password,
+        Channel = channel =>
+        {
+            var handler = ChannelDefaults.CreateHandler();
+            RenewedTls.Apply(cluster.Tls, handler);
+            (channel.HttpHandler, channel.DisposeHttpClient) = (handler, true);
+        },
+    };
 
     private static void CheckName(string service)
     {

@@ -208,7 +208,7 @@ internal static class ProjectTable
                 [Protobuf, .. _grpcClient, "Grpc.Net.ClientFactory", "Microsoft.Extensions.Caching.Abstractions"],
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli"],
+            Friends = ["Services", "Cli"],
         },
         new("EtcdClient", ProjectKind.Async, ["Io", "Protocol"], FirstEventId: 12000)
         {
@@ -220,7 +220,8 @@ internal static class ProjectTable
             [
                 "Alarms", "Cli", "Configuration", "Discovery", "Discovery.Server", "Kubernetes", "Kubernetes.Tests",
                 "Locks", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Quartz", "RateLimiting", "Sagas", "Sagas.Dtm",
-                "Messages", "Server.Tests", "Services", "Simulation",
+                "Messages", "Messages.EntityFrameworkCore", "Npgsql.EntityFrameworkCore", "Server.Tests", "Services",
+                "Simulation",
             ],
         },
         new("Alarms", ProjectKind.Async, ["EtcdClient", "Locks"], FirstEventId: 19000)
@@ -229,7 +230,7 @@ internal static class ProjectTable
             Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions"],
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Kubernetes", "Quartz", "Sagas", "Server", "Server.Tests", "Simulation"],
+            Friends = ["Messages", "Cli", "Kubernetes", "Quartz", "Sagas", "Server", "Server.Tests", "Simulation"],
         },
         new("Configuration", ProjectKind.Async, ["EtcdClient", "Io"], FirstEventId: 13000)
         {
@@ -252,7 +253,7 @@ internal static class ProjectTable
             MayInject = true,
             Friends = ["Cli", "Npgsql.EntityFrameworkCore", "Npgsql.Moves"],
         },
-        new("Npgsql.EntityFrameworkCore", ProjectKind.Async, ["Npgsql"])
+        new("Npgsql.EntityFrameworkCore", ProjectKind.Async, ["EtcdClient", "Npgsql"])
         {
             Namespace = Embedded,
             Packages = ["Microsoft.EntityFrameworkCore.Relational", "Npgsql.EntityFrameworkCore.PostgreSQL"],
@@ -317,12 +318,21 @@ internal static class ProjectTable
             Packages = ["Microsoft.EntityFrameworkCore.Relational"],
             IsWeb = true,
             MayLock = true,
+            Friends = ["Messages.EntityFrameworkCore"],
         },
-        new("Messages", ProjectKind.Async, ["EtcdClient", "Sagas"], FirstEventId: 24000)
+        new("Messages", ProjectKind.Async, ["Alarms", "EtcdClient", "Sagas"], FirstEventId: 24000)
         {
             Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
+            Friends = ["Messages.EntityFrameworkCore"],
         },
-        new("Services", ProjectKind.Async, ["Base", "Configuration", "Discovery", "EtcdClient", "Locks"])
+        new("Messages.EntityFrameworkCore", ProjectKind.Async, ["EtcdClient", "Messages", "Sagas.EntityFrameworkCore"])
+        {
+            Namespace = Embedded,
+            Packages = ["Microsoft.EntityFrameworkCore.Relational"],
+            IsWeb = true,
+            MayInject = true,
+        },
+        new("Services", ProjectKind.Async, ["Base", "Client", "Configuration", "Discovery", "EtcdClient", "Locks"])
         {
             Namespace = Embedded,
             Packages =

@@ -125,9 +125,11 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
                 : Task.CompletedTask);
 
         // More messages than a partition holds, so that it is paused and resumed.
-        const int Count = 2 * Messaging.PartitionWork.MessagesMax;
+        const int Count = 2 * Messaging.PartitionWork.BytesMax / 30_000;
+        var large = new MessageOptions { Headers = new Dictionary<string, string> { ["a"] = new('a', 30_000) } };
         await app.SendAsync(_topic, "bob", 0);
-        await Task.WhenAll(Enumerable.Range(0, Count).Select(number => app.SendAsync(_topic, "ann", number)));
+        await Task.WhenAll(Enumerable.Range(0, Count)
+            .Select(number => app.Sender.SendAsync(_topic, new Order("ann", number), "ann", large, default)));
         Assert.Equal("bob", (await app.HandledAsync(1))[0].Key);
         await app.Log.WhenAsync("attempt 7 at message");
         repaired.SetResult();

@@ -20,13 +20,16 @@ internal sealed class MessageApp : IAsyncDisposable
     private MessageApp(
         SharedQueue queue,
         Action<IServiceCollection> add,
-        Func<ReceivedMessage<Order>, CancellationToken, Task>? handle)
+        Func<ReceivedMessage<Order>, CancellationToken, Task>? handle,
+        (string Root, string? Prefix)? environment)
     {
         _handle = handle ?? ((_, _) => Task.CompletedTask);
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Configuration.AddInMemoryCollection([new("SampanServices:Kafka", queue.Server.KafkaAddress)]);
+        builder.Configuration["SampanServices:TopicPrefix"] = environment?.Prefix;
         builder.Logging.AddProvider(Log);
-        builder.Services.AddEtcdClient(queue.Server.Endpoint).AddSingleton(this).AddSingleton(new ServiceName("shop"));
+        builder.Services.AddEtcdClient(queue.Server.Endpoint, cluster => cluster.Root = environment?.Root ?? "/sampan")
+            .AddSingleton(this).AddSingleton(new ServiceName("shop"));
         add(builder.Services);
         _host = builder.Build();
     }
@@ -40,11 +43,20 @@ internal sealed class MessageApp : IAsyncDisposable
     public static async Task<MessageApp> StartAsync(
         SharedQueue queue,
         Action<IServiceCollection> add,
-        Func<ReceivedMessage<Order>, CancellationToken, Task>? handle = null)
+        Func<ReceivedMessage<Order>, CancellationToken, Task>? handle = null,
+        (string Root, string? Prefix)? environment = null)
     {
-        var app = new MessageApp(queue, add, handle);
-        await app._host.StartAsync();
-        return app;
+        var app = new MessageApp(queue, add, handle, environment);
+        try
+        {
+            await app._host.StartAsync();
+            return app;
+        }
+        catch (InvalidOperationException)
+        {
+            await ((IAsyncDisposable)app._host).DisposeAsync();
+            throw;
+        }
     }
 
     public Task SendAsync(string topic, string customer, int number) =>

@@ -4,7 +4,7 @@ namespace Sampan.Queue.Delays;
 internal static class DeadLetters
 {
     /// <summary>The end of the name of a topic with dead letters.</summary>
-    public const string Suffix = ".dead";
+    public const string Suffix = Catalog.Topic.DeadSuffix;
 
     /// <summary>Whether a topic is one for dead letters.</summary>
     public static bool IsTopic(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);

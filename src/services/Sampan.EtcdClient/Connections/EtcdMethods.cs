@@ -35,7 +35,8 @@ internal static class EtcdMethods
     public static readonly Method<AuthenticateRequest, AuthenticateResponse> Authenticate =
         Create(MethodType.Unary, "Auth", "Authenticate", AuthenticateRequest.Parser, AuthenticateResponse.Parser);
 
-    private static Method<TRequest, TResponse> Create<TRequest, TResponse>(
+    /// <summary>Creates the method of another unary call.</summary>
+    public static Method<TRequest, TResponse> Create<TRequest, TResponse>(
         MethodType type,
         string service,
         string name,

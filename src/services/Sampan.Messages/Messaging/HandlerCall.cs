@@ -1,7 +1,9 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Inbox;
 
 namespace Sampan.Messaging;
 
@@ -10,6 +12,9 @@ internal sealed class HandlerCall<T, THandler>(
     IServiceScopeFactory scopes, JsonSerializerOptions json, HandlerSettings settings)
     where THandler : IMessageHandler<T>
 {
+    /// <summary>Is told when the work of the inbox begins.</summary>
+    public InboxAttempts? Attempts { get; init; }
+
     /// <summary>Calls the handler once.</summary>
     public async Task CallAsync(ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken stop)
     {
@@ -22,6 +27,7 @@ internal sealed class HandlerCall<T, THandler>(
             Attempt = attempt,
             Headers = MessageHeaders.OfSender(received.Message),
             Receiver = settings.Name,
+            Attempts = Attempts,
         };
         var scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
@@ -45,14 +51,32 @@ internal sealed class HandlerCall<T, THandler>(
                 }
             }
         }
+
+        if (message.LastAnswer is { } answer && answer.Status != SagaAnswer.Done.Status)
+        {
+            throw new RejectedMessageException(answer.Reason);
+        }
     }
 
-    private T Read(ReadOnlySpan<byte> value)
+    private T Read(byte[]? value) => (value, settings) switch
+    {
+        (null, { AllowsNull: true }) => default!, // AllowNull has checked that T can be null.
+        (null, { IsRaw: true }) => throw new RejectedMessageException(
+            "The message has no value. To receive such messages, add AllowNull() to the handler."),
+        (T bytes, { IsRaw: true }) => bytes,
+        (_, { IsRaw: true }) => Utf8.IsValid(value) && Encoding.UTF8.GetString(value ?? []) is T text
+            ? text
+            : throw new RejectedMessageException("The message is not UTF-8 text."),
+        _ => ReadJson(value),
+    };
+
+    private T ReadJson(ReadOnlySpan<byte> value)
     {
         try
         {
             var text = value.StartsWith(Encoding.UTF8.Preamble) ? value[Encoding.UTF8.Preamble.Length..] : value;
-            return JsonSerializer.Deserialize<T>(text, json) ?? throw new JsonException("The value is null.");
+            return JsonSerializer.Deserialize<T>(text, json)
+                ?? (settings.AllowsNull ? Read(value: null) : throw new JsonException("The value is null."));
         }
         catch (JsonException failure)
         {

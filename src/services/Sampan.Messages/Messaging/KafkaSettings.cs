@@ -11,6 +11,32 @@ internal static class KafkaSettings
 
     private const int DefaultPort = 9092;
 
+    // With other values, messages could be lost, doubled or reordered.
+    private static readonly string[] _fixed =
+    [
+        "acks", "enable.idempotence", "transactional.id", "group.id", "group.protocol", "enable.auto.commit",
+        "enable.auto.offset.store", "enable.partition.eof", "partition.assignment.strategy",
+    ];
+
+    /// <summary>Applies the changes of the application, or throws if one would break a guarantee.</summary>
+    public static void Change<T>(T config, IEnumerable<Action<T>> changes)
+        where T : ClientConfig
+    {
+        var before = _fixed.Select(config.Get).ToList();
+        foreach (var change in changes)
+        {
+            change(config);
+        }
+
+        if (_fixed.Where((name, i) => !string.Equals(config.Get(name), before[i], StringComparison.Ordinal))
+            .FirstOrDefault() is { } changed)
+        {
+            throw new InvalidOperationException(
+                $"The Kafka setting {changed} was changed to \"{config.Get(changed)}\". These settings cannot be "
+                + $"changed: {string.Join(", ", _fixed)}.");
+        }
+    }
+
     /// <summary>Returns the settings that producers and consumers share.</summary>
     /// <param name="addresses">The values of <see cref="Addresses"/>. Each can be a list with commas.</param>
     /// <param name="cluster">The settings of the connection.</param>

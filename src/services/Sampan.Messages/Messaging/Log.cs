@@ -24,4 +24,19 @@ internal static partial class Log
 
     [LoggerMessage(EventId = 24005, Message = "Kafka client: {Text}")]
     public static partial void Client(ILogger logger, LogLevel level, string text);
+
+    [LoggerMessage(24006, LogLevel.Warning, "cannot raise or end the alarm of a handler or the outbox: {Reason}")]
+    public static partial void NoAlarm(ILogger logger, string reason);
+
+    [LoggerMessage(24007, LogLevel.Warning, "the Root {Root} does not separate topics; set {Setting} for that")]
+    public static partial void SharedTopics(ILogger logger, string root, string setting);
+
+    [LoggerMessage(24008, LogLevel.Information, "message {Id} of {Topic} waits: its tenant is suspended")]
+    public static partial void Held(ILogger logger, string id, string topic);
+
+    [LoggerMessage(24010, LogLevel.Information, "cannot use the locks for the partitions of {Topic}: {Reason}")]
+    public static partial void NoHandover(ILogger logger, string topic, string reason);
+
+    [LoggerMessage(24009, LogLevel.Warning, "the outbox of {Database} keeps its messages: {Reason}")]
+    public static partial void NotRelayed(ILogger logger, string database, string reason);
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Confluent.Kafka;
+using Sampan.Tenants;
 
 namespace Sampan.Messaging;
 
@@ -12,8 +13,7 @@ internal sealed class MessageDelivery(
     private const int ErrorLengthMax = 1000;
     private static readonly TimeSpan _storeInterval = TimeSpan.FromSeconds(1);
 
-    // Limits the calls of the handler that run at the same time.
-    private readonly SemaphoreSlim _calls = new(settings.Concurrency);
+    private readonly CallSlots _calls = new(settings.Concurrency);
     private readonly CancellationTokenSource _aborted = new();
 
     /// <summary>
@@ -25,24 +25,18 @@ internal sealed class MessageDelivery(
         var attempt = string.Equals(received.Topic, settings.RetryTopic, StringComparison.Ordinal)
             ? MessageHeaders.AttemptOf(received.Message)
             : 1;
-        for (; await CallAsync(received, attempt, leaving).ConfigureAwait(false) is { } failure; attempt++)
+        if (await CallAsync(received, attempt, leaving).ConfigureAwait(false) is not { } failure)
         {
-            var id = MessageHeaders.IdOf(received);
-            if (failure is RejectedMessageException || settings.DelayAfter(attempt) is not { } delay)
-            {
-                Log.Dead(client.Logger, attempt, id, settings.Topic, settings.DeadTopic, failure);
-                await StoreAsync(received, failure, retry: null, leaving).ConfigureAwait(false);
-                return;
-            }
+            return;
+        }
 
-            Log.Retrying(client.Logger, attempt, id, settings.Topic, delay, failure);
-            if (!settings.IsInOrder && MessageHeaders.CanCopy(received.Message))
-            {
-                await StoreAsync(received, failure, (attempt + 1, delay), leaving).ConfigureAwait(false);
-                return;
-            }
-
-            await Task.Delay(delay, client.Time, leaving).ConfigureAwait(false);
+        try
+        {
+            await RetryAsync(received, attempt, failure, leaving).ConfigureAwait(false);
+        }
+        finally
+        {
+            SetStall(received, text: null);
         }
     }
 
@@ -50,23 +44,65 @@ internal sealed class MessageDelivery(
     public void Abort() => _ = _aborted.CancelAsync();
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => _aborted.Dispose();
+
+    private async Task RetryAsync(
+        ConsumeResult<byte[]?, byte[]?> received, int attempt, Exception? failure, CancellationToken leaving)
     {
-        _calls.Dispose();
-        _aborted.Dispose();
+        var (id, tenant) = (MessageHeaders.IdOf(received), MessageHeaders.TenantOf(received.Message));
+        for (; failure is not null; failure = await CallAsync(received, attempt, leaving).ConfigureAwait(false))
+        {
+            // A suspension can outlast all retries, so the failures during it do not count.
+            var isHeld = tenant is not null && client.Tenants.IsSuspended(tenant);
+            if (failure is RejectedMessageException
+                || (isHeld ? settings.HoldDelay : settings.DelayAfter(attempt)) is not { } delay)
+            {
+                Log.Dead(client.Logger, attempt, id, settings.Topic, settings.DeadTopic, failure);
+                await StoreAsync(received, failure, retry: null, leaving).ConfigureAwait(false);
+                return;
+            }
+
+            if (isHeld)
+            {
+                Log.Held(client.Logger, id, settings.Topic);
+            }
+            else
+            {
+                Log.Retrying(client.Logger, attempt++, id, settings.Topic, delay, failure);
+            }
+
+            if (!settings.IsInOrder && MessageHeaders.CanCopy(received.Message))
+            {
+                await StoreAsync(received, failure, (attempt, delay), leaving).ConfigureAwait(false);
+                return;
+            }
+
+            SetStall(received, isHeld ? null : $"holds back its key, because it keeps failing: {failure.Message}");
+            await Task.Delay(delay, client.Time, leaving).ConfigureAwait(false);
+        }
     }
+
+    private void SetStall(ConsumeResult<byte[]?, byte[]?> received, string? text) => client.Stalls.Set(
+        settings.Alarm,
+        received.TopicPartitionOffset.ToString(),
+        text is null ? null : $"The message {MessageHeaders.IdOf(received)} of {settings.Topic} {text}");
 
     private async Task<Exception?> CallAsync(
         ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken leaving)
     {
-        await _calls.WaitAsync(leaving).ConfigureAwait(false);
+        var tenant = MessageHeaders.TenantOf(received.Message);
+        var caller = tenant is null ? (received.TopicPartition.ToString(), false) : (tenant.Name, !tenant.IsUser);
+        await _calls.EnterAsync(caller, leaving).ConfigureAwait(false);
         try
         {
             leaving.ThrowIfCancellationRequested();
-            using var activity = client.Activities.StartActivity(
+            using var entered = client.Tenants.Restore(tenant);
+            using var activity = Baggage.StartSpan(
+                client.Activities,
                 $"process {settings.Topic}",
                 ActivityKind.Consumer,
-                MessageHeaders.Find(received.Message, MessageHeaders.TraceParent));
+                MessageHeaders.Find(received.Message, MessageHeaders.TraceParent),
+                MessageHeaders.Find(received.Message, MessageHeaders.Baggage));
             activity?.SetTag("messaging.system", "kafka").SetTag("messaging.destination.name", settings.Topic);
             var begun = client.Time.GetTimestamp();
             var failure = await CallWithinLimitAsync(received, attempt).ConfigureAwait(false);
@@ -79,7 +115,7 @@ internal sealed class MessageDelivery(
         }
         finally
         {
-            _calls.Release();
+            _calls.Leave(caller);
         }
     }
 
@@ -121,6 +157,7 @@ internal sealed class MessageDelivery(
             catch (KafkaException refusal)
             {
                 Log.NotStored(client.Logger, topic, refusal.Message);
+                SetStall(received, $"has failed, and cannot be stored in {topic}: {refusal.Message}");
             }
 
             await Task.Delay(_storeInterval, client.Time, leaving).ConfigureAwait(false);

@@ -11,6 +11,7 @@ internal static class MessageHeaders
     public const string Attempt = "sampan-attempt";
     public const string Error = "sampan-error";
     public const string TraceParent = "traceparent";
+    public const string Baggage = "baggage";
 
     // The cluster reads and removes some headers of a delayed message. The sender's headers with these names get this
     // prefix while the message is retried.
@@ -21,6 +22,16 @@ internal static class MessageHeaders
     // The rest of the cluster's limit of 1 MiB is left for the error and the other headers of a copy.
     private const int CopyBytesMax = 1_040_000;
     private const int HeaderOverheadBytesMax = 32;
+
+    /// <summary>Whether a text can be the ID of a message.</summary>
+    public static bool IsId(string text) => text.Length is > 0 and <= IdLengthMax && !text.Any(char.IsControl);
+
+    /// <summary>Whether the cluster reads and removes this header of a delayed message.</summary>
+    public static bool IsOfDelay(string name) => name is "topic" or "delay" or "at" or "partition";
+
+    /// <summary>Returns the tenant of the sender; null if it had none.</summary>
+    public static Tenants.Tenant? TenantOf(Message<byte[]?, byte[]?> message) =>
+        Tenants.Tenant.Parse(Find(message, SagaCall.TenantHeaderName));
 
     /// <summary>Adds a header, unless the value is null.</summary>
     public static void Add(Headers headers, string name, string? value)
@@ -46,7 +57,7 @@ internal static class MessageHeaders
     /// from a message at the same position in an earlier topic with the same name.
     /// </summary>
     public static string IdOf(ConsumeResult<byte[]?, byte[]?> received) =>
-        Find(received.Message, Id) is { Length: > 0 and <= IdLengthMax } id && !id.Any(char.IsControl)
+        Find(received.Message, Id) is { } id && IsId(id)
             ? id
             : string.Create(
                 CultureInfo.InvariantCulture,
@@ -63,7 +74,7 @@ internal static class MessageHeaders
     public static Dictionary<string, string> OfSender(Message<byte[]?, byte[]?> message)
     {
         var headers = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, value) in Original(message))
+        foreach (var (name, value) in Original(message).Where(header => header.Name is not SagaCall.TenantHeaderName))
         {
             headers[name] = Encoding.UTF8.GetString(value ?? []);
         }
@@ -94,7 +105,7 @@ internal static class MessageHeaders
 
         foreach (var (name, value) in Original(received.Message))
         {
-            var isReserved = attempt is not null && name is "topic" or "delay" or "at" or "partition";
+            var isReserved = attempt is not null && IsOfDelay(name);
             headers.Add(isReserved ? Escape + name : name, value);
         }
 

@@ -10,10 +10,11 @@ namespace Sampan.Messaging;
 internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, CancellationToken, Task> deliver)
     : IDisposable
 {
-    /// <summary>With this many open messages, the partition is full.</summary>
-    public const int MessagesMax = 512;
+    /// <summary>The size of the open messages of a full partition. Below it, a busy key delays no other.</summary>
+    public const int BytesMax = 8 << 20;
 
-    private const int BytesMax = 8 << 20;
+    // About what the objects and tasks of a waiting message need.
+    private const int OverheadBytes = 1024;
 
     // Guards all other fields, and signals the end of each delivery.
     private readonly object _gate = new();
@@ -36,6 +37,18 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
         }
     }
 
+    /// <summary>The memory that the open messages need.</summary>
+    public long OpenBytes
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _bytes;
+            }
+        }
+    }
+
     /// <summary>Begins the delivery of the next message.</summary>
     public void Add(ConsumeResult<byte[]?, byte[]?> received)
     {
@@ -47,7 +60,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
         {
             entry = _open.AddLast(received.Offset.Value);
             _endOffset = entry.Value + 1;
-            _bytes += MessageHeaders.SizeOf(received.Message);
+            _bytes += SizeOf(received);
             _running++;
             if (key is not null)
             {
@@ -68,7 +81,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
                 if (isDone)
                 {
                     _open.Remove(entry);
-                    _bytes -= MessageHeaders.SizeOf(received.Message);
+                    _bytes -= SizeOf(received);
                     if (key is not null && _lastOfKey[key] == done.Task)
                     {
                         _lastOfKey.Remove(key);
@@ -81,17 +94,6 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
 
             done.SetResult(isDone);
         }
-    }
-
-    /// <summary>Returns whether the partition can take a message. If it is full, this waits for one delivery.</summary>
-    public bool HasSpace(TimeSpan wait)
-    {
-        lock (_gate)
-        {
-            return !IsFull() || (wait > TimeSpan.Zero && Monitor.Wait(_gate, wait) && !IsFull());
-        }
-
-        bool IsFull() => _open.Count >= MessagesMax || _bytes >= BytesMax;
     }
 
     /// <summary>Gives up the messages whose calls have not begun.</summary>
@@ -109,6 +111,25 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
         }
     }
 
+    /// <summary>The same with a time limit. Returns whether no delivery is running.</summary>
+    public bool Drain(TimeSpan limit, TimeProvider time)
+    {
+        var begin = time.GetTimestamp();
+        lock (_gate)
+        {
+            while (_running > 0 && limit - time.GetElapsedTime(begin) is { Ticks: > 0 } left)
+            {
+                Monitor.Wait(_gate, left);
+            }
+
+            return _running == 0;
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _leaving.Dispose();
+
+    private static long SizeOf(ConsumeResult<byte[]?, byte[]?> received) => OverheadBytes
+        + MessageHeaders.SizeOf(received.Message)
+        + (received.Message.Headers?.Sum(header => header.Key.Length + (header.GetValueBytes()?.Length ?? 0)) ?? 0);
 }

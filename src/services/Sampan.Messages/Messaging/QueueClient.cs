@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -17,7 +18,11 @@ namespace Sampan.Messaging;
 /// <summary>The settings and the producer that the sender and all handlers of an application share.</summary>
 internal sealed class QueueClient : IDisposable
 {
+    /// <summary>The setting with the beginning of all names of topics and consumer groups.</summary>
+    public const string PrefixSetting = "SampanServices:TopicPrefix";
+
     private readonly EtcdConnection _cluster;
+    private readonly Action<ProducerConfig>[] _changes;
     private readonly string[] _addresses;
     private readonly SharedProducer _producer;
 
@@ -26,12 +31,21 @@ internal sealed class QueueClient : IDisposable
 
     public QueueClient(IServiceProvider provider)
     {
-        var cluster = provider.GetService<EtcdSharedSession>()?.Connection ?? throw new InvalidOperationException(
-            "Messages need the connection to a cluster: call AddSampanServices or AddEtcdClient too.");
+        var cluster = SampanMessageExtensions.ClusterOf(provider).Connection;
         var addresses = provider.GetService<IConfiguration>()?.GetSection(KafkaSettings.Addresses).AsEnumerable() ?? [];
         (_cluster, _addresses) = (cluster, [.. addresses.Select(setting => setting.Value).OfType<string>()]);
+        Prefix = provider.GetService<IConfiguration>()?[PrefixSetting]?.Trim() is { Length: > 0 } prefix
+            ? TopicNames.Check(prefix, PrefixSetting)
+            : string.Empty;
+        _changes = [.. provider.GetServices<ProducerChange>().Select(change => change.Apply)];
+        (Tenants, Stalls) = (provider.GetRequiredService<CurrentTenant>(), provider.GetRequiredService<Stalls>());
         (Time, Activities) = (cluster.Time, cluster.Activities);
         Logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Messages");
+        if (cluster.Root is not "/sampan" && Prefix.Length == 0)
+        {
+            Log.SharedTopics(Logger, cluster.Root, PrefixSetting);
+        }
+
         Durations = cluster.Meter.CreateHistogram(
             "sampan.message.duration",
             "s",
@@ -47,12 +61,19 @@ internal sealed class QueueClient : IDisposable
             RespectNullableAnnotations = true,
             TypeInfoResolver = json.TypeInfoResolver?.WithAddedModifier(RequireProperties),
         };
-        _producer = new(() => DescribeProducer(batchMessagesMax: 10_000), CreateRenewal());
-        _singleProducer = new(() => DescribeProducer(batchMessagesMax: 1), CreateRenewal());
+        _producer = new(() => DescribeProducer(isSingle: false), CreateRenewal());
+        _singleProducer = new(() => DescribeProducer(isSingle: true), CreateRenewal());
 
         // A wrong setting fails the start of the application, and not its first message.
         _ = _producer.Use(producer => producer.Name);
     }
+
+    /// <summary>The value of <see cref="PrefixSetting"/>; empty if there is none.</summary>
+    public string Prefix { get; }
+
+    public CurrentTenant Tenants { get; }
+
+    public Stalls Stalls { get; }
 
     public TimeProvider Time { get; }
 
@@ -115,6 +136,20 @@ internal sealed class QueueClient : IDisposable
         }
     }
 
+    /// <summary>Returns the members of a consumer group; null if the cluster does not tell them.</summary>
+    public async Task<ConsumerGroupDescription?> DescribeGroupAsync(string group)
+    {
+        var reading = _producer.UseAsync(async producer =>
+        {
+            using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+            return await admin.DescribeConsumerGroupsAsync([group], new() { RequestTimeout = TimeSpan.FromSeconds(5) })
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        });
+        return await Failures.OfAsync(reading).ConfigureAwait(false) is null
+            ? (await reading.ConfigureAwait(false)).ConsumerGroupDescriptions.FirstOrDefault()
+            : null;
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -167,14 +202,21 @@ internal sealed class QueueClient : IDisposable
         }
     }
 
-    private ProducerBuilder<byte[]?, byte[]?> DescribeProducer(int batchMessagesMax) =>
-        new ProducerBuilder<byte[]?, byte[]?>(new ProducerConfig(CopySettings())
+    private ProducerBuilder<byte[]?, byte[]?> DescribeProducer(bool isSingle)
+    {
+        var config = new ProducerConfig(CopySettings())
         {
             EnableIdempotence = true,
-            BatchNumMessages = batchMessagesMax,
             LingerMs = 1,
             MessageMaxBytes = 1 << 20,
             MessageTimeoutMs = 30_000,
             Partitioner = Partitioner.Murmur2Random, // as in the cluster's delays, and in Java's client
-        }).SetLogHandler((_, line) => Write(line));
+        };
+        KafkaSettings.Change(config, _changes);
+        config.BatchNumMessages = isSingle ? 1 : config.BatchNumMessages;
+        return new ProducerBuilder<byte[]?, byte[]?>(config).SetLogHandler((_, line) => Write(line));
+    }
+
+    /// <summary>A function of <c>ConfigureMessageSender</c>.</summary>
+    internal sealed record ProducerChange(Action<ProducerConfig> Apply);
 }

@@ -20,12 +20,16 @@ internal sealed class SharedProducer(Func<ProducerBuilder<byte[]?, byte[]?>> des
     private bool _isDisposed;
 
     /// <summary>Sends a message, and waits for its acknowledgment.</summary>
-    public async Task SendAsync(string topic, Message<byte[]?, byte[]?> message, CancellationToken stop)
+    public Task SendAsync(string topic, Message<byte[]?, byte[]?> message, CancellationToken stop) =>
+        UseAsync(producer => producer.ProduceAsync(topic, message, stop));
+
+    /// <summary>Calls an asynchronous function with the producer.</summary>
+    public async Task<T> UseAsync<T>(Func<Producer, Task<T>> call)
     {
         var producer = Take();
         try
         {
-            await producer.ProduceAsync(topic, message, stop).ConfigureAwait(false);
+            return await call(producer).ConfigureAwait(false);
         }
         finally
         {

@@ -6,16 +6,28 @@ namespace Sampan.Messaging;
 /// <summary>Receives the messages of one handler's topic and their retries, on a thread of its own.</summary>
 internal sealed class TopicConsumer(
     QueueClient client,
+    EtcdSharedSession shared,
     HandlerSettings settings,
     Func<ConsumeResult<byte[]?, byte[]?>, int, CancellationToken, Task> handle) : BackgroundService
 {
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(100);
 
+    // After an error, a consumer without messages subscribes again after this time, to learn whether the error remains.
+    private static readonly TimeSpan _doubtTime = TimeSpan.FromSeconds(20);
+
     private readonly MessageDelivery _delivery = new(client, settings, handle);
 
     // Only the consumer's thread uses these. The Kafka client also calls the handlers for rebalances on that thread.
-    private readonly Dictionary<TopicPartition, PartitionWork> _partitions = [];
-    private readonly HashSet<TopicPartition> _paused = [];
+    private OwnedPartitions? _owned;
+    private long? _failedAt;
+    private string? _failedTopic;
+
+    /// <summary>Throws if the application has changed a setting that it must not change.</summary>
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        Configure();
+        return base.StartAsync(cancellationToken);
+    }
 
     /// <summary>Waits for the calls that have begun, until the host stops waiting.</summary>
     public override async Task StopAsync(CancellationToken cancellationToken)
@@ -75,21 +87,35 @@ internal sealed class TopicConsumer(
         IConsumer<byte[]?, byte[]?> consumer, ClientRenewal renewal, CancellationToken stopping)
     {
         IConsumer<byte[]?, byte[]?>? next = null;
+        var owned = _owned = new OwnedPartitions(client, _delivery, new Handovers(client, shared, settings));
         consumer.Subscribe([settings.Topic, settings.RetryTopic]);
         var stored = client.Time.GetTimestamp();
-        while (!stopping.IsCancellationRequested && next is null)
+        while (true)
         {
+            // A consumer that waits for its last calls must still take part in rebalances.
+            if (stopping.IsCancellationRequested || next is not null)
+            {
+                owned.Close();
+                if (owned.IsIdle)
+                {
+                    break;
+                }
+            }
+
             Receive(consumer);
             if (client.Time.GetElapsedTime(stored) >= _interval)
             {
                 stored = client.Time.GetTimestamp();
-                StoreOffsets(consumer);
-                Resume(consumer, [.. _paused.Where(partition => _partitions[partition].HasSpace(TimeSpan.Zero))]);
-                next = renewal.TryRenew(Build);
+                owned.Maintain(consumer);
+                next ??= stopping.IsCancellationRequested ? null : renewal.TryRenew(Build);
+                if (_failedAt is { } failed && client.Time.GetElapsedTime(failed) >= _doubtTime)
+                {
+                    Resubscribe(consumer);
+                }
             }
         }
 
-        Leave(consumer);
+        owned.Revoke(consumer);
         try
         {
             consumer.Close();
@@ -109,7 +135,7 @@ internal sealed class TopicConsumer(
         {
             if (client.EnsureTopic(topic) is { } problem)
             {
-                Log.NotReceived(client.Logger, topic, problem);
+                Fail(topic, problem);
                 return false;
             }
         }
@@ -117,53 +143,83 @@ internal sealed class TopicConsumer(
         return true;
     }
 
-    private IConsumer<byte[]?, byte[]?> Build() =>
-        new ConsumerBuilder<byte[]?, byte[]?>(new ConsumerConfig(client.CopySettings())
+    private void Fail(string topic, string reason)
+    {
+        Log.NotReceived(client.Logger, topic, reason);
+        client.Stalls.Set(settings.Alarm, string.Empty, $"The group {settings.Group} cannot receive {topic}: {reason}");
+        _failedAt = client.Time.GetTimestamp();
+    }
+
+    private void Recover()
+    {
+        if (_failedAt is not null)
+        {
+            client.Stalls.Set(settings.Alarm, string.Empty, text: null);
+            (_failedAt, _failedTopic) = (null, null);
+        }
+    }
+
+    private void Resubscribe(IConsumer<byte[]?, byte[]?> consumer)
+    {
+        (_failedAt, _failedTopic) = (client.Time.GetTimestamp(), null);
+        consumer.Unsubscribe();
+        consumer.Subscribe([settings.Topic, settings.RetryTopic]);
+    }
+
+    private ConsumerConfig Configure()
+    {
+        var config = new ConsumerConfig(client.CopySettings())
         {
             GroupId = settings.Group,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             PartitionAssignmentStrategy = PartitionAssignmentStrategy.RoundRobin,
+            EnablePartitionEof = true,
             EnableAutoOffsetStore = false,
             AutoCommitIntervalMs = 1000,
             HeartbeatIntervalMs = 1000,
             SessionTimeoutMs = 10_000,
 
-            // A rebalance waits for the calls that have begun, and for their retries to be stored.
+            // Without the locks of Handovers, a rebalance waits for the running calls and for their retries.
             MaxPollIntervalMs = (int)(settings.TimeLimit + TimeSpan.FromMinutes(2)).TotalMilliseconds,
             QueuedMaxMessagesKbytes = 16 * 1024,
             FetchQueueBackoffMs = 10,
             TopicMetadataRefreshIntervalMs = 30_000,
-        })
+        };
+        KafkaSettings.Change(config, settings.ClientChanges);
+        config.ClientId = $"{config.ClientId ?? "sampan"}{Handovers.Mark}";
+        return config;
+    }
+
+    // The handler for revoked partitions is also called for those that were lost.
+    private IConsumer<byte[]?, byte[]?> Build() => new ConsumerBuilder<byte[]?, byte[]?>(Configure())
         .SetLogHandler((_, line) => client.Write(line))
-        .SetPartitionsAssignedHandler((_, assigned) => Log.Assigned(client.Logger, assigned.Count, settings.Topic))
-        .SetPartitionsRevokedHandler((consumer, _) => Leave(consumer)) // also called for partitions that were lost
+        .SetPartitionsAssignedHandler((_, assigned) => OnAssigned(assigned))
+        .SetPartitionsRevokedHandler((consumer, _) => _owned?.Revoke(consumer))
         .Build();
+
+    private void OnAssigned(List<TopicPartition> partitions)
+    {
+        _owned?.Assign(partitions);
+        Log.Assigned(client.Logger, partitions.Count, settings.Topic);
+        if (partitions.Count == 0 && _failedTopic is null)
+        {
+            Recover();
+        }
+    }
 
     private void Receive(IConsumer<byte[]?, byte[]?> consumer)
     {
         try
         {
-            if (consumer.Consume(_interval) is not { } received)
+            if (consumer.Consume(_interval) is { } received)
             {
-                return;
-            }
-
-            var partition = received.TopicPartition;
-            if (!_partitions.TryGetValue(partition, out var work))
-            {
-                _partitions[partition] = work = new PartitionWork(_delivery.DeliverAsync);
-            }
-
-            // A pause discards what the client has fetched, so it is only for a partition that makes no progress.
-            work.Add(received);
-            if (!work.HasSpace(_interval) && _paused.Add(partition))
-            {
-                consumer.Pause([partition]);
+                Take(consumer, received);
             }
         }
         catch (ConsumeException failure) when (!failure.Error.IsFatal)
         {
-            Log.NotReceived(client.Logger, failure.ConsumerRecord?.Topic ?? settings.Topic, failure.Message);
+            _failedTopic = failure.ConsumerRecord?.Topic ?? _failedTopic;
+            Fail(failure.ConsumerRecord?.Topic ?? settings.Topic, failure.Message);
             if (failure.Error.Code is ErrorCode.UnknownTopicOrPart)
             {
                 // The topic was deleted. The client finds the new one when it refreshes its metadata.
@@ -172,59 +228,21 @@ internal sealed class TopicConsumer(
             else if (failure.Error.Reason.StartsWith("Failed to fetch committed offset", StringComparison.Ordinal))
             {
                 // The client would not read these partitions until the next rebalance. Only the text tells this case.
-                consumer.Unsubscribe();
-                consumer.Subscribe([settings.Topic, settings.RetryTopic]);
+                Resubscribe(consumer);
             }
         }
     }
 
-    // The client commits the stored offsets every second, and when it gives up the partitions.
-    private void StoreOffsets(IConsumer<byte[]?, byte[]?> consumer)
+    private void Take(IConsumer<byte[]?, byte[]?> consumer, ConsumeResult<byte[]?, byte[]?> received)
     {
-        foreach (var (partition, work) in _partitions)
+        if (string.Equals(_failedTopic ?? received.Topic, received.Topic, StringComparison.Ordinal))
         {
-            try
-            {
-                if (work.DoneOffset is { } offset)
-                {
-                    consumer.StoreOffset(new TopicPartitionOffset(partition, offset));
-                }
-            }
-            catch (KafkaException failure) when (failure.Error.Code is ErrorCode.Local_State
-                or ErrorCode.Local_UnknownPartition)
-            {
-                // The topic was deleted, or another instance has the partition and continues at the committed offset.
-            }
+            Recover();
         }
-    }
 
-    private void Resume(IConsumer<byte[]?, byte[]?> consumer, TopicPartition[] partitions)
-    {
-        try
+        if (!received.IsPartitionEOF)
         {
-            if (partitions.Length > 0)
-            {
-                _paused.ExceptWith(partitions);
-                consumer.Resume(partitions);
-            }
+            _owned?.Add(consumer, received);
         }
-        catch (TopicPartitionException failure)
-        {
-            Log.NotReceived(client.Logger, settings.Topic, failure.Message);
-        }
-    }
-
-    // The next owner of a partition starts after this returns, so it does not overtake a call that runs here.
-    private void Leave(IConsumer<byte[]?, byte[]?> consumer)
-    {
-        List<PartitionWork> all = [.. _partitions.Values];
-        all.ForEach(work => work.Leave());
-        all.ForEach(work => work.Drain());
-        StoreOffsets(consumer);
-        all.ForEach(work => work.Dispose());
-        _partitions.Clear();
-
-        // A pause would outlast the assignment.
-        Resume(consumer, [.. _paused]);
     }
 }

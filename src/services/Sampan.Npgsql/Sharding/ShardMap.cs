@@ -7,6 +7,9 @@ namespace Sampan.Sharding;
 /// <summary>The shards, the servers, and where each shard is. <see cref="ShardMapReader"/> creates it.</summary>
 internal sealed class ShardMap
 {
+    // Threads that create it at the same time create equal ones.
+    private ILookup<string, string>? _byDatabase;
+
     /// <summary>The name, such as <c>shop</c>.</summary>
     public required string Name { get; init; }
 
@@ -57,6 +60,10 @@ internal sealed class ShardMap
         // Outside ASCII, other letters become those of a tenant in lower case.
         return Ascii.IsValid(shard) && shard.ToLowerInvariant() is var name && Places.ContainsKey(name) ? name : null;
     }
+
+    /// <summary>The shard whose database has this name; null if there is none.</summary>
+    public string? FindByDatabase(string database) =>
+        (_byDatabase ??= Shards.ToLookup(DatabaseOf, StringComparer.Ordinal))[database].FirstOrDefault();
 
     /// <summary>The servers that are not drained, beginning with the one that has the fewest shards.</summary>
     public IEnumerable<string> ServersByLoad() => Servers.Keys.Where(server => !Marks.Drained.Contains(server))

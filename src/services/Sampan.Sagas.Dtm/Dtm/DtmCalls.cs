@@ -24,6 +24,9 @@ internal sealed class DtmCalls(IHttpClientFactory clients, DtmDecisions decision
     // Another instance can have received the decision.
     private static readonly TimeSpan _readInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>DTM's barrier answers the repeated call of an undone step with a success.</summary>
+    public bool RefusesUndoneSteps => false;
+
     /// <summary>The name of a step, which is also the ID of its branch.</summary>
     public static string NameOf(int index) => (index + 1).ToString("00", CultureInfo.InvariantCulture);
 

@@ -56,6 +56,7 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
                 {
                     if (await attempts.TryAsync(connection, work).ConfigureAwait(false) is { } answer)
                     {
+                        call.Answered?.Invoke(answer);
                         return answer;
                     }
                 }
@@ -158,6 +159,7 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
     private async Task<InboxOutcome> WorkAsync(DbTransaction transaction, Func<Task> work)
     {
         _hasWorked = true;
+        call.Attempts?.Begin(call);
         await transaction.SaveAsync(Savepoint).ConfigureAwait(false);
         try
         {

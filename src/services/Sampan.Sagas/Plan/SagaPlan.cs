@@ -25,7 +25,7 @@ internal static class SagaPlan
 
     /// <summary>Whether a step is retried even if it is refused.</summary>
     public static bool MustSucceed(IReadOnlyList<SagaStepRecord> steps, int step) =>
-        steps[step].Finally || step > PivotOf(steps);
+        steps[step].Finally || steps[step].Confirm || step > PivotOf(steps);
 
     /// <summary>Returns a record at its next position. A saga that is undone still runs its step at the end.</summary>
     public static SagaRecord Move(SagaRecord record, SagaPosition next) => next.State switch
@@ -42,7 +42,7 @@ internal static class SagaPlan
     /// <param name="mayHaveRun">Whether an earlier call of the same step may have taken effect.</param>
     public static bool HasTimeLimit(IReadOnlyList<SagaStepRecord> steps, SagaPosition at, bool mayHaveRun)
     {
-        if (steps[at.Step].Finally)
+        if (steps[at.Step].Finally || steps[at.Step].Confirm)
         {
             return false;
         }
@@ -99,8 +99,8 @@ internal static class SagaPlan
     public static SagaPosition? Refuse(IReadOnlyList<SagaStepRecord> steps, SagaPosition at) =>
         at.State == SagaState.Running && !MustSucceed(steps, at.Step) ? UndoFrom(steps, at.Step - 1) : null;
 
-    // The last step that can be undone, up to this one. Checks have no effect.
-    private static SagaPosition UndoFrom(IReadOnlyList<SagaStepRecord> steps, int step)
+    /// <summary>Returns the last step that can be undone, up to this one. Checks have no effect.</summary>
+    public static SagaPosition UndoFrom(IReadOnlyList<SagaStepRecord> steps, int step)
     {
         while (step >= 0 && !steps[step].Undo)
         {

@@ -31,6 +31,12 @@ internal sealed record EndedSaga
     /// </summary>
     public string? Values { get; init; }
 
+    /// <inheritdoc cref="SagaRecord.Tenant"/>
+    public string? Tenant { get; init; }
+
+    /// <inheritdoc cref="SagaRecord.Id"/>
+    public string? Id { get; init; }
+
     /// <summary>When the saga ended.</summary>
     public DateTimeOffset At { get; init; }
 
@@ -50,6 +56,8 @@ internal sealed record EndedSaga
         Operator = record.Operator,
         Input = SagaJson.HashOf(record.Input),
         Values = InputValues.HashOf(identity),
+        Tenant = record.Tenant,
+        Id = record.Id,
         At = now,
         Results = record.Results,
         Signals = record.Signals,

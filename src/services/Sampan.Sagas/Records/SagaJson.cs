@@ -15,7 +15,7 @@ namespace Sampan.Records;
 internal sealed partial class SagaJson : JsonSerializerContext
 {
     /// <summary>The newest format of records that this version reads.</summary>
-    public const int Format = 2;
+    public const int Format = 3;
 
     /// <summary>The size of the input and all results of a saga together.</summary>
     public const int ValuesBytesMax = 64 * 1024;
@@ -75,11 +75,15 @@ internal sealed partial class SagaJson : JsonSerializerContext
     /// <summary>Returns why a saga has no space for a further result; null if it has.</summary>
     public static string? FindExcess(SagaRecord record, JsonElement result)
     {
-        var size = SizeOf(record.Input) + (record.Results?.Values.Sum(SizeOf) ?? 0) + SizeOf(result);
+        var size = SizeOf(record) + SizeOf(result);
         return size > ValuesBytesMax
             ? $"the input and the results have {size:N0} bytes as JSON; together they can have {ValuesBytesMax:N0}"
             : null;
-
-        static int SizeOf(JsonElement value) => JsonMarshal.GetRawUtf8Value(value).Length;
     }
+
+    /// <summary>Returns the bytes of the input, the items of the steps, and the results.</summary>
+    public static int SizeOf(SagaRecord record) => SizeOf(record.Input) + (record.Results?.Values.Sum(SizeOf) ?? 0)
+        + record.Steps.Sum(step => step.Item is { } item ? SizeOf(item) : 0);
+
+    private static int SizeOf(JsonElement value) => JsonMarshal.GetRawUtf8Value(value).Length;
 }

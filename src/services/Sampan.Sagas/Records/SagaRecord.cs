@@ -38,8 +38,28 @@ internal sealed record SagaRecord
     /// <summary>The trace context of the request that started the saga.</summary>
     public string? Trace { get; init; }
 
+    /// <summary>The baggage of that request.</summary>
+    public string? Baggage { get; init; }
+
+    /// <summary>The text of the <see cref="Tenants.Tenant"/> of that request; null if it had none.</summary>
+    public string? Tenant { get; init; }
+
+    /// <summary>The caller's ID, if the key differs from it because another tenant had the ID.</summary>
+    public string? Id { get; init; }
+
     /// <summary>Which restored backup the cluster had when the saga started; null if none.</summary>
     public string? Restored { get; init; }
+
+    /// <summary>
+    /// Whether the record is from a backup, and the services may have executed later steps. See
+    /// <see cref="Plan.RestoredPlan"/>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Behind { get; init; }
+
+    /// <summary>Whether the saga must first find out if its finished steps were undone after the backup.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Unverified { get; init; }
 
     /// <summary>What an operator last requested.</summary>
     public SagaRequest? Operator { get; init; }
@@ -81,11 +101,15 @@ internal sealed record SagaRecord
 
     /// <summary>Returns the oldest format for these steps, so that earlier releases execute all they can.</summary>
     public static int FormatOf(IReadOnlyList<SagaStepRecord> steps) =>
-        steps.Any(step => step.Result || step.Finally || step.Wait is not null) ? 2 : 1;
+        steps.Any(step => step.Confirm || step.Item is not null || step == SagaStepRecord.Empty) ? 3
+        : steps.Any(step => step.Result || step.Finally || step.Wait is not null) ? 2 : 1;
 
     /// <summary>Returns this record with the result of the current step, if there is one.</summary>
     public SagaRecord With(JsonElement? result) => result is { } value
-        ? this with { Format = 2, Results = new(Results ?? [], StringComparer.Ordinal) { [Call] = value } }
+        ? this with
+        {
+            Format = Math.Max(Format, 2), Results = new(Results ?? [], StringComparer.Ordinal) { [Call] = value },
+        }
         : this;
 
     /// <summary>Returns this record with the signal of the current step.</summary>

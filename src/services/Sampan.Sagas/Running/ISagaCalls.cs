@@ -13,6 +13,9 @@ internal interface ISagaCalls
     /// <summary>Whether a step waits for a signal.</summary>
     bool HasWaits => false;
 
+    /// <summary>Whether services refuse a step that was undone, which <see cref="RestoredPlan"/> needs.</summary>
+    bool RefusesUndoneSteps => true;
+
     /// <summary>The delays before the retries of the current call; null for the default.</summary>
     IReadOnlyList<TimeSpan>? RetryDelaysOf(SagaRecord record) => null;
 

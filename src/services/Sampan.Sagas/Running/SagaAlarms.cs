@@ -37,6 +37,12 @@ internal static class SagaAlarms
             + $"After a repair: `sampan sagas retry {name}`. {last}";
     }
 
+    /// <summary>The text for a restored saga that would be undone, although its later steps may have run.</summary>
+    public static string BehindText(SagaKeys keys, string id, string reason) =>
+        $"{PlainText.Line(reason, ReasonLengthMax)} (saga {id}). The saga is from a backup, so its later steps may "
+        + $"have run. If they have not: `sampan sagas undo {ArgumentsOf(keys, id)} --reason TEXT`. If they have: "
+        + $"`sampan sagas resolve {ArgumentsOf(keys, id)} --reason TEXT`";
+
     /// <summary>The text for a saga of a restored backup.</summary>
     public static string RestoredTextOf(SagaKeys keys, string id) =>
         $"The cluster was restored from a backup (saga {id}). Compare the saga with its services, then retry or "

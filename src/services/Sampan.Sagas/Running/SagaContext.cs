@@ -30,7 +30,7 @@ internal sealed record SagaContext(
 
     /// <summary>Returns what callers see of a record.</summary>
     public SagaResult ResultOf(string id, SagaRecord record) =>
-        new(id, record.ShownState, record.Reason ?? record.Error)
+        new(record.Id ?? id, record.ShownState, record.Reason ?? record.Error)
         {
             WaitingFor = record.WaitingFor,
             Results = SagaResults.Of(record.Results, Calls.Json),
@@ -38,5 +38,5 @@ internal sealed record SagaContext(
 
     /// <summary>Returns what callers see of an ended saga.</summary>
     public SagaResult ResultOf(string id, EndedSaga ended) =>
-        new(id, ended.State, ended.Reason) { Results = SagaResults.Of(ended.Results, Calls.Json) };
+        new(ended.Id ?? id, ended.State, ended.Reason) { Results = SagaResults.Of(ended.Results, Calls.Json) };
 }

@@ -132,6 +132,7 @@ internal sealed class SagaOwner
             {
                 ending.ThrowIfCancellationRequested();
                 progress = TakeRequest() is { } request ? await FollowAsync(request, lost).ConfigureAwait(false)
+                    : !_isRestored && Saga.Record.Unverified ? await VerifyAsync(ending, lost).ConfigureAwait(false)
                     : !_isRestored && Saga.Record.WaitingFor is not null
                         ? await WaitAsync(ending, lost).ConfigureAwait(false)
                     : await CallAsync(ending, lost).ConfigureAwait(false);
@@ -155,6 +156,52 @@ internal sealed class SagaOwner
         }
     }
 
+    // Calls a finished step again, because the saga may have been undone after the backup.
+    private async Task<SagaProgress> VerifyAsync(CancellationToken ending, CancellationToken lost)
+    {
+        var record = Saga.Record;
+        var step = RestoredPlan.FindStepToVerify(record);
+        if (step is not null && RestoredPlan.IsTooOld(record, _context.Time.GetUtcNow()))
+        {
+            const string Reason = "the saga is too old for the inbox, so a second `retry` continues without a check";
+            return await HoldAsync(record, Reason, ending, lost).ConfigureAwait(false);
+        }
+
+        var called = step is { } earlier
+            ? await CallWithinLimitAsync(Saga with { Record = record with { Position = earlier } }, lost)
+                .ConfigureAwait(false)
+            : new CallOutcome(CallResult.Done, string.Empty);
+        if (called is not { } outcome)
+        {
+            return SagaProgress.Continues;
+        }
+
+        var reason = $"{record.Steps[step ?? 0].Name}: {PlainText.Line(outcome.Reason)}";
+        if (outcome.Result is not (CallResult.Done or CallResult.Refused))
+        {
+            return await RetryLaterAsync(record, reason, outcome.Result, ending, lost).ConfigureAwait(false);
+        }
+
+        var isDone = outcome.Result == CallResult.Done;
+        var next = isDone ? PositionOf(record) : SagaPlan.UndoFrom(record.Steps, record.Position - 1);
+        return await MoveAsync(record with { Unverified = false }, next, isDone ? null : reason, used: null, lost)
+            .ConfigureAwait(false);
+    }
+
+    // Raises an alarm, and waits for an operator or a signal.
+    private async Task<SagaProgress> HoldAsync(
+        SagaRecord record, string reason, CancellationToken ending, CancellationToken lost)
+    {
+        if (!string.Equals(record.Error, reason, StringComparison.Ordinal)
+            && !await BeginAlarmAsync(record, reason, lost).ConfigureAwait(false))
+        {
+            return SagaProgress.Lost;
+        }
+
+        await _requested.WaitAsync(ending).ConfigureAwait(false);
+        return SagaProgress.Continues;
+    }
+
     // If a signal arrives just before the write of the timeout, that write fails. The session then takes the saga over
     // again, and its new owner finds the signal.
     private async Task<SagaProgress> WaitAsync(CancellationToken ending, CancellationToken lost)
@@ -175,7 +222,12 @@ internal sealed class SagaOwner
         }
 
         var refusal = signal is null ? $"no signal within {timeout}" : signal.Refusal;
-        var at = new SagaPosition(record.State, record.Position);
+        if (refusal is not null && record.Behind)
+        {
+            return await HoldAsync(record, PlainText.Line(refusal), ending, lost).ConfigureAwait(false);
+        }
+
+        var at = PositionOf(record);
         var result = refusal is null ? CallResult.Done : CallResult.Refused;
         return await MoveAsync(
             signal is null ? record : record.With(signal),
@@ -194,8 +246,8 @@ internal sealed class SagaOwner
         }
 
         var record = Saga.Record;
-        var at = new SagaPosition(record.State, record.Position);
-        if (await CallWithinLimitAsync(at, lost).ConfigureAwait(false) is not { } outcome)
+        var at = PositionOf(record);
+        if (await CallWithinLimitAsync(Saga, lost).ConfigureAwait(false) is not { } outcome)
         {
             return SagaProgress.Continues;
         }
@@ -209,30 +261,35 @@ internal sealed class SagaOwner
         }
 
         _mayHaveRun |= result is CallResult.Unknown or CallResult.Busy;
-        var elapsed = Elapsed;
-        var hasLimit = _timeLimit != Timeout.InfiniteTimeSpan;
-        var isLate = hasLimit && elapsed >= _timeLimit;
-        var next = SagaPlan.After(record.Steps, at, result, _mayHaveRun, isLate);
+        var isLate = HasTimeLimit(record) && Elapsed >= _timeLimit;
         var isRefused = result is CallResult.Refused or CallResult.RefusedInPart;
-        if (next != at)
+        var next = isRefused && record.Behind && record.Steps[at.Step].Check
+            ? at
+            : SagaPlan.After(record.Steps, at, result, _mayHaveRun, isLate);
+        if (next == at)
         {
-            var limit = isLate && !isRefused
-                ? $", for {_timeLimit.TotalSeconds:0} s"
-                : string.Empty;
-            var why = result == CallResult.Done ? null : $"{record.Steps[at.Step].Name}: {reason}{limit}";
-            return await MoveAsync(record.With(outcome.Value), next, why, used: null, lost).ConfigureAwait(false);
+            return await RetryLaterAsync(record, isRefused ? $"refused: {reason}" : reason, result, ending, lost)
+                .ConfigureAwait(false);
         }
 
+        var limit = isLate && !isRefused ? $", for {_timeLimit.TotalSeconds:0} s" : string.Empty;
+        var why = result == CallResult.Done ? null : $"{record.Steps[at.Step].Name}: {reason}{limit}";
+        return await MoveAsync(record.With(outcome.Value), next, why, used: null, lost).ConfigureAwait(false);
+    }
+
+    private async Task<SagaProgress> RetryLaterAsync(
+        SagaRecord record, string reason, CallResult result, CancellationToken ending, CancellationToken lost)
+    {
         var delay = _errors.Add(result == CallResult.Busy, _context.Calls.RetryDelaysOf(record));
-        if (hasLimit && SagaPlan.HasTimeLimit(record.Steps, at, _mayHaveRun))
+        if (HasTimeLimit(record) && SagaPlan.HasTimeLimit(record.Steps, PositionOf(record), _mayHaveRun))
         {
             // The last call is at the end of the time limit. Timers ignore fractions of a millisecond.
-            var remaining = _timeLimit - elapsed + TimeSpan.FromMilliseconds(1);
-            delay = delay < remaining ? delay : remaining;
+            var remaining = TimeSpan.FromTicks(Math.Max((_timeLimit - Elapsed).Ticks, 0));
+            delay = delay <= remaining ? delay : remaining + TimeSpan.FromMilliseconds(1);
         }
         else if (_errors.IsAlarm
             && (record.Error is null || _context.Time.GetElapsedTime(_alarmedAt) >= _alarmInterval)
-            && !await BeginAlarmAsync(record, isRefused ? $"refused: {reason}" : reason, lost).ConfigureAwait(false))
+            && !await BeginAlarmAsync(record, reason, lost).ConfigureAwait(false))
         {
             return SagaProgress.Lost;
         }
@@ -241,8 +298,12 @@ internal sealed class SagaOwner
         return SagaProgress.Continues;
     }
 
+    private static SagaPosition PositionOf(SagaRecord record) => new(record.State, record.Position);
+
+    private bool HasTimeLimit(SagaRecord record) => _timeLimit != Timeout.InfiniteTimeSpan && !record.Behind;
+
     // Returns null if the request of an operator has ended the call. A call that ignores its token is left behind.
-    private async Task<CallOutcome?> CallWithinLimitAsync(SagaPosition at, CancellationToken lost)
+    private async Task<CallOutcome?> CallWithinLimitAsync(OpenSaga saga, CancellationToken lost)
     {
         var interruption = new TaskCompletionSource(_context.Continuations);
         lock (_gate)
@@ -255,13 +316,14 @@ internal sealed class SagaOwner
             _interruption = interruption;
         }
 
-        var callLimit = _context.Calls.CallLimitOf(Saga.Record) ?? SagaContext.DefaultCallLimit;
+        var at = PositionOf(saga.Record);
+        var callLimit = _context.Calls.CallLimitOf(saga.Record) ?? SagaContext.DefaultCallLimit;
         var limit = _timeLimit != Timeout.InfiniteTimeSpan && _timeLimit < callLimit
-            && SagaPlan.HasTimeLimit(Saga.Record.Steps, at, mayHaveRun: true)
+            && SagaPlan.HasTimeLimit(saga.Record.Steps, at, mayHaveRun: true)
                 ? _timeLimit
                 : callLimit;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(lost);
-        var calling = _context.Calls.CallAsync(Saga, at, stop.Token);
+        var calling = _context.Calls.CallAsync(saga, at, stop.Token);
         await ((Task)Task.WhenAny(calling, interruption.Task)).WaitAsync(limit, _context.Time, lost)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (calling.IsCompleted)
@@ -281,7 +343,9 @@ internal sealed class SagaOwner
     private async Task<bool> BeginAlarmAsync(SagaRecord record, string reason, CancellationToken lost)
     {
         var alarm = SagaAlarms.Of(_context.Keys, record);
-        var text = SagaAlarms.FailureText(_context.Keys, Saga, reason);
+        var text = record.Behind && record.Steps[record.Position].Check
+            ? SagaAlarms.BehindText(_context.Keys, Saga.Id, reason)
+            : SagaAlarms.FailureText(_context.Keys, Saga, reason);
         var written = await _store.WriteAsync(
             Saga, record with { Error = reason }, [new SagaAlarm(alarm, text)], used: null, lost)
             .ConfigureAwait(false);
@@ -304,10 +368,21 @@ internal sealed class SagaOwner
     private async Task<SagaProgress> FollowAsync(SagaRequest request, CancellationToken lost)
     {
         var record = Saga.Record;
-        var at = new SagaPosition(record.State, record.Position);
+        if (_isRestored && _context.Calls.RefusesUndoneSteps)
+        {
+            record = RestoredPlan.Settle(RestoredPlan.Continue(record, request.Action));
+        }
+        else if (request.Action != SagaAction.Retry || RestoredPlan.IsTooOld(record, _context.Time.GetUtcNow()))
+        {
+            record = record with { Unverified = false };
+        }
+
+        var at = PositionOf(record);
         SagaPosition? next = request.Action switch
         {
             SagaAction.Retry => at,
+            SagaAction.Undo when record.Behind && record.Steps[at.Step] is var step
+                && (step.Check || (step.Undo && !request.NoEffect)) => RestoredPlan.UndoAll(record),
             SagaAction.Undo when !request.NoEffect => SagaPlan.Undo(record.Steps, at),
             _ when request.Call is { } call && !string.Equals(call, record.Call, StringComparison.Ordinal) => null,
             SagaAction.Undo => SagaPlan.Refuse(record.Steps, at),
@@ -321,6 +396,14 @@ internal sealed class SagaOwner
         _errors = new SagaErrors(_context.Time);
         var why = request.Action == SagaAction.Undo ? $"{request.By}: {request.Reason ?? "undone by hand"}" : null;
         var changed = record.With(request.Result) with { Operator = request with { Result = null } };
+        if (request.Action == SagaAction.Resolve && at.State == SagaState.Running)
+        {
+            changed = changed with
+            {
+                Steps = [.. record.Steps.Select((step, i) => i == at.Step ? step with { ByHand = true } : step)],
+            };
+        }
+
         return await MoveAsync(changed, next.Value, why, KeyOf(request), lost).ConfigureAwait(false);
     }
 
@@ -350,7 +433,7 @@ internal sealed class SagaOwner
         SagaRecord record, SagaPosition next, string? reason, UsedKey? used, CancellationToken lost)
     {
         var before = Saga;
-        var hasMoved = next != new SagaPosition(record.State, record.Position);
+        var hasMoved = next != PositionOf(record) || (before.Record.Unverified && !record.Unverified);
         var changes = new List<SagaAlarm>();
         if (hasMoved && record.Error is not null)
         {
@@ -362,8 +445,8 @@ internal sealed class SagaOwner
             changes.Add(new SagaAlarm(SagaAlarms.RestoredOf(_context.Keys), Text: null));
         }
 
-        var moved = SagaPlan.Move(record, next);
-        var restartsTime = hasMoved && (record.WaitingFor ?? moved.WaitingFor) is not null;
+        var moved = RestoredPlan.Settle(SagaPlan.Move(record, next));
+        var restartsTime = (hasMoved || _isRestored) && (record.WaitingFor ?? moved.WaitingFor) is not null;
         moved = moved with
         {
             Since = restartsTime ? _context.Time.GetUtcNow() : record.Since,

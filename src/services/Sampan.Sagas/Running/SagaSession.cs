@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Sampan.Connections;
 using Sampan.Records;
 
@@ -122,13 +121,17 @@ internal sealed class SagaSession : IAsyncDisposable
     /// <summary>Stores a new saga and begins to execute it, unless its ID is known.</summary>
     /// <exception cref="InvalidOperationException">Too many sagas are open, or the ID has a wrong record.</exception>
     /// <exception cref="EtcdException">The cluster did not answer, or refused it. The saga can be stored.</exception>
-    public async Task<SagaStart> StartAsync(string id, SagaRecord record, CancellationToken stop)
+    public Task<SagaStart> StartAsync(string id, SagaRecord record, CancellationToken stop) =>
+        StartAsync(id, record, required: [], stop);
+
+    /// <summary>The same if further keys are unchanged. If they are not, a new ID gets an empty result.</summary>
+    public async Task<SagaStart> StartAsync(string id, SagaRecord record, UsedKey[] required, CancellationToken stop)
     {
         var mine = record with { Owner = Id, Restored = Restored() };
         Reserve(id);
         try
         {
-            var result = await _fence.CreateAsync(id, mine, stop).ConfigureAwait(false);
+            var result = await _fence.CreateAsync(id, mine, required, stop).ConfigureAwait(false);
             if (result.IsApplied)
             {
                 var revision = result.Found.Find($"{_context.Keys.Open}{id}")?.ModRevision ?? result.Revision;
@@ -138,7 +141,7 @@ internal sealed class SagaSession : IAsyncDisposable
             var open = result.Found.Find($"{_context.Keys.Open}{id}");
             var ended = result.Found.Find($"{_context.Keys.Ended}{id}");
             return new SagaStart(
-                Find(id),
+                (open ?? ended) is null ? null : Find(id),
                 open is null ? null : SagaJson.ParseOpen(open) ?? throw Unreadable(open),
                 ended is null ? null : SagaJson.ParseEnded(ended) ?? throw Unreadable(ended));
         }
@@ -394,7 +397,12 @@ internal sealed class SagaSession : IAsyncDisposable
             owner = new SagaOwner(_context, _store, saga, isTakenOver, _restored) { FindSignal = FindSignal };
             requests = _requests;
             _passedOver.Remove(saga.Id);
-            _sagas[saga.Id] = (owner, ExecuteAsync(owner, isKnown.Task));
+
+            // The saga outlives its request, and must behave as on any other instance.
+            using (ExecutionContext.SuppressFlow())
+            {
+                _sagas[saga.Id] = (owner, ExecuteAsync(owner, isKnown.Task));
+            }
         }
 
         isKnown.SetResult();
@@ -419,9 +427,6 @@ internal sealed class SagaSession : IAsyncDisposable
     private async Task ExecuteAsync(SagaOwner owner, Task isKnown)
     {
         await isKnown.ConfigureAwait(false);
-
-        // The saga can outlive the request that began it. Its calls have the trace that the record names.
-        Activity.Current = null;
         var running = owner.RunAsync(_endingToken, _lostToken);
         await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Forget(owner);

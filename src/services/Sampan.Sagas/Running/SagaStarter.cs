@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using System.Text;
 using System.Text.Json;
 using Sampan.Records;
+using Sampan.Tenants;
 
 namespace Sampan.Running;
 
@@ -11,6 +11,9 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
     private const int InputBytesMax = SagaJson.ValuesBytesMax;
 
     private static readonly TimeSpan _readInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The tenant of the calling code; null if sagas have no tenants.</summary>
+    public CurrentTenant? Tenants { get; init; }
 
     /// <summary>Returns the ID, or throws if it is not allowed.</summary>
     public static string Checked(string id) => SagaKeys.IsId(id)
@@ -45,7 +48,7 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
             var next = owner?.SettledAgainAsync() ?? new TaskCompletionSource().Task;
             var (result, isFailing) = await ReadAsync(key, cancellation).ConfigureAwait(false);
             if (result is null || result.HasEnded || isFailing
-                || await IsWithoutSignalAsync(result, cancellation).ConfigureAwait(false))
+                || await IsWithoutSignalAsync(key, result, cancellation).ConfigureAwait(false))
             {
                 return result ?? new SagaResult(key, SagaState.Running, "The cluster no longer has this saga.");
             }
@@ -66,6 +69,10 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
             : new SagaResult(key, SagaState.Running);
     }
 
+    /// <summary>Returns the saga that the calling code means with an ID; null if there is none.</summary>
+    public Task<TenantIds.Found?> FindAsync(string id, CancellationToken cancellation) =>
+        new TenantIds(context).FindAsync(Tenants?.Find() is { IsUser: false } tenant ? tenant : null, id, cancellation);
+
     /// <summary>Returns the record of an open saga; null if it has ended or is unknown.</summary>
     public async Task<SagaRecord?> FindOpenAsync(string id, CancellationToken cancellation)
     {
@@ -76,16 +83,16 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
 
     // A caller that has sent the signal wants to know what follows. The key is also missing if the owner has just used
     // the signal, so the record is read again.
-    private async Task<bool> IsWithoutSignalAsync(SagaResult result, CancellationToken cancellation)
+    private async Task<bool> IsWithoutSignalAsync(string id, SagaResult result, CancellationToken cancellation)
     {
         if (result.WaitingFor is not { } step)
         {
             return false;
         }
 
-        var key = context.Keys.SignalOf(result.Id, step);
+        var key = context.Keys.SignalOf(id, step);
         var signals = await context.Cluster.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false);
-        return await FindOpenAsync(result.Id, cancellation).ConfigureAwait(false) is { } record
+        return await FindOpenAsync(id, cancellation).ConfigureAwait(false) is { } record
             && string.Equals(record.WaitingFor, step, StringComparison.Ordinal)
             && SagaJson.ParseSignal(signals.Find(key), record) is null;
     }
@@ -108,7 +115,7 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
         IReadOnlyList<SagaStepRecord> steps, JsonElement input, string? id, CancellationToken cancellation)
     {
         var uuid = NewId();
-        var key = id ?? uuid;
+        var tenant = Tenants?.Find();
         var record = new SagaRecord
         {
             Format = SagaRecord.FormatOf(steps),
@@ -116,16 +123,21 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
             Steps = steps,
             Input = input,
             Trace = Activity.Current?.Id,
+            Baggage = Baggage.ReadCurrent(),
+            Tenant = tenant?.ToString(),
             At = context.Time.GetUtcNow(),
         };
-        if (Encoding.UTF8.GetByteCount(input.GetRawText()) is var length and > InputBytesMax)
+        if (SagaJson.SizeOf(record) is var length and > InputBytesMax)
         {
+            var subject = steps.Any(step => step.Item is not null) ? "The input with its items" : "The input";
             throw new ArgumentException(
-                $"The input has {length:N0} bytes as JSON; it can have {InputBytesMax:N0}.", nameof(input));
+                $"{subject} has {length:N0} bytes as JSON; it can have {InputBytesMax:N0}.", nameof(input));
         }
 
         var session = await host.SessionAsync(cancellation).ConfigureAwait(false);
-        var start = await session.StartAsync(key, record, cancellation).ConfigureAwait(false);
+        var (key, start) = id is not null && tenant is { IsUser: false }
+            ? await new TenantIds(context).StartAsync(session, tenant, id, record, cancellation).ConfigureAwait(false)
+            : (id ?? uuid, await session.StartAsync(id ?? uuid, record, cancellation).ConfigureAwait(false));
         return HasAnotherInput(start, input)
             ? throw new SagaConflictException($"The saga \"{id}\" exists with another input.")
             : (key, start);

@@ -15,8 +15,8 @@ namespace Sampan.Running;
 /// </remarks>
 internal sealed class SignalSender(ISagaCluster cluster, SagaKeys keys)
 {
-    // An attempt fails only if the saga has changed meanwhile, and a saga has at most 50 steps.
-    private const int AttemptsMax = 100;
+    // An attempt fails only if the saga has changed meanwhile, and a saga has at most 200 steps.
+    private const int AttemptsMax = 400;
 
     /// <summary>Sends a signal. If it has a UUID, another saga with the same ID counts as not found.</summary>
     /// <exception cref="EtcdException">The cluster did not answer, or refused it. The signal can be stored.</exception>

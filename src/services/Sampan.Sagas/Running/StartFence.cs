@@ -33,16 +33,22 @@ internal sealed class StartFence(SagaContext context, string session, long insta
     private bool _isInDoubt;
 
     /// <summary>Stores a new saga. If the ID is known, the result has the keys of the other saga.</summary>
+    /// <param name="id">The ID in its key.</param>
+    /// <param name="record">The saga.</param>
+    /// <param name="required">Further keys that must be unchanged for the saga to be stored.</param>
+    /// <param name="stop">Ends the wait.</param>
     /// <exception cref="EtcdException">The saga can be stored. The caller must then call <see cref="EnsureAsync"/>,
     /// as after a cancellation.</exception>
-    public async Task<EtcdTransactionResult> CreateAsync(string id, SagaRecord record, CancellationToken stop)
+    public async Task<EtcdTransactionResult> CreateAsync(
+        string id, SagaRecord record, UsedKey[] required, CancellationToken stop)
     {
         var (open, ended) = ($"{context.Keys.Open}{id}", $"{context.Keys.Ended}{id}");
         var value = JsonSerializer.Serialize(record, SagaJson.Readable.SagaRecord);
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
-            var result = await SendAsync(new EtcdTransaction().Put(open, value, revision: 0).Require(ended, 0), stop)
-                .ConfigureAwait(false);
+            var start = new EtcdTransaction().Put(open, value, revision: 0).Require(ended, 0);
+            Array.ForEach(required, one => start.Require(one.Key, one.Revision));
+            var result = await SendAsync(start, stop).ConfigureAwait(false);
             if (result.Attempts > 1)
             {
                 await EnsureAsync(stop).ConfigureAwait(false);
@@ -58,6 +64,11 @@ internal sealed class StartFence(SagaContext context, string session, long insta
             {
                 throw new EtcdException(
                     $"This instance lost its session while it started the saga \"{id}\".", StatusCode.Unavailable);
+            }
+
+            if (required.Any(one => (result.Found.Find(one.Key)?.ModRevision ?? 0) != one.Revision))
+            {
+                return result;
             }
         }
 

@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using Sampan.Inbox;
 using Sampan.Plan;
 using Sampan.Records;
 using Sampan.Steps;
+using Sampan.Tenants;
 
 namespace Sampan.Running;
 
@@ -22,8 +24,17 @@ internal sealed class StepCalls(
     private readonly Dictionary<string, ResultType?> _results = definition.Steps.ToDictionary(
         step => step.Record.Name, step => step.Result?.Invoke(provider), StringComparer.Ordinal);
 
+    private readonly Dictionary<string, Func<JsonElement, string?>?> _items = definition.Steps.ToDictionary(
+        step => step.Record.Name, step => step.FindItemLoss?.Invoke(provider), StringComparer.Ordinal);
+
     private readonly Dictionary<string, (DownService Run, DownService Undo)> _services = definition.Steps.ToDictionary(
         step => step.Record.Name, _ => (new DownService(time), new DownService(time)), StringComparer.Ordinal);
+
+    /// <summary>Gets the tenant of each call; null outside of an application.</summary>
+    public CurrentTenant? Tenants { get; init; }
+
+    /// <summary>Is told when the work of the inbox begins; null outside of an application.</summary>
+    public InboxAttempts? Attempts { get; init; }
 
     /// <summary>Returns what the input type loses of a stored input; null if it reads all values.</summary>
     public Func<JsonElement, string?> FindLoss { get; init; } = _ => null;
@@ -36,21 +47,21 @@ internal sealed class StepCalls(
 
     /// <inheritdoc/>
     public IReadOnlyList<TimeSpan>? RetryDelaysOf(SagaRecord record) =>
-        _steps[record.Steps[record.Position].Name].RetryDelays;
+        _steps.GetValueOrDefault(record.Steps[record.Position].DefinedName)?.RetryDelays;
 
     /// <inheritdoc/>
     public string? FindObstacle(SagaRecord record) =>
         record.Steps.Select(FindObstacle).FirstOrDefault(obstacle => obstacle is not null) ?? FindLoss(record.Input)
-        ?? record.Results?.Select(result => _results.GetValueOrDefault(result.Key)?.FindLoss(result.Value))
+        ?? record.Results?.Select(one => _results.GetValueOrDefault(one.Key.Split('.')[0])?.FindLoss(one.Value))
             .FirstOrDefault(loss => loss is not null);
 
     /// <inheritdoc/>
     public TimeSpan? CallLimitOf(SagaRecord record)
     {
         // An application whose steps in code are slow says so with its time limit.
-        var step = _steps[record.Steps[record.Position].Name];
-        var isSlow = definition.TimeLimit > SagaContext.DefaultCallLimit && step.IsCode;
-        return step.CallLimit ?? definition.CallLimit ?? (isSlow ? definition.TimeLimit : null);
+        var step = _steps.GetValueOrDefault(record.Steps[record.Position].DefinedName);
+        var isSlow = definition.TimeLimit > SagaContext.DefaultCallLimit && step is { IsCode: true };
+        return step?.CallLimit ?? definition.CallLimit ?? (isSlow ? definition.TimeLimit : null);
     }
 
     /// <inheritdoc/>
@@ -58,26 +69,37 @@ internal sealed class StepCalls(
     {
         var record = saga.Record;
         var step = record.Steps[at.Step];
-        var isUndo = at.State == SagaState.Undoing;
-        var service = isUndo ? _services[step.Name].Undo : _services[step.Name].Run;
+        if (IsEmpty(step))
+        {
+            return new CallOutcome(CallResult.Done, string.Empty);
+        }
+
+        var (name, isUndo) = (step.DefinedName, at.State == SagaState.Undoing);
+        var service = isUndo ? _services[name].Undo : _services[name].Run;
         if (service.Find() is { } down)
         {
             return new CallOutcome(CallResult.Unreached, down);
         }
 
-        var results = SagaResults.Of(record.Results, Json);
+        var results = SagaResults.Of(ResultsFor(step, record), Json);
         var end = record.Undone ? SagaState.Undone : SagaState.Succeeded;
+        var tenant = Tenant.Parse(record.Tenant);
         var call = new SagaCall(record.Uuid, step.Name, isUndo, !isUndo && SagaPlan.MustSucceed(record.Steps, at.Step))
         {
             Results = results,
-            Outcome = step.Finally ? new SagaResult(saga.Id, end, record.Reason) { Results = results } : null,
+            Outcome = step.Finally ? new(record.Id ?? saga.Id, end, record.Reason) { Results = results } : null,
             Json = Json,
+            IsConfirm = step.Confirm,
+            Tenant = tenant,
+            Attempts = Attempts,
         };
-        using var span = StartSpan(isUndo ? $"undo {step.Name}" : step.Name, record.Trace);
+        using var entered = Tenants?.Restore(tenant);
+        using var span = Baggage.StartSpan(
+            activities, isUndo ? $"undo {step.Name}" : step.Name, ActivityKind.Internal, record.Trace, record.Baggage);
         span?.SetTag("sampan.saga.name", definition.Name).SetTag("sampan.saga.id", saga.Id);
-        var outcome = await _codes[step.Name].CallAsync(record.Input, call, stop).ConfigureAwait(false);
+        var outcome = await _codes[name].CallAsync(step.Item ?? record.Input, call, stop).ConfigureAwait(false);
         service.Add(outcome.Result == CallResult.Unreached && !outcome.IsLocal ? outcome.Reason : null);
-        outcome = outcome.Result == CallResult.Done && !isUndo && _steps[step.Name].Record.Result
+        outcome = outcome.Result == CallResult.Done && !isUndo && !step.Confirm && _steps[name].Record.Result
             ? WithCheckedResult(record, step, outcome)
             : outcome with { Value = null };
         if (outcome.Result != CallResult.Done)
@@ -86,6 +108,22 @@ internal sealed class StepCalls(
         }
 
         return outcome;
+    }
+
+    private static bool IsEmpty(SagaStepRecord step) =>
+        string.Equals(step.Name, SagaStepRecord.Empty.Name, StringComparison.Ordinal);
+
+    // The steps of an item also find the results of that item without its number.
+    private static Dictionary<string, JsonElement>? ResultsFor(SagaStepRecord step, SagaRecord record)
+    {
+        if (step.Item is null || record.Results is not { } results || step.Name.Split('.') is not [_, var item, ..])
+        {
+            return record.Results;
+        }
+
+        var own = results.Where(one => one.Key.EndsWith($".{item}", StringComparison.Ordinal))
+            .Select(one => KeyValuePair.Create(one.Key[..^(item.Length + 1)], one.Value));
+        return results.UnionBy(own, one => one.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
     }
 
     // The step has taken effect, so a wrong result is an error like a lost answer, and never a refusal.
@@ -101,7 +139,7 @@ internal sealed class StepCalls(
         string? problem;
         try
         {
-            var type = _results[step.Name];
+            var type = _results[step.DefinedName];
             value = type?.Read(value) ?? value;
             problem = SagaJson.FindExcess(record, value) ?? type?.FindLoss(value);
         }
@@ -115,16 +153,16 @@ internal sealed class StepCalls(
 
     // The stored steps decide what is undone, so the code must still do what they promise.
     private string? FindObstacle(SagaStepRecord stored) =>
-        _steps.GetValueOrDefault(stored.Name) is not { Record: var current } ? $"the step {stored.Name} is missing"
+        IsEmpty(stored) ? null
+        : _steps.GetValueOrDefault(stored.DefinedName) is not { Record: var current } step
+            ? $"the step {stored.Name} is missing"
+        : stored.Confirm && !step.HasConfirm ? $"the step {stored.DefinedName} has lost its confirmation"
         : stored.Undo && !current.Undo ? $"the step {stored.Name} has lost its undo"
         : stored.Check && !current.Check ? $"the step {stored.Name} is no longer a check"
         : stored.Result && !current.Result ? $"the step {stored.Name} has lost its result"
         : stored.Finally != current.Finally || stored.Wait.HasValue != current.Wait.HasValue
+            || stored.Item.HasValue != (step.FindItemLoss is not null)
             ? $"the step {stored.Name} is now another kind of step"
+        : stored.Item is { } item ? _items[stored.DefinedName]?.Invoke(item)
         : null;
-
-    // Also without a receiver of spans, and before it has started, services get the trace of the saga.
-    private Activity? StartSpan(string name, string? trace) =>
-        activities.StartActivity(name, ActivityKind.Internal, trace)
-        ?? (trace is null ? null : new Activity(name).SetParentId(trace).Start());
 }

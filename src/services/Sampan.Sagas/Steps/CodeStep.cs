@@ -40,6 +40,8 @@ internal sealed class CodeStep<
                 ?? throw new InvalidOperationException($"The input of the saga is null, and not a {typeof(T).Name}.");
             var answer = call.IsUndo
                 ? await ((IUndoableStep<T>)step).UndoAsync(value, call, own.Token).ConfigureAwait(false)
+                : call.IsConfirm
+                    ? await ((IConfirmableStep<T>)step).ConfirmAsync(value, call, own.Token).ConfigureAwait(false)
                 : await step.RunAsync(value, call, own.Token).ConfigureAwait(false);
             return answer.Status switch
             {

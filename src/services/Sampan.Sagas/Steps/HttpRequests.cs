@@ -8,6 +8,9 @@ namespace Sampan.Steps;
 /// <param name="HasResult">Whether the answer of the step is its result.</param>
 internal sealed record HttpRequests(Uri Run, Uri? Undo, bool HasResult)
 {
+    /// <summary>The endpoint that confirms a reservation; null for other steps.</summary>
+    public Uri? Confirm { get; init; }
+
     /// <summary>The name of a client of the application; null for the client of all sagas.</summary>
     public string? Client { get; init; }
 

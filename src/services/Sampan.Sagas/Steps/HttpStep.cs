@@ -18,7 +18,7 @@ internal sealed class HttpStep(
     /// <inheritdoc/>
     public async Task<CallOutcome> CallAsync(JsonElement input, SagaCall call, CancellationToken stop)
     {
-        if ((call.IsUndo ? requests.Undo : requests.Run) is not { } url)
+        if ((call.IsUndo ? requests.Undo : call.IsConfirm ? requests.Confirm : requests.Run) is not { } url)
         {
             return new CallOutcome(CallResult.Unreached, $"the step {call.Step} has no undo");
         }
@@ -39,7 +39,12 @@ internal sealed class HttpStep(
             Content = new StringContent(prepared.Body, Encoding.UTF8, "application/json"),
         };
         request.Headers.TryAddWithoutValidation(SagaCall.HeaderName, call.Key);
-        var hasResult = requests.HasResult && !call.IsUndo;
+        if (call.Tenant is { } tenant)
+        {
+            request.Headers.TryAddWithoutValidation(SagaCall.TenantHeaderName, tenant.ToString());
+        }
+
+        var hasResult = requests.HasResult && !call.IsUndo && !call.IsConfirm;
         return await HttpCall.CallAsync(client, request, hasResult ? ReadResultAsync : ReadAsync, stop)
             .ConfigureAwait(false);
     }

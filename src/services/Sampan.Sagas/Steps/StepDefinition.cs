@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Sampan.Records;
 
 namespace Sampan.Steps;
@@ -9,6 +10,12 @@ internal sealed record StepDefinition(SagaStepRecord Record, Func<IServiceProvid
 {
     /// <summary>Whether the step is code of the program, and not an HTTP request.</summary>
     public bool IsCode { get; init; }
+
+    /// <summary>Whether the step is a reservation, which is confirmed after all other steps.</summary>
+    public bool HasConfirm { get; init; }
+
+    /// <summary>Creates the function that finds what is lost of a stored item; null outside of a list.</summary>
+    public Func<IServiceProvider, Func<JsonElement, string?>>? FindItemLoss { get; init; }
 
     /// <summary>The requests of the step; null if it sends none.</summary>
     public HttpRequests? Http { get; init; }

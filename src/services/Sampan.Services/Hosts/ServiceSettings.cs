@@ -27,7 +27,7 @@ internal sealed class ServiceSettings
             nameof(SampanConfigurationOptions.StartTimeout), nameof(SampanConfigurationOptions.LastGoodFile),
             nameof(SampanConfigurationOptions.SecretKeyFile), nameof(EtcdClientOptions.LearnsMembers),
             nameof(SampanConfigurationOptions.FailsOnTlsError),
-            "Kafka", // Sampan.Messages reads it.
+            "Kafka", "TopicPrefix", // Sampan.Messages reads them.
         ];
         if (section.GetChildren().FirstOrDefault(
             setting => !names.Contains(setting.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)

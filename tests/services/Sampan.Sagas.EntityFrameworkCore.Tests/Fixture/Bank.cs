@@ -74,13 +74,16 @@ internal sealed class Bank(Access access, string connectionString)
     public BankContext CreateContext(bool retries = false, params IInterceptor[] interceptors)
     {
         var options = new DbContextOptionsBuilder<BankContext>().AddInterceptors(interceptors);
-        return new BankContext(IsSqlite
-            ? options.UseSqlite(connectionString).Options
-            : IsMySql ? options.UseMySql(connectionString, new MariaDbServerVersion("10.11")).Options
-            : options.UseNpgsql(connectionString, npgsql => _ = retries
-                ? npgsql.EnableRetryOnFailure(5, TimeSpan.Zero, errorCodesToAdd: null)
-                : npgsql).Options);
+        Configure(options, retries);
+        return new BankContext(options.Options);
     }
+
+    public DbContextOptionsBuilder Configure(DbContextOptionsBuilder options, bool retries) =>
+        IsSqlite ? options.UseSqlite(connectionString)
+        : IsMySql ? options.UseMySql(connectionString, new MariaDbServerVersion("10.11"))
+        : options.UseNpgsql(connectionString, npgsql => _ = retries
+            ? npgsql.EnableRetryOnFailure(5, TimeSpan.Zero, errorCodesToAdd: null)
+            : npgsql);
 
     public async Task<int> ExecuteAsync(string sql)
     {

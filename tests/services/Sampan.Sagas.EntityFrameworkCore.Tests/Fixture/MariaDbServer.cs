@@ -22,6 +22,7 @@ internal sealed class MariaDbServer : IDisposable
         "--skip-grant-tables",
         "--sql-mode=ANSI_QUOTES,STRICT_TRANS_TABLES",
         "--default-time-zone=+08:00",
+        "--loose-innodb-snapshot-isolation=ON", // the default since 11.6.2
         "--innodb-log-file-size=8M",
         "--innodb-flush-log-at-trx-commit=0");
 

@@ -9,7 +9,7 @@ namespace Sampan.Sagas.Tests.Records;
 public sealed class StoredSagaTests
 {
     // An open saga, a result, and a result with the optional members values and noEffect, all in format 1.
-    // Then an open saga and a result in format 2.
+    // Then an open saga and a result in format 2, and the same in format 3.
     private static readonly string[] _examples = File.ReadAllLines(
         Path.Combine(AppContext.BaseDirectory, "Sampan.Sagas.Tests/stored-examples.txt"));
 
@@ -49,6 +49,18 @@ public sealed class StoredSagaTests
         // An earlier release would execute each of these steps wrongly, but must continue all others.
         Assert.All(open.Steps, step => Assert.Equal(2, SagaRecord.FormatOf([step])));
         Assert.Equal(1, SagaRecord.FormatOf([new() { Name = "pay", Undo = true }]));
+    }
+
+    [Fact]
+    public void Format_3_has_items_confirmations_and_the_marks_of_a_restore()
+    {
+        var open = Assert.IsType<SagaRecord>(SagaJson.ParseOpen(KeyOf(_examples[5])));
+        Assert.Null(open.More ?? open.Steps[0].More ?? open.Steps[2].More);
+        Assert.Equal(3, SagaRecord.FormatOf(open.Steps));
+        Assert.Equal(new("acme", "crm", "5f0c19e2ab345678"), Tenants.Tenant.Parse(open.Tenant));
+        Assert.Equal(_examples[5], JsonSerializer.Serialize(open, SagaJson.Readable.SagaRecord));
+        var ended = SagaJson.ParseEnded(KeyOf(_examples[6]));
+        Assert.Equal(_examples[6], JsonSerializer.Serialize(ended, SagaJson.Readable.EndedSaga));
     }
 
     [Theory]

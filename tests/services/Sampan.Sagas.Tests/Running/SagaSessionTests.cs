@@ -327,7 +327,7 @@ public sealed partial class SagaSessionTests
 
         await RequestAsync(second, SagaAction.Retry);
         await UntilAsync(() => _cluster.Find("/sampan/sagas/transfer/ended/1") is not null);
-        Assert.Equal(["withdraw", "deposit", "deposit"], _calls.Made);
+        Assert.Equal(["withdraw", "deposit", "withdraw", "deposit"], _calls.Made);
     }
 
     [Fact]
@@ -339,7 +339,7 @@ public sealed partial class SagaSessionTests
             "", "null", "[]", "{}", "{\"uuid\":null,\"steps\":null}", "{\"uuid\":\"1\",\"steps\":[null],\"input\":1}",
             "{\"uuid\":\"1\",\"steps\":[{\"name\":\"deposit\"}],\"position\":7,\"input\":1}",
             "{\"uuid\":\"1\",\"steps\":[{\"name\":\"new\"}],\"input\":1}",
-            "{\"uuid\":\"1\",\"steps\":[{\"name\":\"deposit\"}],\"input\":1,\"format\":3}",
+            "{\"uuid\":\"1\",\"steps\":[{\"name\":\"deposit\"}],\"input\":1,\"format\":4}",
         ];
         for (var i = 0; i < wrong.Length; i++)
         {

@@ -1,0 +1,127 @@
+using System.CommandLine;
+using Google.Protobuf;
+using Grpc.Core;
+using Sampan.Cli.Commands;
+using Sampan.Cli.Connections;
+using Sampan.Connections;
+using Sampan.Protocol.Auth;
+using Sampan.Protocol.Etcd;
+
+namespace Sampan.Cli.Services;
+
+/// <summary><c>sampan grant</c>: gives the user of a .NET service the permissions that the packages need.</summary>
+internal static class GrantCommand
+{
+    /// <summary>Creates the command.</summary>
+    public static Command Create()
+    {
+        var connection = ConnectionOptions.ForServices();
+        var service = new Argument<string>("SERVICE") { Description = "The name of the service and of its role." };
+        var user = new Option<string?>("--to") { Description = "The user; by default SERVICE.", HelpName = "user" };
+        var sent = Many("--send", "topic", "A topic that the service sends to.");
+        var handled = Many("--handle", "topic[:group]", "A topic that the service has a handler for.");
+        var keys = Many("--keys", "prefix", "A prefix in the key-value store, such as cache/.");
+        var maps = Many("--tenants", "map", "A shard map in which the service adds and changes tenants.");
+        var prefix = new Option<string?>("--topic-prefix") { Description = "Its TopicPrefix.", HelpName = "prefix" };
+        var command = new ExplainedCommand(
+            "grant",
+            "Gives the user of a service its permissions.",
+            """
+            Creates the role SERVICE, and gives it to the user. The role allows configuration,
+            discovery, locks, jobs, rate limits, sagas and alarms, and what the options name.
+            Create the user first, with `etcdctl user add`. The command only adds permissions,
+            so you can run it again. It needs the role root.
+
+            Examples:
+              sampan grant orders
+              sampan grant wallet --send payments --handle payments --keys cache/ --tenants crm
+            """)
+        {
+            service, user, sent, handled, keys, maps, prefix,
+        };
+        connection.AddTo(command);
+        command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, cluster => GrantAsync(
+            parsed.InvocationConfiguration,
+            cluster.Connection,
+            new ServiceRights(parsed.GetRequiredValue(service), cluster.Connection.Root)
+            {
+                Sent = parsed.GetValue(sent) ?? [],
+                Handled = parsed.GetValue(handled) ?? [],
+                Keys = parsed.GetValue(keys) ?? [],
+                Maps = parsed.GetValue(maps) ?? [],
+                TopicPrefix = parsed.GetValue(prefix) ?? string.Empty,
+            },
+            parsed.GetValue(user) ?? parsed.GetRequiredValue(service),
+            cancellation)));
+        return command;
+    }
+
+    private static Option<string[]> Many(string name, string value, string description) =>
+        new(name) { Description = $"{description} Can be repeated.", HelpName = value };
+
+    private static string? FindMistake(ServiceRights rights) =>
+        rights.Service is "root" ? "SERVICE is 'root'; that is the role of administrators."
+        : rights.Keys.Contains(string.Empty, StringComparer.Ordinal) ? "--keys is empty; give it a prefix."
+        : rights.Handled.SelectMany(one => one.Split(':', 2)).Concat(rights.Sent).Concat(rights.Maps)
+            .Append(rights.Service).Append($"{rights.TopicPrefix}a").FirstOrDefault(name => name.Length == 0
+                || !name.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-')) is { } wrong
+            ? $"A name is '{PlainText.Name(wrong)}'; names have only letters, digits, dots, hyphens and underscores."
+        : null;
+
+    private static async Task<int> GrantAsync(
+        InvocationConfiguration console,
+        EtcdConnection cluster,
+        ServiceRights rights,
+        string user,
+        CancellationToken stop)
+    {
+        var role = rights.Service;
+        var users = await CallAsync("UserList", new AuthUserListRequest(), AuthUserListResponse.Parser)
+            .ConfigureAwait(false);
+        var mistake = FindMistake(rights) ?? (users.Users.Contains(user) ? null
+            : $"There is no user {PlainText.Name(user)}. Create it with `etcdctl user add`, or give --to.");
+        if (mistake is not null)
+        {
+            return await Running.FailAsync(console, mistake).ConfigureAwait(false);
+        }
+
+        var roles = await CallAsync("RoleList", new AuthRoleListRequest(), AuthRoleListResponse.Parser)
+            .ConfigureAwait(false);
+        if (!roles.Roles.Contains(role))
+        {
+            await CallAsync("RoleAdd", new AuthRoleAddRequest { Name = role }, AuthRoleAddResponse.Parser)
+                .ConfigureAwait(false);
+        }
+
+        var before = await CallAsync("RoleGet", new AuthRoleGetRequest { Role = role }, AuthRoleGetResponse.Parser)
+            .ConfigureAwait(false);
+        foreach (var (key, isPrefix, type) in rights.List())
+        {
+            // A grant replaces the permission for the same range.
+            var range = isPrefix ? EtcdRange.Prefix(key) : EtcdRange.Key(key);
+            var isOther = before.Perm.Any(
+                one => one.Key.Equals(range.Begin) && one.RangeEnd.Equals(range.End) && one.PermType != type);
+            var permission = new Permission
+            {
+                Key = range.Begin, RangeEnd = range.End, PermType = isOther ? Permission.Types.Type.Readwrite : type,
+            };
+            var grant = new AuthRoleGrantPermissionRequest { Name = role, Perm = permission };
+            await CallAsync("RoleGrantPermission", grant, AuthRoleGrantPermissionResponse.Parser).ConfigureAwait(false);
+        }
+
+        var membership = new AuthUserGrantRoleRequest { User = user, Role = role };
+        await CallAsync("UserGrantRole", membership, AuthUserGrantRoleResponse.Parser).ConfigureAwait(false);
+        await Running.WriteLineAsync(
+            console.Output, $"The user {PlainText.Name(user)} has the role {role}. `etcdctl role get {role}` shows it.")
+            .ConfigureAwait(false);
+        return 0;
+
+        Task<TResponse> CallAsync<TRequest, TResponse>(string method, TRequest request, MessageParser<TResponse> parser)
+            where TRequest : class, IMessage<TRequest>, new()
+            where TResponse : class, IMessage<TResponse> => cluster.CallAsync(
+                EtcdMethods.Create(MethodType.Unary, "Auth", method, new MessageParser<TRequest>(() => new()), parser),
+                request,
+                cluster.Limits,
+                stop);
+    }
+}

@@ -1,0 +1,58 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Sampan.Outbox;
+using Sampan.Tenants;
+
+namespace Sampan;
+
+/// <summary>Sends messages with the changes of a <see cref="DbContext"/>.</summary>
+public static class OutboxContextExtensions
+{
+    /// <summary>
+    /// Adds an outbox in the database of a context, or in all databases of a context of <c>AddShardedDbContext</c>.
+    /// </summary>
+    public static IServiceCollection AddOutbox<TContext>(this IServiceCollection services)
+        where TContext : DbContext
+    {
+        if (services.Any(one => one.ServiceType == typeof(ContextOutbox) && Equals(one.ServiceKey, typeof(TContext))))
+        {
+            return services;
+        }
+
+        return services
+            .AddKeyedSingleton(typeof(TContext), (provider, _) => new ContextOutbox(provider))
+            .ConfigureDbContext<TContext>(
+                (provider, options) => options.AddInterceptors(
+                    provider.GetRequiredKeyedService<ContextOutbox>(typeof(TContext))),
+                ServiceLifetime.Singleton)
+            .AddOutboxSource(provider =>
+                provider.GetServices<ShardedContext>().FirstOrDefault(one => one.Type == typeof(TContext)) is { } shards
+                    ? SampanOutboxExtensions.SourceOf(provider, shards.Map)
+                    : new ContextSource<TContext>(provider));
+    }
+
+    /// <summary>
+    /// Adds a message to the unsaved changes of the context. <c>SaveChanges</c> stores it in the same transaction as
+    /// the other changes, and it is sent exactly if that transaction commits. The value is serialized now.
+    /// </summary>
+    /// <param name="context">A context of <see cref="AddOutbox"/>.</param>
+    /// <param name="topic">The topic.</param>
+    /// <param name="value">The value. It can be null only with options.</param>
+    /// <param name="key">Messages with the same key keep the order of their commits. Can be null.</param>
+    /// <param name="options">An ID, headers, a delay, or raw bytes.</param>
+    public static void Send<T>(
+        this DbContext context, string topic, T value, string? key, MessageOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        if (options is null)
+        {
+            ArgumentNullException.ThrowIfNull(value);
+        }
+
+        var outbox = IUnsavedChanges.Of(context).OfType<ContextOutbox>().FirstOrDefault()
+            ?? throw new InvalidOperationException(
+                $"{context.GetType().Name} has no outbox. Call AddOutbox<{context.GetType().Name}>(), and get the "
+                + "context from dependency injection.");
+        outbox.Add(context, topic, value, key, options ?? new MessageOptions());
+    }
+}

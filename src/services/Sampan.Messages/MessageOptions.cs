@@ -1,0 +1,60 @@
+using System.Text;
+using Sampan.Messaging;
+
+namespace Sampan;
+
+/// <summary>The optional settings of one message.</summary>
+public sealed record MessageOptions
+{
+    private const int HeaderBytesMax = 32_000;
+
+    /// <summary>
+    /// The ID, with up to 200 characters; by default a new one. A handler with <c>RunOnceAsync</c> handles only the
+    /// first message with an ID.
+    /// </summary>
+    public string? Id { get; init; }
+
+    /// <summary>Headers, which are stored as UTF-8. Names that begin with <c>sampan-</c> are reserved.</summary>
+    public IReadOnlyDictionary<string, string>? Headers { get; init; }
+
+    /// <summary>How long the cluster holds the message back. The topic must then exist.</summary>
+    public TimeSpan? Delay { get; init; }
+
+    /// <summary>
+    /// Whether the value is stored as it is, and not as JSON. It must be a <c>byte[]</c>, or a string for UTF-8.
+    /// </summary>
+    public bool IsRaw { get; init; }
+
+    /// <summary>Throws an <see cref="ArgumentException"/> that names the wrong option.</summary>
+    public void Validate()
+    {
+        var headers = Headers ?? Enumerable.Empty<KeyValuePair<string, string>>();
+        if (Id is not null && !MessageHeaders.IsId(Id))
+        {
+            throw Wrong(nameof(Id), $"\"{PlainText.Name(Id)}\"; it must have 1 to 200 printable characters");
+        }
+
+        if (Delay < TimeSpan.Zero)
+        {
+            throw Wrong(nameof(Delay), $"{Delay}; it must not be negative");
+        }
+
+        if (headers.Select(header => header.Key).FirstOrDefault(IsReserved) is { } reserved)
+        {
+            throw Wrong(
+                nameof(Headers),
+                $"wrong at \"{PlainText.Name(reserved)}\". A name must not be empty or begin with sampan-, and a "
+                + "delayed message must not have the headers topic, delay, at and partition");
+        }
+
+        if (headers.Sum(one => 32 + Encoding.UTF8.GetByteCount(one.Key + one.Value)) is > HeaderBytesMax and var size)
+        {
+            throw Wrong(nameof(Headers), $"{size} bytes long; the limit is {HeaderBytesMax}");
+        }
+
+        static ArgumentException Wrong(string option, string problem) => new($"{option} is {problem}.", option);
+
+        bool IsReserved(string name) => name.Length == 0 || name.StartsWith("sampan-", StringComparison.Ordinal)
+            || (Delay is not null && MessageHeaders.IsOfDelay(name));
+    }
+}

@@ -1,0 +1,67 @@
+using System.Data.Common;
+using Sampan.Messaging;
+using Sampan.Outbox;
+
+namespace Sampan;
+
+/// <summary>
+/// Stores messages in a database transaction, so that they are sent exactly if it commits. Messages with the same
+/// topic and key are sent in the order of their commits. After a crash, a message can be sent again, with the same ID.
+/// Get it from dependency injection after <c>AddOutbox</c>; any thread can use it.
+/// </summary>
+public sealed class MessageOutbox
+{
+    private readonly OutboxRelay _relay;
+
+    internal MessageOutbox(OutboxRelay relay, MessageWriter writer) => (_relay, Writer) = (relay, writer);
+
+    /// <summary>Creates the messages.</summary>
+    internal MessageWriter Writer { get; }
+
+    /// <summary>Stores a message. Other transactions that send the same key wait until this one ends.</summary>
+    /// <param name="transaction">A transaction in a database of <c>AddOutbox</c> or <c>AddShardedOutbox</c>.</param>
+    /// <param name="topic">The topic.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="key">Messages with the same key keep their order. Null if the order does not matter.</param>
+    /// <param name="stop">Cancels the statements.</param>
+    public Task SendAsync<T>(DbTransaction transaction, string topic, T value, string? key, CancellationToken stop) =>
+        SendAsync(transaction, topic, value ?? throw new ArgumentNullException(nameof(value)), key, new(), stop);
+
+    /// <summary>The same for a message with an ID, headers, a delay or raw bytes. Its value can be null.</summary>
+    public Task SendAsync<T>(
+        DbTransaction transaction, string topic, T value, string? key, MessageOptions options, CancellationToken stop)
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        return StoreAsync(transaction, [Writer.Write(topic, value, key, options)], stop);
+    }
+
+    /// <summary>Inserts messages, and tells the relay.</summary>
+    internal async Task StoreAsync(
+        DbTransaction transaction, IReadOnlyList<OutgoingMessage> messages, CancellationToken stop)
+    {
+        var connection = transaction.Connection ?? throw new InvalidOperationException("The transaction has ended.");
+        var (source, name) = _relay.Sources.Select(one => (one, one.Find(connection)))
+            .FirstOrDefault(found => found.Item2 is not null);
+        if (name is null)
+        {
+            throw new InvalidOperationException(
+                $"No outbox was added for the database {connection.Database} at {connection.DataSource}, so its "
+                + "messages would never be sent. Call AddOutbox for it, or AddShardedOutbox for its shard map.");
+        }
+
+        var table = new OutboxTable(connection, transaction, stop);
+        try
+        {
+            await table.InsertAsync(messages).ConfigureAwait(false);
+        }
+        catch (DbException failure)
+            when (OutboxDialect.Of(connection).IsMissingSql is null && OutboxDialect.IsTableMissing(failure))
+        {
+            await source.UseAsync(name, other => new OutboxTable(other, transaction: null, stop).CreateAsync(), stop)
+                .ConfigureAwait(false);
+            await table.InsertAsync(messages).ConfigureAwait(false);
+        }
+
+        _relay.Expect(source, name, messages.Select(message => message.Id));
+    }
+}

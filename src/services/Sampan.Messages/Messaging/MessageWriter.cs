@@ -1,0 +1,44 @@
+using System.Diagnostics;
+using System.Text;
+using Sampan.Inbox;
+using Sampan.Tenants;
+
+namespace Sampan.Messaging;
+
+/// <summary>Turns values into messages with the tenant and the trace of the calling code. Any thread.</summary>
+internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
+{
+    // The rest of the cluster's limit of 1 MiB is left for the headers of retries and dead letters.
+    private const int BytesMax = 1_000_000;
+
+    private readonly LosslessJson _json = new(client.Json);
+
+    /// <summary>Returns the message, or throws an <see cref="ArgumentException"/> for a wrong argument.</summary>
+    public OutgoingMessage Write<T>(string topic, T value, string? key, MessageOptions options)
+    {
+        topic = TopicNames.Check(client.Prefix + TopicNames.Check(topic, nameof(topic)), nameof(topic));
+        ArgumentNullException.ThrowIfNull(options);
+        options.Validate();
+        var bytes = value is null ? null : !options.IsRaw ? _json.Write(value) : value switch
+        {
+            byte[] raw => [.. raw],
+            string text => Encoding.UTF8.GetBytes(text),
+            _ => throw new ArgumentException(
+                $"The raw value is a {value.GetType().Name}; it must be a byte[] or a string.", nameof(value)),
+        };
+        if (Encoding.UTF8.GetByteCount(key ?? string.Empty) + (bytes?.Length ?? 0) is > BytesMax and var size)
+        {
+            throw new ArgumentException(
+                $"The key and the JSON of the message have {size} bytes; the limit is {BytesMax}.", nameof(value));
+        }
+
+        var headers = options.Headers?.ToDictionary(StringComparer.Ordinal) ?? new(StringComparer.Ordinal);
+        Add(MessageHeaders.TraceParent, Activity.Current?.Id);
+        Add(MessageHeaders.Baggage, Baggage.ReadCurrent());
+        Add(SagaCall.TenantHeaderName, client.Tenants.Find()?.ToString());
+        var id = options.Id ?? attempts.NextId(topic, key, bytes) ?? Guid.NewGuid().ToString();
+        return new() { Topic = topic, Id = id, Key = key, Value = bytes, Headers = headers, Delay = options.Delay };
+
+        void Add(string name, string? text) => _ = text is not null && headers.TryAdd(name, text);
+    }
+}

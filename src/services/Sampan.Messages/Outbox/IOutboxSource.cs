@@ -1,0 +1,16 @@
+using System.Data.Common;
+
+namespace Sampan.Outbox;
+
+/// <summary>One database with an outbox, or all databases of a shard map. Any thread.</summary>
+internal interface IOutboxSource
+{
+    /// <summary>The names of the databases, which are unique within the source.</summary>
+    IReadOnlyList<string> Names { get; }
+
+    /// <summary>Returns the name of a connection's database; null if it is not one of this source.</summary>
+    string? Find(DbConnection connection);
+
+    /// <summary>Runs work on a new open connection to a database.</summary>
+    Task UseAsync(string name, Func<DbConnection, Task> work, CancellationToken stop);
+}

@@ -1,0 +1,94 @@
+using System.Data.Common;
+using System.Text.Json;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging.Abstractions;
+using Sampan.Messaging;
+using Sampan.Outbox;
+using Sampan.Testing;
+
+namespace Sampan.Messages.Tests;
+
+/// <summary>When the relay reads its databases. SQLite completes each call at once.</summary>
+public sealed class OutboxRelayTests : IOutboxSource, IDisposable
+{
+    private const string Stored =
+        """{"format":1,"topic":"orders","id":"17","key":"ann","value":"MzA=","headers":{"a":"b"},"delay":"00:01:00"}""";
+
+    private readonly SqliteConnection _database = new("Data Source=:memory:");
+    private readonly ManualTime _time = new();
+    private int _databases;
+    private int _visits;
+
+    IReadOnlyList<string> IOutboxSource.Names => [.. Enumerable.Range(0, _databases).Select(i => $"t{i}")];
+
+    [Fact]
+    public async Task A_thousand_idle_databases_cause_ten_queries_a_second()
+    {
+        _databases = 1000;
+        await _database.OpenAsync();
+        using var relay = new OutboxRelay([this], (_, _) => Task.CompletedTask, new Stalls(_time), NullLogger.Instance);
+        var begin = _time.GetTimestamp();
+        await relay.StartAsync(default);
+
+        await UntilAsync(() => _visits >= 1000);
+
+        Assert.True(_time.GetElapsedTime(begin) >= TimeSpan.FromSeconds(99));
+        await relay.StopAsync(default);
+    }
+
+    [Fact]
+    public async Task A_stored_row_waits_while_the_cluster_is_down_and_is_reported()
+    {
+        _databases = 1;
+        await _database.OpenAsync();
+        var table = new OutboxTable(_database, transaction: null, default);
+        await table.CreateAsync();
+        await table.ExecuteAsync($"insert into sampan_outbox (topic, message) values ('orders', '{Stored}')");
+        var (stalls, isUp, sent) = (new Stalls(_time), false, (OutgoingMessage?)null);
+        using var relay = new OutboxRelay(
+            [this],
+            (message, _) => isUp ? Task.FromResult(sent = message) : Task.FromException(new IOException("no answer")),
+            stalls,
+            NullLogger.Instance);
+        await relay.StartAsync(default);
+
+        await UntilAsync(() => stalls.FindLasting().Count > 0);
+        Assert.EndsWith("was not sent to orders: no answer", stalls.FindLasting()["outbox"], StringComparison.Ordinal);
+        isUp = true;
+        await UntilAsync(() => stalls.FindLasting().Count == 0);
+
+        Assert.Equal(Stored, JsonSerializer.Serialize(sent, JsonSerializerOptions.Web));
+        await _time.AdvanceUntilAsync(relay.StopAsync(default), TimeSpan.FromSeconds(5));
+        Assert.False(await table.HasRowsAsync());
+    }
+
+    public void Dispose() => _database.Dispose();
+
+    string? IOutboxSource.Find(DbConnection connection) => null;
+
+    Task IOutboxSource.UseAsync(string name, Func<DbConnection, Task> work, CancellationToken stop)
+    {
+        lock (_database)
+        {
+            _visits++;
+            return work(_database);
+        }
+    }
+
+    private async Task UntilAsync(Func<bool> isTrue)
+    {
+        var seen = SeenAsync();
+        await _time.AdvanceUntilAsync(seen, TimeSpan.FromSeconds(5));
+        await seen;
+
+        async Task SeenAsync()
+        {
+            using var limit = new CancellationTokenSource(MessageApp.Limit);
+            while (!isTrue())
+            {
+                await Task.Yield();
+                limit.Token.ThrowIfCancellationRequested();
+            }
+        }
+    }
+}
