@@ -116,6 +116,8 @@ internal static class SagaActionCommand
         : saga.Open is not { } open ? $"{saga.Path} has a record that this version cannot read."
         : kind.Action == SagaAction.Undo && open.Steps[open.Position].Finally
             ? $"{saga.Path} has only its step at the end left. To skip {open.Call}, use `sampan sagas resolve`."
+        : kind.Action == SagaAction.Undo && open.Steps[open.Position].Confirm
+            ? $"{saga.Path} is confirming its reservations. To skip {open.Call}, use `sampan sagas resolve`."
         : kind.NoEffect && !saga.CanRefuse
             ? $"{saga.Path} cannot refuse {open.Call}: "
                 + (open.State == SagaState.Undoing ? "it is an undo." : "an earlier step without an undo has run.")

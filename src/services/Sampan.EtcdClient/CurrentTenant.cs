@@ -46,6 +46,10 @@ public sealed class CurrentTenant
     internal IDisposable Restore(Tenant? tenant) =>
         _entered.Value = new Entry(_entered, _entered.Value, tenant, ReadSource());
 
+    /// <summary>Enters a tenant for sagas and messages. The contexts of the caller's scope keep their tenant.</summary>
+    internal IDisposable Visit(Tenant tenant) =>
+        _entered.Value = new Entry(_entered, _entered.Value, tenant, ReadSource()) { IsVisit = true };
+
     /// <summary>Returns the tenant with its identity.</summary>
     internal Tenant? Find()
     {
@@ -58,11 +62,17 @@ public sealed class CurrentTenant
     /// <param name="key">The application's function for that map.</param>
     internal string? KeyOf(ITenantMap map, Func<string?> key)
     {
+        var entry = _entered.Value;
+        while (entry is { IsVisit: true })
+        {
+            entry = entry.Outer;
+        }
+
         // A user's key must not select the tenant with the same name, nor the reverse.
-        var applies = _entered.Value?.Tenant is not { } tenant ? !map.HasUsers
+        var applies = entry?.Tenant is not { } tenant ? !map.HasUsers
             : tenant.IsUser ? map.HasUsers && string.Equals(tenant.Map, map.Name, StringComparison.Ordinal)
             : !map.HasUsers;
-        if (_entered.Value is not { } entry || !applies || entry is { Tenant: null, Before: null })
+        if (entry is null or { Tenant: null, Before: null } || !applies)
         {
             return key();
         }
@@ -116,6 +126,8 @@ public sealed class CurrentTenant
     // Before is what the application's function returned at the entry, such as a default tenant.
     private sealed record Entry(AsyncLocal<Entry?> Holder, Entry? Outer, Tenant? Tenant, string? Before) : IDisposable
     {
+        public bool IsVisit { get; init; }
+
         // If the function returns another name later, the application has chosen that tenant itself.
         public bool Overrides(string? own) => own is null || string.Equals(own, Before, StringComparison.Ordinal);
 

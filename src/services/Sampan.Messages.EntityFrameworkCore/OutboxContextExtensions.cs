@@ -14,21 +14,18 @@ public static class OutboxContextExtensions
     public static IServiceCollection AddOutbox<TContext>(this IServiceCollection services)
         where TContext : DbContext
     {
-        if (services.Any(one => one.ServiceType == typeof(ContextOutbox) && Equals(one.ServiceKey, typeof(TContext))))
+        if (services.Any(service => service.ServiceType == typeof(ContextSource<TContext>)))
         {
             return services;
         }
 
         return services
-            .AddKeyedSingleton(typeof(TContext), (provider, _) => new ContextOutbox(provider))
-            .ConfigureDbContext<TContext>(
-                (provider, options) => options.AddInterceptors(
-                    provider.GetRequiredKeyedService<ContextOutbox>(typeof(TContext))),
-                ServiceLifetime.Singleton)
+            .AddSingleton(provider => new ContextSource<TContext>(provider))
+            .ConfigureDbContext<TContext>(OutboxTracker.AddTo, ServiceLifetime.Singleton)
             .AddOutboxSource(provider =>
                 provider.GetServices<ShardedContext>().FirstOrDefault(one => one.Type == typeof(TContext)) is { } shards
                     ? SampanOutboxExtensions.SourceOf(provider, shards.Map)
-                    : new ContextSource<TContext>(provider));
+                    : provider.GetRequiredService<ContextSource<TContext>>());
     }
 
     /// <summary>
@@ -49,10 +46,10 @@ public static class OutboxContextExtensions
             ArgumentNullException.ThrowIfNull(value);
         }
 
-        var outbox = IUnsavedChanges.Of(context).OfType<ContextOutbox>().FirstOrDefault()
+        var tracker = OutboxTracker.Of(context)
             ?? throw new InvalidOperationException(
                 $"{context.GetType().Name} has no outbox. Call AddOutbox<{context.GetType().Name}>(), and get the "
                 + "context from dependency injection.");
-        outbox.Add(context, topic, value, key, options ?? new MessageOptions());
+        tracker.Add(topic, value, key, options ?? new MessageOptions());
     }
 }

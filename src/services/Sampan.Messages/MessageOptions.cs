@@ -10,7 +10,7 @@ public sealed record MessageOptions
 
     /// <summary>
     /// The ID, with up to 200 characters; by default a new one. A handler with <c>RunOnceAsync</c> handles only the
-    /// first message with an ID.
+    /// first message with an ID. If the message has a tenant, its ID is <c>TENANT/ID</c>.
     /// </summary>
     public string? Id { get; init; }
 
@@ -24,6 +24,9 @@ public sealed record MessageOptions
     /// Whether the value is stored as it is, and not as JSON. It must be a <c>byte[]</c>, or a string for UTF-8.
     /// </summary>
     public bool IsRaw { get; init; }
+
+    /// <summary>Whether no other tenant can have the ID.</summary>
+    internal bool IsIdUnique { get; init; }
 
     /// <summary>Throws an <see cref="ArgumentException"/> that names the wrong option.</summary>
     public void Validate()

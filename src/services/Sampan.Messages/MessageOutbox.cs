@@ -49,6 +49,12 @@ public sealed class MessageOutbox
                 + "messages would never be sent. Call AddOutbox for it, or AddShardedOutbox for its shard map.");
         }
 
+        // The calling code can work for another tenant, or for none.
+        if (source.TenantOf(name) is { } owner)
+        {
+            messages.ToList().ForEach(message => message.SetTenant(owner));
+        }
+
         var table = new OutboxTable(connection, transaction, stop);
         try
         {

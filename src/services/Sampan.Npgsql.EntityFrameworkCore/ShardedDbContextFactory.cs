@@ -70,6 +70,7 @@ public sealed class ShardedDbContextFactory<[DynamicallyAccessedMembers(ShardedD
 
         async Task<T> VisitAsync(string shard, CancellationToken stop)
         {
+            using var entered = _shards.Visit(shard);
             var context = Create(one => new ShardBinding(one, _shards, () => shard) { IsKeyShard = true });
             await using var closing = context.ConfigureAwait(false);
             return await work(shard, context, stop).ConfigureAwait(false);

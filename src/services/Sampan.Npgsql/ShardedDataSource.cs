@@ -153,6 +153,7 @@ public sealed partial class ShardedDataSource : IDisposable
         // Work that outlasts its time limit keeps its connection, so that no request gets a connection in use.
         async Task<T> VisitAsync(string shard, CancellationToken stop)
         {
+            using var entered = Visit(shard);
             var connection = await OpenShardAsync(shard, stop).ConfigureAwait(false);
             await using var closing = connection.ConfigureAwait(false);
             return await work(shard, connection, stop).ConfigureAwait(false);
@@ -191,6 +192,10 @@ public sealed partial class ShardedDataSource : IDisposable
         _creations.Dispose();
         Operations.Dispose();
     }
+
+    /// <summary>Gives the sagas and messages of work on a tenant's shard that tenant.</summary>
+    internal IDisposable? Visit(string shard) =>
+        _router.Map.Count is null ? Current?.Visit(new TenantMap(this).Describe(shard)) : null;
 
     private Dictionary<string, string> ReadServers(ShardMap map)
     {

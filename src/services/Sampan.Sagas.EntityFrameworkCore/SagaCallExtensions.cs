@@ -76,7 +76,7 @@ public static class SagaCallExtensions
                 + "context.");
         }
 
-        if (IUnsavedChanges.Of(context).Any(changes => changes.Exist(context)))
+        if (context.ChangeTracker.HasChanges())
         {
             throw new InvalidOperationException("The context has unsaved messages. Send them in the work of the call.");
         }
@@ -147,7 +147,6 @@ public static class SagaCallExtensions
             if (!isSaved)
             {
                 context.ChangeTracker.Clear();
-                IUnsavedChanges.Of(context).ToList().ForEach(changes => changes.Discard(context));
             }
         }
 

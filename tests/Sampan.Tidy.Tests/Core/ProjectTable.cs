@@ -318,7 +318,6 @@ internal static class ProjectTable
             Packages = ["Microsoft.EntityFrameworkCore.Relational"],
             IsWeb = true,
             MayLock = true,
-            Friends = ["Messages.EntityFrameworkCore"],
         },
         new("Messages", ProjectKind.Async, ["Alarms", "EtcdClient", "Sagas"], FirstEventId: 24000)
         {

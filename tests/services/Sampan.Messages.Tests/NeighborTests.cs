@@ -5,6 +5,7 @@ using System.Threading.Channels;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Sampan.Messaging;
 using Sampan.Tenants;
 using Sampan.Testing;
@@ -108,6 +109,28 @@ public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue
 
             handled.Writer.TryWrite(message.Value);
         }
+    }
+
+    [Fact]
+    public async Task An_instance_that_stops_during_a_long_call_gives_up_its_other_partitions()
+    {
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var first = await StartAsync(
+            queue,
+            services => Add(services.Configure<HostOptions>(host => host.ShutdownTimeout = 2 * Limit)).Group(_topic),
+            (_, _) => begun.TrySetResult() ? _released.Task : Task.CompletedTask);
+        await first.SendAsync(_topic, "long", 0);
+        await begun.Task.WaitAsync(Limit);
+        await using var second = await StartAsync(queue, services => Add(services).Group(_topic));
+        var stopping = first.DisposeAsync();
+
+        // The second instance then has three partitions of the topic, and shares those of the retries.
+        await UntilAsync(() => second.Log.All.Any(line => line.Contains("handles 4", StringComparison.Ordinal)
+            || line.Contains("handles 5", StringComparison.Ordinal)));
+        _released.SetResult();
+        await stopping;
+        await second.SendAsync(_topic, "long", 1);
+        Assert.Equal(1, (await second.HandledAsync(1))[0].Value.Number);
     }
 
     [Fact]

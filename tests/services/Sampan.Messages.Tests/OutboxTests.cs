@@ -99,10 +99,37 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
             await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => SendAsync(context, "in a conflict"));
             await (await context.Database.BeginTransactionAsync()).CommitAsync();
         });
+        await UseAsync(app, async context =>
+        {
+            await SendAsync(context, "cleared without an entity", save: false);
+            Assert.True(context.ChangeTracker.HasChanges());
+            context.ChangeTracker.Clear();
+
+            // This is how ExecuteInTransactionAsync retries.
+            await SendAsync(context, "retried", save: false);
+            foreach (var commits in (bool[])[false, true])
+            {
+                await using var transaction = await context.Database.BeginTransactionAsync();
+                await context.SaveChangesAsync(acceptAllChangesOnSuccess: false);
+                await (commits ? transaction.CommitAsync() : transaction.RollbackAsync());
+            }
+
+            context.ChangeTracker.AcceptAllChanges();
+            Assert.False(context.ChangeTracker.HasChanges());
+            context.SavedChanges += SaveAgain;
+            await SendAsync(context, "with an audit");
+
+            void SaveAgain(object? sender, SavedChangesEventArgs saved)
+            {
+                context.SavedChanges -= SaveAgain;
+                context.SaveChanges();
+            }
+        });
         await UseAsync(app, context => SendAsync(context, "last"));
 
-        var sent = await queue.ReadAsync(_topic, 4);
-        Assert.Equal(["alone", "after a repair", "synchronous", "last"], sent.Select(message => message.Value));
+        Assert.Equal(
+            ["alone", "after a repair", "synchronous", "retried", "with an audit", "last"],
+            (await queue.ReadAsync(_topic, 6)).Select(message => message.Value));
     }
 
     [Fact]
@@ -115,6 +142,9 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
         {
             (await context.Accounts.SingleAsync()).Balance = 0;
             await Assert.ThrowsAnyAsync<Exception>(() => SendAsync(context, "paid"));
+            await using var own = await context.Database.BeginTransactionAsync();
+            await Assert.ThrowsAnyAsync<Exception>(() => context.SaveChangesAsync());
+            await own.CommitAsync();
         });
         Assert.Equal("100", await bank.ReadBalanceAsync());
 

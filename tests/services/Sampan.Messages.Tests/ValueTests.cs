@@ -57,6 +57,7 @@ public sealed class ValueTests(SharedQueue queue) : IClassFixture<SharedQueue>
         };
 
         await app.Sender.SendAsync<byte[]>(_topic, [0xff, 0], "ann", options, default);
+        using var tenant = app.Services.GetRequiredService<CurrentTenant>().Enter("acme");
         await app.Sender.SendAsync(_topic, "text", "ann", options, default);
         await app.Sender.SendAsync<Order?>(_topic, null, "ann", new MessageOptions(), default);
 
@@ -64,6 +65,7 @@ public sealed class ValueTests(SharedQueue queue) : IClassFixture<SharedQueue>
         var messages = await received.Reader.ReadAllAsync(limit.Token).Take(3).ToListAsync();
         Assert.Equal([[0xff, 0], [.. "text"u8], null], messages.Select(message => message.Value));
         Assert.Equal(("order-17", "产品"), (messages[0].Id, messages[0].Headers["kind"]));
+        Assert.Equal("acme/order-17", messages[1].Id);
     }
 
     [Fact]

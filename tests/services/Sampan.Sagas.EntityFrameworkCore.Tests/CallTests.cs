@@ -8,6 +8,18 @@ public sealed class CallTests(Databases databases)
 {
     // A call is "step", "final" or "undo". With "!" the work refuses, with "?" it fails.
     [Theory]
+    [OnDatabases]
+    public async Task A_confirmed_reservation_cannot_be_canceled(Access access)
+    {
+        var (bank, call) = (await databases.CreateAsync(access), Bank.NewCall());
+        await bank.CallAsync(call);
+        await bank.CallAsync(new SagaCall(call.Saga, $"{call.Step}.confirm", isFinal: true));
+
+        Assert.Equal(422, (await bank.CallAsync(Bank.UndoOf(call))).Status);
+        Assert.Equal("done", await bank.ReadStateAsync(call));
+    }
+
+    [Theory]
     [OnDatabases("step", "200", "done", "70")]
     [OnDatabases("step step final", "200 200 200", "done", "70")]
     [OnDatabases("step undo", "200 200", "undone", "100")]

@@ -58,8 +58,20 @@ public sealed class ApplicationTests(Site site) : IDisposable
         Assert.Equal(0, await SampanAsync(cluster, "sagas", "signal", "pay", "18", "approval", "--user=root:pw"));
         await SeenAsync(_log.WhenAsync("belongs to a removed tenant"));
 
+        // A message belongs to the tenant whose database stores it.
+        using (app.Services.GetRequiredService<CurrentTenant>().Enter("globex"))
+        {
+            await using var books = all.CreateDbContext("acme");
+            books.Send("payments", 7, key: null);
+            await books.SaveChangesAsync();
+            Assert.Equal("acme 7", await NextAsync());
+            var current = app.Services.GetRequiredService<CurrentTenant>();
+            var visited = await all.ForEachAsync((_, _, _) => Task.FromResult(current.Name), default);
+            Assert.Equal(["acme", "globex"], visited.Select(one => one.Value));
+        }
+
         var sums = await all.ForEachAsync((_, books, stop) => books.Entries.SumAsync(one => one.Amount, stop), default);
-        Assert.Equal([35, 60], sums.Select(sum => sum.Value));
+        Assert.Equal([42, 60], sums.Select(sum => sum.Value));
         var cache = app.Services.GetRequiredService<IDistributedCache>();
         await cache.SetStringAsync(new string('k', 5000), "long");
         Assert.Equal("long", await cache.GetStringAsync(new string('k', 5000)));

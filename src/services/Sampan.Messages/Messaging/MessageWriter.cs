@@ -35,9 +35,22 @@ internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
         var headers = options.Headers?.ToDictionary(StringComparer.Ordinal) ?? new(StringComparer.Ordinal);
         Add(MessageHeaders.TraceParent, Activity.Current?.Id);
         Add(MessageHeaders.Baggage, Baggage.ReadCurrent());
-        Add(SagaCall.TenantHeaderName, client.Tenants.Find()?.ToString());
-        var id = options.Id ?? attempts.NextId(topic, key, bytes) ?? Guid.NewGuid().ToString();
-        return new() { Topic = topic, Id = id, Key = key, Value = bytes, Headers = headers, Delay = options.Delay };
+        var message = new OutgoingMessage
+        {
+            Topic = topic,
+            Id = options.Id ?? attempts.NextId(topic, key, bytes) ?? Guid.NewGuid().ToString(),
+            OwnId = options.IsIdUnique ? null : options.Id,
+            Key = key,
+            Value = bytes,
+            Headers = headers,
+            Delay = options.Delay,
+        };
+        if (client.Tenants.Find() is { } tenant)
+        {
+            message.SetTenant(tenant);
+        }
+
+        return message;
 
         void Add(string name, string? text) => _ = text is not null && headers.TryAdd(name, text);
     }

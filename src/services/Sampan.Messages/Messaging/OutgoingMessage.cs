@@ -1,5 +1,8 @@
+using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Serialization;
 using Confluent.Kafka;
+using Sampan.Tenants;
 
 namespace Sampan.Messaging;
 
@@ -11,7 +14,11 @@ internal sealed class OutgoingMessage
 
     public required string Topic { get; init; }
 
-    public required string Id { get; init; }
+    public required string Id { get; set; }
+
+    /// <summary>The ID that the application has chosen, which belongs to a tenant; null for a generated one.</summary>
+    [JsonIgnore]
+    public string? OwnId { get; init; }
 
     public string? Key { get; init; }
 
@@ -20,6 +27,14 @@ internal sealed class OutgoingMessage
     public required Dictionary<string, string> Headers { get; init; }
 
     public TimeSpan? Delay { get; init; }
+
+    /// <summary>Sets the tenant. Two tenants can choose the same ID, so the stored one begins with the name.</summary>
+    public void SetTenant(Tenant tenant)
+    {
+        Headers[SagaCall.TenantHeaderName] = tenant.ToString();
+        var id = OwnId is null ? Id : tenant.IsUser ? OwnId : $"{Uri.EscapeDataString(tenant.Name)}/{OwnId}";
+        Id = MessageHeaders.IsId(id) ? id : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
+    }
 
     /// <summary>Returns it for the Kafka client.</summary>
     public Message<byte[]?, byte[]?> ToKafka()

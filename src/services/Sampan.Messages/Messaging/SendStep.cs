@@ -23,7 +23,7 @@ internal sealed class SendStep<T>(MessageSender sender, JsonTypeInfo<T> json, st
     {
         var value = input.Deserialize(json)
             ?? throw new InvalidOperationException($"The input of the saga is null, and not a {typeof(T).Name}.");
-        var options = new MessageOptions { Id = $"{call.Saga}/{call.Step}" };
+        var options = new MessageOptions { Id = $"{call.Saga}/{call.Step}", IsIdUnique = true };
         await sender.SendAsync(topic, value, key?.Invoke(value), options, stop).ConfigureAwait(false);
     }
 }

@@ -89,7 +89,7 @@ internal sealed class TopicConsumer(
         IConsumer<byte[]?, byte[]?>? next = null;
         var owned = _owned = new OwnedPartitions(client, _delivery, new Handovers(client, shared, settings));
         consumer.Subscribe([settings.Topic, settings.RetryTopic]);
-        var stored = client.Time.GetTimestamp();
+        var (stored, closedAt) = (client.Time.GetTimestamp(), (long?)null);
         while (true)
         {
             // A consumer that waits for its last calls must still take part in rebalances.
@@ -99,6 +99,13 @@ internal sealed class TopicConsumer(
                 if (owned.IsIdle)
                 {
                     break;
+                }
+
+                // Others take over the topic meanwhile. Only a member of the group can still commit an offset.
+                closedAt ??= client.Time.GetTimestamp();
+                if (consumer.Subscription.Count > 1 && client.Time.GetElapsedTime(closedAt.Value) >= 5 * _interval)
+                {
+                    consumer.Subscribe(settings.RetryTopic);
                 }
             }
 

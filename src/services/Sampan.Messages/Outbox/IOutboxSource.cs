@@ -11,6 +11,9 @@ internal interface IOutboxSource
     /// <summary>Returns the name of a connection's database; null if it is not one of this source.</summary>
     string? Find(DbConnection connection);
 
+    /// <summary>Returns the tenant that owns a database; null if it has no single one.</summary>
+    Tenants.Tenant? TenantOf(string name) => null;
+
     /// <summary>Runs work on a new open connection to a database.</summary>
     Task UseAsync(string name, Func<DbConnection, Task> work, CancellationToken stop);
 }

@@ -13,6 +13,9 @@ internal sealed class ShardedSource(ITenantMap map) : IOutboxSource
     public string? Find(DbConnection connection) => map.FindShard(connection.Database);
 
     /// <inheritdoc/>
+    public Tenant? TenantOf(string name) => map.HasUsers ? null : map.Describe(name);
+
+    /// <inheritdoc/>
     public async Task UseAsync(string name, Func<DbConnection, Task> work, CancellationToken stop)
     {
         // A removed tenant has no outbox anymore.

@@ -123,7 +123,11 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
 
         if (isFirst)
         {
-            return await WorkAsync(transaction, work).ConfigureAwait(false);
+            // Only a saga that was restored from a backup can cancel a confirmed reservation.
+            var confirm = new SagaCall(call.Saga, $"{call.Step}.confirm");
+            return call.IsUndo && await InboxTable.ReadAsync(transaction, confirm).ConfigureAwait(false) is not null
+                ? new InboxOutcome(SagaAnswer.Refused($"The step {call.Step} is confirmed."), MustCommit: false)
+                : await WorkAsync(transaction, work).ConfigureAwait(false);
         }
 
         // The undo of a step that has not run. This row also refuses the step if it arrives later.

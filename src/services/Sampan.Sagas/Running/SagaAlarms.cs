@@ -16,7 +16,9 @@ internal static class SagaAlarms
     /// <summary>The alarm of the current step, or of its undo.</summary>
     public static string Of(SagaKeys keys, SagaRecord record)
     {
-        var step = $"sagas.{keys.Name}.{record.Steps[record.Position].Name}";
+        // All items of a list share the alarm of their step.
+        var current = record.Steps[record.Position];
+        var step = $"sagas.{keys.Name}.{current.DefinedName}{(current.Confirm ? ".confirm" : string.Empty)}";
         return record.State == SagaState.Undoing ? $"{step}.undo" : step;
     }
 
