@@ -175,7 +175,8 @@ public abstract partial class GrpcCall
                 return new(GrpcStatusCode.Unavailable, "The server is stopping.");
             case OperationCanceledException when HasDeadlinePassed:
                 return new(GrpcStatusCode.DeadlineExceeded, "The deadline passed before the call was completed.");
-            case OperationCanceledException when ClientLeft.IsCancellationRequested:
+            case OperationCanceledException
+                when ClientLeft.IsCancellationRequested || error.Message is DisconnectedText:
                 return new(GrpcStatusCode.Cancelled, DisconnectedText);
             case OperationCanceledException:
                 Log.HandlerCancelled(_dispatcher.Logger, error, Method);

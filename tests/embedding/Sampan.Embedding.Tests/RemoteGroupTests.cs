@@ -28,9 +28,9 @@ public sealed class RemoteGroupTests : IDisposable
             status = await local.Group.WaitForChangeAsync(status, CancellationToken.None);
         }
 
-        foreach (var channel in new[] { remote, local, remote })
+        foreach (var (before, channel) in new[] { remote, local, remote }.Index())
         {
-            while (!await TryProposeAsync(channel))
+            while (!await TryProposeAsync(channel, local, before))
             {
                 // The stores connect.
                 await Task.Yield();
@@ -45,7 +45,7 @@ public sealed class RemoteGroupTests : IDisposable
             async () => await remote.ProposeAsync("x"u8.ToArray(), term: 1, CancellationToken.None));
     }
 
-    private static async Task<bool> TryProposeAsync(LocalChannel channel)
+    private static async Task<bool> TryProposeAsync(LocalChannel channel, LocalChannel local, int before)
     {
         try
         {
@@ -56,6 +56,11 @@ public sealed class RemoteGroupTests : IDisposable
         {
             Assert.Equal(RequestOutcome.NotApplied, exception.Outcome);
             return false;
+        }
+        catch (RaftException exception) when (exception.Code == RaftErrorCode.ConnectionLost)
+        {
+            // A connection can be replaced while the stores connect. Without a session, only the state tells more.
+            return (await local.ReadAsync(default, ReadConsistency.Linearizable, default)).Answer.Span[0] > before;
         }
     }
 

@@ -104,7 +104,7 @@ public sealed class JavaScriptClientTests
 
             """;
         Assert.Equal(Expected, await JavaScriptClient.RunAsync(Program, server.Address));
-        Assert.Empty(server.Logs);
+        Assert.True(server.Logs.Count == 0, string.Join('\n', server.Logs));
     }
 
     // Sets the authority of a channel and, with the option host, of a call.

@@ -93,11 +93,17 @@ internal sealed class FeatureTable(StoreHost host)
 
     private async Task RecordAsync(StoreId member, Feature feature, Task<bool?> answer)
     {
-        if (await answer.ConfigureAwait(false) is { } knows)
+        var answered = await answer.ConfigureAwait(false);
+        lock (_gate)
         {
-            lock (_gate)
+            if (answered is { } knows)
             {
                 _knows[(member, feature)] = knows;
+            }
+            else if (_knows.TryGetValue((member, feature), out var knew) && !knew)
+            {
+                // The member may be starting with a later release, so callers must retry.
+                _knows.Remove((member, feature));
             }
         }
     }

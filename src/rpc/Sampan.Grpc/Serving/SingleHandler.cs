@@ -23,8 +23,7 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
         try
         {
             // A small body has usually arrived completely with its headers. Then nothing is awaited here.
-            var body = call.Body;
-            var request = body.TryRead(out var result) && result.IsCompleted
+            var request = TryRead(call, out var result) && result.IsCompleted
                 ? TakeOnly(call, result.Buffer)
                 : await ReadAsync(call, result.Buffer).ConfigureAwait(false);
             var response = await _handler(request, call).ConfigureAwait(false);
@@ -58,6 +57,19 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
     {
         large = default;
         return false;
+    }
+
+    // The client can have reset the call before it reaches its handler.
+    private static bool TryRead(GrpcCall call, out System.IO.Pipelines.ReadResult result)
+    {
+        try
+        {
+            return call.Body.TryRead(out result);
+        }
+        catch (IOException error) when (error is not BadHttpRequestException)
+        {
+            throw new OperationCanceledException(GrpcCall.DisconnectedText, error);
+        }
     }
 
     private TRequest TakeOnly(GrpcCall call, ReadOnlySequence<byte> buffer)
