@@ -17,7 +17,7 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
     private readonly Dictionary<TopicPartition, TaskCompletionSource<long>> _held = [];
     private readonly Dictionary<TopicPartition, long> _firstOffsets = [];
 
-    // Partitions that this consumer has given up and locked.
+    // Partitions that this consumer no longer owns, but has locked.
     private readonly Dictionary<TopicPartition, (PartitionWork Work, long? EndedAt)> _locked = [];
     private bool _isClosing;
 
