@@ -52,11 +52,13 @@ public sealed class MoveTests
 
     /// <summary>The keys of an open move are unavailable, and only the leader of their region ends the move.</summary>
     [Theory]
-    [InlineData(2)]
-    [InlineData(3)]
-    public async Task A_move_ends_although_its_leader_cannot_reach_the_other_leaders(ulong placementLeader)
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public async Task A_move_ends_although_its_leader_cannot_reach_the_other_leaders(ulong placementLeader, bool hasGoal)
     {
-        await using var cluster = await TestCluster.StartAsync(3, groups => groups.AddKeyValues());
+        await using var cluster = await TestCluster.StartAsync(
+            3, groups => groups.AddKeyValues(), options => options.RequestTimeout = TimeSpan.FromMinutes(2));
         var (keys, placement) = (cluster.Store(3).KeyValues(), cluster.Group<PlacementState>(3));
         await Task.WhenAll("abyz".Select(key => keys.PutAsync($"{key}", "0").AsTask()));
         await DecideAsync(placement, 1, Goal.OfSplit(target: 0, "m"u8.ToArray()));
@@ -75,6 +77,12 @@ public sealed class MoveTests
         // The new leader of the source region must report itself to the placement group.
         cluster.Cut(1, 2);
         await LeadAsync(cluster.Store(1), source);
+        if (hasGoal)
+        {
+            // Store 1 cannot reach this goal, which the scheduler can also set by itself.
+            await DecideAsync(placement, 1, Goal.OfLeader(2));
+        }
+
         var prepared = await region.MoveAsync(RegionFormat.PrepareMove(move), CancellationToken.None);
 
         Assert.Equal(RegionStatus.Done, prepared.Status);

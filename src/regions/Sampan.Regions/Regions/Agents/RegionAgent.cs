@@ -212,7 +212,29 @@ internal sealed class RegionAgent
             && found.Status is { Failure: null, Configuration.Voters.Length: 1 });
     }
 
-    private async Task WorkAsync(ulong region, PlacementState state, CancellationToken stopping)
+    // A change of the leader or the members and an open move can each wait for an unreachable store. Neither may block
+    // the other: the change can be a repair, and the keys of the move are unavailable.
+    private Task WorkAsync(ulong region, PlacementState state, CancellationToken stopping) =>
+        state.Regions.GetValueOrDefault(region)?.Goal?.Kind is GoalKind.Leader or GoalKind.Members
+            && FindOpenMove(region) is not null
+            ? WorkBesideMoveAsync(region, state, stopping)
+            : FollowGoalAsync(region, state, stopping);
+
+    private async Task WorkBesideMoveAsync(ulong region, PlacementState state, CancellationToken stopping)
+    {
+        var following = FollowGoalAsync(region, state, stopping);
+        try
+        {
+            await Task.WhenAll(following, _mover.EndAsync(RegionNumber.ToGroup(region), stopping))
+                .ConfigureAwait(false);
+        }
+        catch (RaftException)
+        {
+            await HandOverIfCutOffAsync(region, stopping).ConfigureAwait(false);
+        }
+    }
+
+    private async Task FollowGoalAsync(ulong region, PlacementState state, CancellationToken stopping)
     {
         try
         {
@@ -232,15 +254,17 @@ internal sealed class RegionAgent
         }
         catch (RaftException)
         {
-            // A region has no leader, or another store leads it by now. The next check tries again. If only this store
-            // is cut off from the leader of the target region, another one must end the move.
-            if (FindOpenMove(region) is { } move && _host.Groups?.TryGet(move.Target, out var target) == true
-                && (target.Status.Leader == ReplicaId.None || target.Status.Failure is not null))
-            {
-                await _host.HandOverAsync(group => RegionNumber.Of(group) == region, stopping).ConfigureAwait(false);
-            }
+            // A region has no leader, or another store leads it by now. The next check tries again.
+            await HandOverIfCutOffAsync(region, stopping).ConfigureAwait(false);
         }
     }
+
+    // If only this store is cut off from the leader of the target region, another one must end the move.
+    private Task HandOverIfCutOffAsync(ulong region, CancellationToken stopping) =>
+        FindOpenMove(region) is { } move && _host.Groups?.TryGet(move.Target, out var target) == true
+            && (target.Status.Leader == ReplicaId.None || target.Status.Failure is not null)
+            ? _host.HandOverAsync(group => RegionNumber.Of(group) == region, stopping)
+            : Task.CompletedTask;
 
     // The next decisions depend on how the region is now.
     private async Task EndAsync(ulong region, PlacementState state, string? failure, CancellationToken stopping)
