@@ -48,6 +48,8 @@ public sealed class JobsCommandTests(SharedClusters clusters)
         await host.StopAsync();
         Assert.Equal(
             "DEFAULT.report starts as soon as an instance of the application runs.\n", await RunAsync("run", "report"));
+        Assert.Equal("DEFAULT.yearly is deleted.\n", await RunAsync("delete", "yearly"));
+        Assert.DoesNotContain("yearly", await RunAsync(), StringComparison.Ordinal);
     }
 
     [Theory]

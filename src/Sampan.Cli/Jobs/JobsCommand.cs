@@ -25,7 +25,7 @@ internal static class JobsCommand
         var list = List(connection, format);
         var command = new ExplainedCommand(
             "jobs",
-            "Lists, pauses and starts scheduled jobs.",
+            "Lists, pauses, starts and deletes scheduled jobs.",
             """
             Without a command, it lists all triggers with their last and next start, and the
             instances that are running their jobs. Times are in UTC. The applications must
@@ -44,6 +44,7 @@ internal static class JobsCommand
                 connection, "pause", "TRIGGER", "Pauses a trigger, so that it starts no jobs.", IsTrigger, PauseAsync),
             Change(connection, "resume", "TRIGGER", "Resumes a paused trigger.", IsTrigger, ResumeAsync),
             Change(connection, "run", "JOB", "Starts a job once, now.", IsJob, RunAsync),
+            Change(connection, "delete", "TRIGGER", "Deletes a trigger.", IsTrigger, DeleteAsync),
         };
         command.Action = list.Action;
         command.Add(format);
@@ -95,7 +96,11 @@ internal static class JobsCommand
                     .Where(job => isMatch(job, text)
                         && (only is null || string.Equals(only, job.Scheduler, StringComparison.Ordinal)))
                     .DistinctBy(job => (job.Scheduler, kind is "JOB" ? job.Job : job.Trigger)).ToList();
-                if (found is not [var job])
+
+                // The full name of a shared key is also the short name of the tenants' keys.
+                var exact = found.FindAll(
+                    job => text.Equals(kind is "JOB" ? job.Job : job.Trigger, StringComparison.Ordinal));
+                if ((exact.Count > 0 ? exact : found) is not [var job])
                 {
                     var what = kind.ToLowerInvariant();
                     return await Running.FailAsync(console, found.Count == 0
@@ -119,12 +124,15 @@ internal static class JobsCommand
         return command;
     }
 
-    private static bool IsTrigger(ScheduledJob job, string text) =>
-        text.Equals(job.Trigger, StringComparison.Ordinal)
-        || text.Equals(job.TriggerKey?.Name, StringComparison.Ordinal);
+    private static bool IsTrigger(ScheduledJob job, string text) => job.IsNamed(job.TriggerKey, text);
 
-    private static bool IsJob(ScheduledJob job, string text) =>
-        text.Equals(job.Job, StringComparison.Ordinal) || text.Equals(job.JobKey.Name, StringComparison.Ordinal);
+    private static bool IsJob(ScheduledJob job, string text) => job.IsNamed(job.JobKey, text);
+
+    private static async Task<string> DeleteAsync(
+        JobEditor editor, ScheduledJob trigger, ClusterAccess cluster, CancellationToken cancellation) =>
+        await editor.DeleteAsync(trigger, cancellation).ConfigureAwait(false)
+            ? $"{trigger.Trigger} is deleted."
+            : $"{trigger.Trigger} was already deleted.";
 
     private static async Task<string> PauseAsync(
         JobEditor editor, ScheduledJob trigger, ClusterAccess cluster, CancellationToken cancellation) =>

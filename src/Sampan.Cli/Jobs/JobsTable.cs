@@ -35,7 +35,7 @@ internal static class JobsTable
             job.Scheduler,
             job.Trigger ?? "(none)",
             job.Job,
-            job.State ?? string.Empty,
+            job.IsUndeclared ? $"{job.State}, undeclared" : job.State ?? string.Empty,
             TextOf(job.Next),
             TextOf(job.Last),
             string.Join(", ", job.Running.Select(run => run.Instance)),
@@ -60,6 +60,8 @@ internal static class JobsTable
                 writer.WriteString("trigger", job.Trigger);
                 writer.WriteString("job", job.Job);
                 writer.WriteString("state", job.State);
+                writer.WriteString("tenant", job.Tenant?.Name);
+                writer.WriteBoolean("undeclared", job.IsUndeclared);
                 Write(writer, "next", job.Next);
                 Write(writer, "last", job.Last);
                 writer.WriteStartArray("running");

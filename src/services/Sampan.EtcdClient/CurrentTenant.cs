@@ -5,8 +5,8 @@ using Sampan.Tenants;
 namespace Sampan;
 
 /// <summary>
-/// The tenant for which the calling code works. Sagas and messages store it, and restore it for their steps and
-/// handlers. Get it from dependency injection; any thread can use it.
+/// The tenant for which the calling code works. Sagas, messages and jobs store it, and restore it whenever they
+/// run. Get it from dependency injection; any thread can use it.
 /// </summary>
 public sealed class CurrentTenant
 {
@@ -84,6 +84,10 @@ public sealed class CurrentTenant
     /// <summary>Whether a stored tenant still exists, and is suspended.</summary>
     internal bool IsSuspended(Tenant tenant) =>
         _map.Value is { } map && map.IsSuspended(tenant.Name) && map.Describe(tenant.Name).Is(tenant);
+
+    /// <summary>Whether the map no longer has a stored tenant, or does not have it yet.</summary>
+    internal bool IsMissing(Tenant tenant) => tenant.Identity.Length > 0 && _map.Value is { } map
+        && string.Equals(map.Name, tenant.Map, StringComparison.Ordinal) && map.Describe(tenant.Name) != tenant;
 
     // Functions that were written for requests often throw elsewhere, where they mean that there is no tenant.
     [SuppressMessage("Design", "CA1031", Justification = "The function of the application can throw anything.")]

@@ -1,14 +1,17 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Quartz;
 using Quartz.Extensibility;
 using Quartz.Serialization.SystemTextJson;
 using Sampan.Connections;
-using Sampan.JobStorage;
 using Sampan.Jobs;
+using Sampan.JobStorage;
+using Sampan.JobTenants;
+using Sampan.Tenants;
 
 namespace Sampan;
 
@@ -54,16 +57,35 @@ public static class SampanJobStoreExtensions
                 provider => new JobAlarms(new ClusterAlarms(Require<EtcdConnection>(provider)), LoggerOf(provider)));
         }
 
+        AddTenants(quartz);
         return quartz.UseJobStore(provider =>
         {
+            var services = ServicesOf(provider, start);
             var store = new EtcdJobStore(
                 Require<EtcdConnection>(provider),
                 Require<EtcdSharedSession>(provider),
                 options,
-                ServicesOf(provider, start));
+                services);
             check.Observe(store);
-            return store;
+            return new TenantJobStore(store, services);
         });
+    }
+
+    private static void AddTenants(IQuartzBuilder quartz)
+    {
+        quartz.Services.AddCurrentTenant();
+
+        // The constructors of a job and of its services need the tenant too. It ends with the context of the run.
+        quartz.ConfigureJobScope((scope, bundle, _) =>
+        {
+            var tenants = scope.ServiceProvider.GetRequiredService<CurrentTenant>();
+            if (TenantStamps.Read(bundle.Trigger, bundle.JobDetail) is var tenant && tenant != tenants.Entered)
+            {
+                tenants.Restore(tenant);
+            }
+        });
+        quartz.AddJobMiddleware(provider => new TenantMiddleware(
+            provider.GetRequiredService<CurrentTenant>(), Require<EtcdConnection>(provider).Activities));
     }
 
     private static SchedulerServices ServicesOf(IServiceProvider provider, SchedulerStart start)
@@ -81,6 +103,10 @@ public static class SampanJobStoreExtensions
             Lifetime = provider.GetService<InstanceLifetime>(),
             Interrupt = id => InterruptAsync(provider, name, id),
             Logger = LoggerOf(provider),
+            Application = provider.GetService<ServiceName>()?.Value
+                ?? provider.GetService<IHostEnvironment>()?.ApplicationName,
+            Tenants = provider.GetRequiredService<CurrentTenant>(),
+            Threads = provider.GetRequiredService<IThreadPool>(),
         };
     }
 
@@ -100,7 +126,12 @@ public static class SampanJobStoreExtensions
             factory ?? throw new InvalidOperationException("Quartz has registered its scheduler in an unknown way."),
             provider.GetRequiredService<IOptionsMonitor<QuartzSchedulerOptions>>().Get(scheduler).InstanceName,
             start,
-            LoggerOf(provider));
+            LoggerOf(provider))
+        {
+            Tenants = provider.GetService<TenantSource>() is null && !provider.GetServices<ITenantMap>().Any()
+                ? null
+                : provider.GetRequiredService<CurrentTenant>(),
+        };
     }
 
     private static ILogger LoggerOf(IServiceProvider provider) =>

@@ -1,6 +1,8 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.EnvironmentVariables;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Http.Resilience;
@@ -8,6 +10,7 @@ using Sampan.Calls;
 using Sampan.Connections;
 using Sampan.Hosts;
 using Sampan.Telemetry;
+using Sampan.Tenants;
 
 namespace Sampan;
 
@@ -68,6 +71,13 @@ public static class SampanServicesExtensions
                 // Each service has its own circuit breaker.
                 http => http.AddStandardResilienceHandler(ResilienceRules.Apply)
                     .SelectPipelineBy(_ => ResilienceRules.BreakerOf));
+
+        // The function that returns the tenant of a job's caller may need the services of its request.
+        builder.Services.AddHttpContextAccessor().TryAddSingleton(provider =>
+        {
+            var requests = provider.GetRequiredService<IHttpContextAccessor>();
+            return new RequestScope(() => requests.HttpContext?.RequestServices);
+        });
 
         // The host notifies the last service first. So health checks fail before the program drains.
         builder.Services.AddSingleton<StoppingCheck>()

@@ -1,4 +1,5 @@
 using Quartz;
+using Sampan.Tenants;
 
 namespace Sampan.JobStorage;
 
@@ -12,12 +13,26 @@ internal sealed class JobTables(JobPaths paths)
     private readonly SortedSet<StoredTrigger> _waiting = new(new DueOrder());
     private readonly Dictionary<JobKey, Dictionary<string, StoredTrigger>> _triggers = [];
     private readonly Dictionary<JobKey, Dictionary<string, StoredFiring>> _firings = [];
+    private readonly HashSet<StoredTrigger> _declared = [];
+
+    // The jobs and triggers whose names have the suffix of a tenant, by their key without the suffix.
+    private readonly Dictionary<string, Dictionary<string, OwnedDocument>> _suffixed = new(StringComparer.Ordinal);
 
     // The revisions of deletions that the watch has not reported yet. It can still report older values of these keys.
     private readonly Dictionary<string, long> _deleted = new(StringComparer.Ordinal);
 
     /// <summary>The triggers that wait for their next time: by time, then by priority.</summary>
     public IReadOnlyCollection<StoredTrigger> Waiting => _waiting;
+
+    /// <summary>The keys of the documents.</summary>
+    public JobPaths Paths => paths;
+
+    /// <summary>All nodes, including those in standby.</summary>
+    public IReadOnlyList<StoredNode> Nodes { get; private set; } = [];
+
+    /// <summary>The triggers that an instance once declared, and that none of the running instances declares.</summary>
+    public IEnumerable<StoredTrigger> Undeclared => _declared.Where(
+        trigger => Nodes.Count > 0 && Nodes.All(node => node.Declared?.Contains(trigger.Hash) == false));
 
     /// <summary>The nodes that start jobs.</summary>
     public IReadOnlyList<StoredNode> ActiveNodes { get; private set; } = [];
@@ -33,6 +48,13 @@ internal sealed class JobTables(JobPaths paths)
 
     /// <summary>The trigger with a name, or null.</summary>
     public StoredTrigger? Find(TriggerKey trigger) => Find(paths.Of(trigger)) as StoredTrigger;
+
+    /// <summary>The documents whose keys are this one with the suffix of a tenant.</summary>
+    public IReadOnlyCollection<OwnedDocument> FindSuffixed(string path) =>
+        _suffixed.TryGetValue(path, out var documents) ? documents.Values : [];
+
+    /// <summary>The tenant for which a trigger starts its job.</summary>
+    public Tenant? TenantOf(StoredTrigger trigger) => trigger.Tenant ?? Find(trigger.JobKey)?.Tenant;
 
     /// <summary>All documents of one kind.</summary>
     public IEnumerable<T> All<T>()
@@ -149,6 +171,11 @@ internal sealed class JobTables(JobPaths paths)
         }
 
         _all[document.Path] = document;
+        if (document is OwnedDocument owned && GivenPathOf(owned) is { } given)
+        {
+            Add(_suffixed, given, owned);
+        }
+
         if (document is StoredTrigger trigger)
         {
             Add(_triggers, trigger.JobKey, trigger);
@@ -156,23 +183,34 @@ internal sealed class JobTables(JobPaths paths)
             {
                 _waiting.Add(trigger);
             }
+
+            if (trigger.IsDeclared)
+            {
+                _declared.Add(trigger);
+            }
         }
         else if (document is StoredFiring firing)
         {
             Add(_firings, firing.JobKey, firing);
         }
-        else if (document is StoredNode { IsStandby: false } node)
+        else if (document is StoredNode node)
         {
-            ActiveNodes = [.. ActiveNodes, node];
+            SetNodes([.. Nodes, node]);
         }
     }
 
     private void Remove(StoredDocument document)
     {
         _all.Remove(document.Path);
+        if (document is OwnedDocument owned && GivenPathOf(owned) is { } given)
+        {
+            Remove(_suffixed, given, owned);
+        }
+
         if (document is StoredTrigger trigger)
         {
             _waiting.Remove(trigger);
+            _declared.Remove(trigger);
             Remove(_triggers, trigger.JobKey, trigger);
         }
         else if (document is StoredFiring firing)
@@ -181,27 +219,36 @@ internal sealed class JobTables(JobPaths paths)
         }
         else if (document is StoredNode node)
         {
-            ActiveNodes = [.. ActiveNodes.Where(other => other != node)];
+            SetNodes([.. Nodes.Where(other => other != node)]);
         }
     }
 
-    private static void Add<T>(Dictionary<JobKey, Dictionary<string, T>> index, JobKey job, T document)
+    private void SetNodes(List<StoredNode> nodes) =>
+        (Nodes, ActiveNodes) = (nodes, nodes.FindAll(node => !node.IsStandby));
+
+    private static string? GivenPathOf(OwnedDocument document) => document.GivenName.Length < document.StoredName.Length
+        ? document.Path[..document.Path.LastIndexOf('@')]
+        : null;
+
+    private static void Add<TKey, T>(Dictionary<TKey, Dictionary<string, T>> index, TKey key, T document)
+        where TKey : notnull
         where T : StoredDocument
     {
-        if (!index.TryGetValue(job, out var documents))
+        if (!index.TryGetValue(key, out var documents))
         {
-            index[job] = documents = new Dictionary<string, T>(StringComparer.Ordinal);
+            index[key] = documents = new Dictionary<string, T>(StringComparer.Ordinal);
         }
 
         documents[document.Path] = document;
     }
 
-    private static void Remove<T>(Dictionary<JobKey, Dictionary<string, T>> index, JobKey job, T document)
+    private static void Remove<TKey, T>(Dictionary<TKey, Dictionary<string, T>> index, TKey key, T document)
+        where TKey : notnull
         where T : StoredDocument
     {
-        if (index.TryGetValue(job, out var documents) && documents.Remove(document.Path) && documents.Count == 0)
+        if (index.TryGetValue(key, out var documents) && documents.Remove(document.Path) && documents.Count == 0)
         {
-            index.Remove(job);
+            index.Remove(key);
         }
     }
 

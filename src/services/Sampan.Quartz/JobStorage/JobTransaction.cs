@@ -38,6 +38,10 @@ internal sealed class JobTransaction(JobTables tables, JobPaths paths, QuartzJso
     /// <summary>What the listeners of the scheduler are told after the changes are written.</summary>
     public List<Func<ISchedulerSignaler, ValueTask>> Notifications { get; } = [];
 
+    /// <summary>The jobs that run.</summary>
+    public IEnumerable<StoredFiring> Firings => tables.Firings.Where(firing => !_changes.ContainsKey(firing.Path))
+        .Concat(_changes.Values.OfType<StoredFiring>());
+
     /// <summary>The job with a name, or null.</summary>
     public StoredJob? Find(JobKey job) => Find<StoredJob>(paths.Of(job));
 
@@ -68,8 +72,11 @@ internal sealed class JobTransaction(JobTables tables, JobPaths paths, QuartzJso
         tables.FiringsOf(job).Any(firing => !_changes.ContainsKey(firing.Path))
         || _changes.Values.OfType<StoredFiring>().Any(firing => firing.JobKey.Equals(job));
 
-    /// <summary>Writes a document.</summary>
-    public void Put(StoredDocument document) => _changes[document.Path] = document;
+    /// <summary>Writes a document. A declared trigger stays declared.</summary>
+    public void Put(StoredDocument document) => _changes[document.Path] =
+        document is StoredTrigger trigger && tables.Find(trigger.Path) is StoredTrigger { IsDeclared: true }
+            ? trigger.AsDeclared()
+            : document;
 
     /// <summary>Deletes a document.</summary>
     public void Delete(StoredDocument document)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Quartz;
+using Sampan.Tenants;
 
 namespace Sampan.JobStorage;
 
@@ -26,7 +27,11 @@ internal sealed class StoredFiring : StoredDocument
         Scheduled = root.Time("scheduled");
         ExecutionGroup = root.Text("executionGroup");
         InterruptRequested = root.Time("interrupt");
+        Tenant = Tenant.Parse(root.Text("tenant"));
     }
+
+    /// <summary>The tenant for which the job runs.</summary>
+    public Tenant? Tenant { get; }
 
     /// <summary>The running job.</summary>
     public JobKey JobKey { get; }
@@ -62,10 +67,12 @@ internal sealed class StoredFiring : StoredDocument
 
     /// <summary>Creates the document of a firing.</summary>
     public static StoredFiring Create(
-        JobPaths paths, StoredNode node, StoredTrigger trigger, bool isExclusive, FiringTimes times) => new(
+        JobPaths paths, StoredNode node, StoredTrigger trigger, StoredJob job, FiringTimes times) => new(
             paths.OfFiring(
                 trigger.JobKey,
-                isExclusive ? "only" : string.Create(CultureInfo.InvariantCulture, $"{node.Lease:x}-{times.Number}")),
+                job.IsExclusive
+                    ? "only"
+                    : string.Create(CultureInfo.InvariantCulture, $"{node.Lease:x}-{times.Number}")),
             Write(writer =>
             {
                 writer.WriteStartObject("trigger");
@@ -78,6 +85,7 @@ internal sealed class StoredFiring : StoredDocument
                 writer.WriteString("fired", times.Fired);
                 writer.MaybeWrite("scheduled", times.Scheduled);
                 writer.MaybeWrite("executionGroup", trigger.ExecutionGroup);
+                writer.MaybeWrite("tenant", (trigger.Tenant ?? job.Tenant)?.ToString());
             }),
             trigger.JobKey);
 

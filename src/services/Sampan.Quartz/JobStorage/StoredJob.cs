@@ -4,7 +4,7 @@ using Quartz;
 namespace Sampan.JobStorage;
 
 /// <summary>A job: the type that runs, and its data.</summary>
-internal sealed class StoredJob : StoredDocument
+internal sealed class StoredJob : OwnedDocument
 {
     /// <summary>Reads the fields of a stored job.</summary>
     public StoredJob(string path, ReadOnlyMemory<byte> value, JobKey key)
@@ -19,7 +19,11 @@ internal sealed class StoredJob : StoredDocument
         IsExclusive = root.Flag("exclusive");
         PersistsData = root.Flag("persistData");
         RequestsRecovery = root.Flag("recovery");
+        Tenant = TenantStamps.Read(root, "data");
     }
+
+    /// <inheritdoc/>
+    public override string StoredName => Key.Name;
 
     /// <summary>The name of the job.</summary>
     public JobKey Key { get; }

@@ -1,11 +1,15 @@
 using System.Globalization;
 using System.Text.Json;
+using Quartz;
 
 namespace Sampan.JobStorage;
 
 /// <summary>A running instance of the program. The document is deleted with its session.</summary>
 internal sealed class StoredNode : StoredDocument
 {
+    // Format 1 has no number, and its nodes know neither tenants nor declared triggers.
+    private const int Format = 2;
+
     /// <summary>Reads the fields of a node.</summary>
     public StoredNode(string path, ReadOnlyMemory<byte> value, string lease)
         : base(path, value)
@@ -15,6 +19,11 @@ internal sealed class StoredNode : StoredDocument
         Lease = long.Parse(lease, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         Instance = root.GetProperty("instance").GetString() ?? string.Empty;
         IsStandby = root.Flag("standby");
+        KnowsTenants = root.TryGetProperty("format", out var format) && format.GetInt32() >= Format;
+        Application = root.Text("application");
+        Declared = root.TryGetProperty("declared", out var declared)
+            ? declared.EnumerateArray().Select(hash => hash.GetUInt64()).ToHashSet()
+            : null;
     }
 
     /// <inheritdoc/>
@@ -26,8 +35,23 @@ internal sealed class StoredNode : StoredDocument
     /// <summary>Whether it starts no jobs at the moment.</summary>
     public bool IsStandby { get; }
 
+    /// <summary>Whether it removes the suffixes of tenants from keys.</summary>
+    public bool KnowsTenants { get; }
+
+    /// <summary>The name of its application; null if it is unknown.</summary>
+    public string? Application { get; }
+
+    /// <summary>The hashes of the triggers that it declares; null if they are unknown.</summary>
+    public IReadOnlySet<ulong>? Declared { get; }
+
     /// <summary>Creates the document of this instance.</summary>
-    public static StoredNode Create(JobPaths paths, long lease, string instance, bool isStandby) => new(
+    public static StoredNode Create(
+        JobPaths paths,
+        long lease,
+        string instance,
+        bool isStandby,
+        string? application = null,
+        IEnumerable<TriggerKey>? declared = null) => new(
         paths.OfNode(lease),
         Write(writer =>
         {
@@ -35,6 +59,18 @@ internal sealed class StoredNode : StoredDocument
             writer.WriteString("host", Environment.MachineName);
             writer.WriteNumber("process", Environment.ProcessId);
             writer.MaybeWrite("standby", isStandby);
+            writer.WriteNumber("format", Format);
+            writer.MaybeWrite("application", application);
+            if (declared is not null)
+            {
+                writer.WriteStartArray("declared");
+                foreach (var key in declared)
+                {
+                    writer.WriteNumberValue(StoredTrigger.HashOf(paths.Of(key)));
+                }
+
+                writer.WriteEndArray();
+            }
         }),
         $"{lease:x}");
 }

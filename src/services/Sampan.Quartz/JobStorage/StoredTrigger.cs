@@ -10,7 +10,7 @@ namespace Sampan.JobStorage;
 /// A trigger: its status, and the state of Quartz's object. Only what finds the next one is kept as fields, because
 /// every node has all triggers in memory.
 /// </summary>
-internal sealed class StoredTrigger : StoredDocument
+internal sealed class StoredTrigger : OwnedDocument
 {
     /// <summary>Reads the fields of a stored trigger.</summary>
     public StoredTrigger(string path, ReadOnlyMemory<byte> value)
@@ -36,6 +36,8 @@ internal sealed class StoredTrigger : StoredDocument
             : null;
         Overlap = trigger.Text("OverlapPolicy") is { } overlap ? Enum.Parse<OverlapPolicy>(overlap) : default;
         StartsAfterEnd = trigger.Flag("MeasureIntervalFromCompletion");
+        Tenant = TenantStamps.Read(trigger, "JobDataMap");
+        IsDeclared = root.Flag("declared");
         if (!Enum.IsDefined(Status) || !Enum.IsDefined(Overlap))
         {
             throw new FormatException("The status or the overlap policy is unknown.");
@@ -49,6 +51,12 @@ internal sealed class StoredTrigger : StoredDocument
 
     /// <summary>The name of the trigger.</summary>
     public TriggerKey Key { get; }
+
+    /// <inheritdoc/>
+    public override string StoredName => Key.Name;
+
+    /// <summary>Whether an instance has declared it in <c>AddQuartz</c>.</summary>
+    public bool IsDeclared { get; }
 
     /// <summary>The job that it fires.</summary>
     public JobKey JobKey { get; }
@@ -122,6 +130,20 @@ internal sealed class StoredTrigger : StoredDocument
             writer.WriteRawValue(TriggerText());
         }));
 
+    /// <summary>The same trigger with <see cref="IsDeclared"/>.</summary>
+    public StoredTrigger AsDeclared() => IsDeclared ? this : new(
+        Path,
+        Write(writer =>
+        {
+            using var document = JsonDocument.Parse(Value);
+            foreach (var field in document.RootElement.EnumerateObject())
+            {
+                field.WriteTo(writer);
+            }
+
+            writer.WriteBoolean("declared", value: true);
+        }));
+
     /// <summary>A new object of Quartz with the stored state.</summary>
     public IOperableTrigger Open(QuartzJson json) => json.ReadTrigger(Encoding.UTF8.GetBytes(TriggerText()));
 
@@ -158,7 +180,7 @@ internal sealed class StoredTrigger : StoredDocument
         return document.RootElement.GetProperty("trigger").GetRawText();
     }
 
-    // FNV-1a.
-    private static ulong HashOf(string text) =>
+    /// <summary>The FNV-1a hash of a key.</summary>
+    public static ulong HashOf(string text) =>
         text.Aggregate(14695981039346656037, (hash, value) => (hash ^ value) * 1099511628211);
 }

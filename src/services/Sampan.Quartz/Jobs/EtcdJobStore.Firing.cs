@@ -2,6 +2,7 @@ using Quartz;
 using Quartz.Extensibility;
 using Sampan.Connections;
 using Sampan.JobStorage;
+using Sampan.Tenants;
 
 namespace Sampan.Jobs;
 
@@ -23,7 +24,7 @@ internal sealed partial class EtcdJobStore
         if (fired.Count == 0)
         {
             // Otherwise, the scheduler looks again as soon as it has started these jobs.
-            _wakeUp.Update(lookedAt);
+            _wakeUp.Update(lookedAt, _jobs.Read(_ => _plans.WaitsForTenant));
         }
 
         return new TriggerAcquisitionResult
@@ -129,12 +130,14 @@ internal sealed partial class EtcdJobStore
         TriggeredJobCompleteContext context, CancellationToken cancellationToken = default)
     {
         var id = context.Trigger.FireInstanceId ?? string.Empty;
+        var firing = _running.Find(id);
+        context = firing?.WithStoredKeys(context) ?? context;
         var delay = new RetryDelay(_time);
         while (true)
         {
             try
             {
-                await SetJobTriggersAsync(context, cancellationToken).ConfigureAwait(false);
+                await SetJobTriggersAsync(context, firing?.Document.Tenant, cancellationToken).ConfigureAwait(false);
                 await _endings.AddAsync(context).ConfigureAwait(false);
                 break;
             }
@@ -211,7 +214,7 @@ internal sealed partial class EtcdJobStore
                 var id = ended[count].Trigger.FireInstanceId ?? string.Empty;
                 if (!_running.IsInterrupted(id) || !RecoveryPlans.IsDue(jobs, ended[count].JobDetail.Key, id))
                 {
-                    var started = keepsData ? _running.JobOf(id) : null;
+                    var started = keepsData ? _running.Find(id)?.Job : null;
                     CompletionPlans.Complete(jobs, ended[count], started, _time.GetUtcNow());
                 }
             }
@@ -242,8 +245,9 @@ internal sealed partial class EtcdJobStore
     }
 
     // Some results of a job concern all of its triggers. They get their status before the job ends, so that none of
-    // them fires in between.
-    private async ValueTask SetJobTriggersAsync(TriggeredJobCompleteContext context, CancellationToken cancellation)
+    // them fires in between. A tenant's run changes only that tenant's triggers.
+    private async ValueTask SetJobTriggersAsync(
+        TriggeredJobCompleteContext context, Tenant? tenant, CancellationToken cancellation)
     {
         if (context.Instruction is not (SchedulerInstruction.SetAllJobTriggersComplete
             or SchedulerInstruction.SetAllJobTriggersError))
@@ -253,7 +257,9 @@ internal sealed partial class EtcdJobStore
 
         var isError = context.Instruction == SchedulerInstruction.SetAllJobTriggersError;
         await ChangeEachAsync(
-            _jobs.Read(tables => tables.TriggersOf(context.JobDetail.Key).Select(trigger => trigger.Key).ToList()),
+            _jobs.Read(tables => tables.TriggersOf(context.JobDetail.Key)
+                .Where(trigger => tenant is not { IsUser: false } || tables.TenantOf(trigger)?.Is(tenant) == true)
+                .Select(trigger => trigger.Key).ToList()),
             (jobs, key) => CompletionPlans.SetStatus(
                 jobs, key, isError ? TriggerStatus.Error : TriggerStatus.Complete),
             cancellation).ConfigureAwait(false);

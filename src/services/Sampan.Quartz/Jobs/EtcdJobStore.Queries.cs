@@ -87,12 +87,12 @@ internal sealed partial class EtcdJobStore
     /// <inheritdoc/>
     public ValueTask<PagedResult<JobHeader>> QueryJobs(
         JobQuery query, CancellationToken cancellationToken = default) =>
-        ReadAsync(tables => JobQueries.Jobs(tables, query), cancellationToken);
+        ReadAsync(tables => JobQueries.Jobs(new(tables, caller: null, isExact: true), query), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<PagedResult<TriggerHeader>> QueryTriggers(
         TriggerQuery query, CancellationToken cancellationToken = default) =>
-        ReadAsync(tables => JobQueries.Triggers(tables, query), cancellationToken);
+        ReadAsync(tables => JobQueries.Triggers(new(tables, caller: null, isExact: true), query), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<PagedResult<JobGroup>> QueryJobGroups(
@@ -117,7 +117,7 @@ internal sealed partial class EtcdJobStore
     /// <inheritdoc/>
     public ValueTask<PagedResult<FireInstance>> QueryFireInstances(
         FireInstanceQuery query, CancellationToken cancellationToken = default) =>
-        ReadAsync(tables => JobQueries.Firings(tables, query), cancellationToken);
+        ReadAsync(tables => JobQueries.Firings(new(tables, caller: null, isExact: true), query), cancellationToken);
 
     /// <summary>
     /// The nodes: this one first. They have no times of a check-in: the cluster deletes a node with its session.

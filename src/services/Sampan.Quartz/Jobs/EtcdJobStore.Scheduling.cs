@@ -31,40 +31,17 @@ internal sealed partial class EtcdJobStore
             },
             cancellationToken).ConfigureAwait(false);
 
-    /// <summary>
-    /// Stores jobs with their triggers. About 100 fit in one transaction. Of more, some may be stored if the cluster
-    /// fails in between, but none if one of them exists already.
-    /// </summary>
+    /// <inheritdoc cref="JobBatch"/>
     public async ValueTask ScheduleJobs(
         IReadOnlyDictionary<IJobDetail, IReadOnlyCollection<IOperableTrigger>> triggersAndJobs,
         ScheduleJobOptions options = default,
         CancellationToken cancellationToken = default)
     {
         var pause = options.Paused ? PauseOf(options.PauseReason, options.PauseRequestedBy) : null;
-        if (!options.Replace)
-        {
-            await ReadAsync(tables => CheckNew(tables, triggersAndJobs), cancellationToken).ConfigureAwait(false);
-        }
-
-        var items = triggersAndJobs.SelectMany(
-            job => job.Value.Select(trigger => (Job: (IJobDetail?)null, Trigger: (IOperableTrigger?)trigger))
-                .Prepend((job.Key, null))).ToList();
-        await ChangeEachAsync(
-            items,
-            (jobs, item) =>
-            {
-                if (item.Job is not null)
-                {
-                    SchedulePlans.AddJob(jobs, item.Job, options.Replace);
-                }
-                else if (item.Trigger is not null)
-                {
-                    SchedulePlans.AddTrigger(jobs, item.Trigger, options.Replace, pause);
-                }
-
-                return true;
-            },
-            cancellationToken).ConfigureAwait(false);
+        var batch = new JobBatch(triggersAndJobs, options.Replace, pause);
+        await ReadAsync(tables => batch.Check(new JobTransaction(tables, _jobs.Paths, _jobs.Json)), cancellationToken)
+            .ConfigureAwait(false);
+        await batch.StoreAsync(plan => ChangeAsync(plan, cancellationToken)).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -139,6 +116,8 @@ internal sealed partial class EtcdJobStore
                         return false;
                     }
 
+                    TenantStamps.Write(
+                        changed.JobDataMap, before.Tenant, before.OpenData(jobs.Json).Text(TenantStamps.BaggageEntry));
                     jobs.Put(StoredTrigger.Create(before.Path, changed, before.Status, before.Pause, jobs.Json));
                     return true;
                 },
@@ -247,25 +226,6 @@ internal sealed partial class EtcdJobStore
     /// <inheritdoc/>
     public ValueTask<bool> DeleteCalendar(string calendarName, CancellationToken cancellationToken = default) =>
         ChangeAsync(jobs => SchedulePlans.DeleteCalendar(jobs, calendarName), cancellationToken);
-
-    private static bool CheckNew(
-        JobTables tables, IReadOnlyDictionary<IJobDetail, IReadOnlyCollection<IOperableTrigger>> triggersAndJobs)
-    {
-        foreach (var (job, triggers) in triggersAndJobs)
-        {
-            if (tables.Find(job.Key) is not null)
-            {
-                throw new ObjectAlreadyExistsException(job);
-            }
-
-            if (triggers.FirstOrDefault(trigger => tables.Find(trigger.Key) is not null) is { } existing)
-            {
-                throw new ObjectAlreadyExistsException(existing);
-            }
-        }
-
-        return true;
-    }
 
     private PauseInfo PauseOf(string? reason, string? requestedBy) => new(reason, requestedBy, _time.GetUtcNow());
 

@@ -2,6 +2,7 @@ using Quartz;
 using Quartz.Extensibility;
 using Sampan.Connections;
 using Sampan.JobStorage;
+using Sampan.JobTenants;
 
 namespace Sampan.Jobs;
 
@@ -42,10 +43,11 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         (_connection, _scheduler, _time) = (connection, scheduler, new CheckedTime(scheduler.Time));
         var logger = scheduler.Logger;
         _jobs = new JobDatabase(connection, new JobPaths(connection.Root, scheduler.Name), scheduler.Json);
-        _node = new JobNode(_jobs, session, _running, _time, logger);
+        _node = new JobNode(_jobs, session, _running, _time, scheduler);
         _misfires = new Misfires(options.MisfireThreshold, _time);
         _shares = new TriggerShares(options.TakeOverDelay);
-        _plans = new FiringPlans(_misfires, _shares, _time, logger);
+        _plans = new FiringPlans(
+            _misfires, _shares, new TenantAdmission(scheduler, options.MisfireThreshold), _time, logger);
         _clock = new ClockCheck(connection, _time, logger);
         _wakeUp = new WakeUp(_jobs, _node, _shares, scheduler.Signaler, _time);
         _endings = new JobEndings(EndAsync);
@@ -68,7 +70,8 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     public string? Problem => _clock.Excess is { } excess
         ? $"The clock differs by {excess.TotalSeconds:0} s from those of the stores; with more than "
             + $"{ClockCheck.DifferenceMax.TotalSeconds:0} s no job starts. Correct the clock."
-        : _node.Failure ?? _loops.Failure ?? _jobs.Read(_plans.Left.Describe);
+        : _node.Failure ?? _loops.Failure ?? _jobs.Read(_plans.Left.Describe)
+            ?? _jobs.Read(_node.Declarations.Describe);
 
     /// <summary>
     /// Reads all jobs. If the cluster does not answer, this continues in the background, and other calls wait for it.
@@ -85,6 +88,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
             },
             stop));
         _ = _loops.Start("node", _node.RunAsync);
+        _ = _loops.Start("declarations", _node.DeclareAsync);
         _ = _loops.Start("lifetime", stop => _node.FollowAsync(_scheduler.Lifetime, stop));
         _ = _loops.Start("interrupts", stop => _node.InterruptAsync(_scheduler.Interrupt, stop));
         try
@@ -166,8 +170,8 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         _scheduler.Start.Detach();
     }
 
-    // Reads what this node knows about the jobs of the cluster. Only at the start, this waits.
-    private async ValueTask<T> ReadAsync<T>(Func<JobTables, T> read, CancellationToken cancellation)
+    /// <summary>Reads what this node knows about the jobs of the cluster. Only at the start, this waits.</summary>
+    public async ValueTask<T> ReadAsync<T>(Func<JobTables, T> read, CancellationToken cancellation)
     {
         if (!_jobs.Loaded.IsCompleted)
         {

@@ -3,11 +3,13 @@ using Quartz;
 using Quartz.Extensibility;
 using Quartz.Impl.Triggers;
 using Sampan.JobStorage;
+using Sampan.JobTenants;
 
 namespace Sampan.Jobs;
 
 /// <summary>Decides which due triggers fire now on this node, and records it in a transaction.</summary>
-internal sealed class FiringPlans(Misfires misfires, TriggerShares shares, TimeProvider time, ILogger logger)
+internal sealed class FiringPlans(
+    Misfires misfires, TriggerShares shares, TenantAdmission tenants, TimeProvider time, ILogger logger)
 {
     /// <summary>The most jobs that start with one transaction. They only start when it is written.</summary>
     public const int BatchMax = 20;
@@ -18,17 +20,21 @@ internal sealed class FiringPlans(Misfires misfires, TriggerShares shares, TimeP
     /// <summary>The triggers that this node leaves to the others.</summary>
     public LeftTriggers Left { get; } = new(time, logger);
 
+    /// <inheritdoc cref="TenantAdmission.IsWaiting"/>
+    public bool WaitsForTenant => tenants.IsWaiting;
+
     /// <summary>Fires the due triggers that are for this node, up to the limit of the request.</summary>
     public List<PlannedFiring> FireDue(JobTransaction jobs, StoredNode node, TriggerAcquisitionRequest request)
     {
         var now = time.GetUtcNow();
         var filter = new RequestFilter(request, jobs.Tables);
         var firings = new List<PlannedFiring>();
+        tenants.Reset();
         foreach (var trigger in shares.DueFor(node, jobs.Tables, now))
         {
             if (jobs.IsFull || firings.Count >= Math.Min(request.MaxCount, BatchMax))
             {
-                break;
+                return firings;
             }
 
             if (filter.Allows(trigger, jobs) && TryFire(jobs, node, trigger, filter) is { } firing)
@@ -37,6 +43,7 @@ internal sealed class FiringPlans(Misfires misfires, TriggerShares shares, TimeP
             }
         }
 
+        tenants.Complete();
         return firings;
     }
 
@@ -46,6 +53,7 @@ internal sealed class FiringPlans(Misfires misfires, TriggerShares shares, TimeP
     public PlannedFiring? Fire(JobTransaction jobs, StoredNode node, StoredTrigger stored, RequestFilter? filter = null)
     {
         if (jobs.Find(stored.JobKey) is not { } job || IsHeld(jobs, job, stored, node)
+            || ((stored.Tenant ?? job.Tenant) is { } tenant && !tenants.Admits(tenant, jobs, node))
             || TryOpen(jobs, job, stored) is not var (opened, detail))
         {
             return null;
@@ -84,7 +92,7 @@ internal sealed class FiringPlans(Misfires misfires, TriggerShares shares, TimeP
             jobs.Paths,
             node,
             stored,
-            job.IsExclusive,
+            job,
             new FiringTimes(++_lastNumber, time.GetUtcNow(), scheduled));
         if (jobs.Find<UnreadableDocument>(document.Path) is not null)
         {

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Quartz;
+using Sampan.JobStorage;
 
 namespace Sampan.Jobs;
 
@@ -20,7 +21,9 @@ internal sealed class JobAlarms(ClusterAlarms alarms, ILogger logger) : IJobList
     {
         // Names of schedulers can have characters that names of alarms cannot.
         var name = AlarmKeys.NameOf($"jobs.{context.Scheduler.SchedulerName}");
-        var job = context.JobDetail.Key.ToString();
+        var job = TenantStamps.Read(context.Trigger, context.JobDetail) is { IsUser: false } tenant
+            ? $"{context.JobDetail.Key}{TenantStamps.SuffixOf(tenant)}"
+            : context.JobDetail.Key.ToString();
         try
         {
             if (jobException is null)

@@ -24,7 +24,7 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
                 {
                     var jobs = DatabaseOf(keys.Key);
                     jobs.Load(keys);
-                    return jobs.Read(tables => List(keys.Key, tables));
+                    return jobs.Read(tables => List(keys.Key, tables, [.. tables.Undeclared]));
                 }),
         ];
     }
@@ -41,6 +41,11 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public Task<bool> ResumeAsync(ScheduledJob trigger, CancellationToken cancellation) =>
         ChangeAsync(trigger, (jobs, key) => PausePlans.ResumeTrigger(jobs, key, misfires: null), cancellation);
+
+    /// <summary>Deletes a trigger, and a job that is not durable with its last one. Returns whether it did.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    public Task<bool> DeleteAsync(ScheduledJob trigger, CancellationToken cancellation) =>
+        ChangeAsync(trigger, SchedulePlans.DeleteTrigger, cancellation);
 
     /// <summary>Adds a trigger that starts a job once, now. Returns the number of instances that can run it.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
@@ -66,7 +71,7 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
         return transaction.Tables.ActiveNodes.Count;
     }
 
-    private static List<ScheduledJob> List(string scheduler, JobTables tables) =>
+    private static List<ScheduledJob> List(string scheduler, JobTables tables, HashSet<StoredTrigger> undeclared) =>
     [
         .. tables.All<StoredTrigger>().Select(trigger => new ScheduledJob
         {
@@ -74,6 +79,8 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
             TriggerKey = trigger.Key,
             JobKey = trigger.JobKey,
             State = $"{JobQueries.StateOf(tables, trigger)}".ToLowerInvariant(),
+            Tenant = tables.TenantOf(trigger),
+            IsUndeclared = undeclared.Contains(trigger),
             Next = trigger.Next,
             Last = trigger.Previous,
             Running =
@@ -83,7 +90,13 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
             ],
         }).OrderBy(trigger => trigger.Trigger, StringComparer.Ordinal),
         .. tables.All<StoredJob>().Where(job => tables.TriggersOf(job.Key).Count == 0)
-            .Select(job => new ScheduledJob { Scheduler = scheduler, JobKey = job.Key, Running = [] })
+            .Select(job => new ScheduledJob
+            {
+                Scheduler = scheduler,
+                JobKey = job.Key,
+                Tenant = job.Tenant,
+                Running = [],
+            })
             .OrderBy(job => job.Job, StringComparer.Ordinal),
     ];
 

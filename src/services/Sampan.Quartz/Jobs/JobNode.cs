@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Microsoft.Extensions.Logging;
 using Quartz;
 using Sampan.Connections;
 using Sampan.JobStorage;
@@ -11,7 +10,7 @@ namespace Sampan.Jobs;
 /// other nodes.
 /// </summary>
 internal sealed class JobNode(
-    JobDatabase jobs, EtcdSharedSession sessions, RunningJobs running, TimeProvider time, ILogger logger)
+    JobDatabase jobs, EtcdSharedSession sessions, RunningJobs running, TimeProvider time, SchedulerServices scheduler)
 {
     private readonly Signal _work = new(time);
     private readonly Signal _interrupts = new(time);
@@ -24,6 +23,9 @@ internal sealed class JobNode(
     private bool _isStarted;
     private bool _isAllowed;
     private string? _failure;
+
+    /// <summary>What this node declares.</summary>
+    public Declarations Declarations { get; } = new(scheduler);
 
     /// <summary>Why the node cannot start jobs at the moment; null if it can or need not.</summary>
     public string? Failure
@@ -86,6 +88,13 @@ internal sealed class JobNode(
         SetAllowed(false);
     }
 
+    /// <summary>Publishes the declared triggers as soon as they are known.</summary>
+    public async Task DeclareAsync(CancellationToken stop)
+    {
+        await scheduler.Start.Completion.WaitAsync(stop).ConfigureAwait(false);
+        _work.Set();
+    }
+
     /// <summary>Looks for work, because documents have changed.</summary>
     public void Changed()
     {
@@ -136,6 +145,7 @@ internal sealed class JobNode(
             {
                 await JoinAsync(stop).ConfigureAwait(false);
                 await RecoverAsync(stop).ConfigureAwait(false);
+                jobs.Read(Declarations.Describe);
                 SetFailure(null);
                 delay.Reset();
                 await _work.WaitAsync(stop).ConfigureAwait(false);
@@ -215,7 +225,7 @@ internal sealed class JobNode(
 
                     if (transaction.Tables.Firings.Any(firing => firing.NodeLease == lease))
                     {
-                        transaction.Put(StoredNode.Create(jobs.Paths, lease, node.Instance, isStandby: true));
+                        transaction.Put(CreateRecord(lease, node.Instance, isStandby: true));
                     }
                     else
                     {
@@ -228,6 +238,9 @@ internal sealed class JobNode(
                 cancellation).ConfigureAwait(false);
         }
     }
+
+    private StoredNode CreateRecord(long lease, string instance, bool isStandby) =>
+        StoredNode.Create(jobs.Paths, lease, instance, isStandby, scheduler.Application, Declarations.Own);
 
     private void SetAllowed(bool isAllowed)
     {
@@ -280,11 +293,13 @@ internal sealed class JobNode(
             await jobs.ChangeAsync(
                 transaction =>
                 {
-                    if (transaction.Find<StoredNode>(path)?.IsStandby != !isActive)
+                    if (transaction.Find<StoredNode>(path) is not { } node || node.IsStandby == isActive
+                        || (node.Declared is null && Declarations.Own is not null))
                     {
-                        transaction.Put(StoredNode.Create(jobs.Paths, session.LeaseId, instance, !isActive));
+                        transaction.Put(CreateRecord(session.LeaseId, instance, !isActive));
                     }
 
+                    Declarations.Mark(transaction);
                     return 0;
                 },
                 isVerified: false,
@@ -301,7 +316,7 @@ internal sealed class JobNode(
     {
         if (before is not null && running.NotInterrupted(before.LeaseId).Count is > 0 and var count)
         {
-            Log.JobsInterrupted(logger, count, before.LeaseId);
+            Log.JobsInterrupted(scheduler.Logger, count, before.LeaseId);
         }
 
         var session = await sessions.GetAsync(stop).ConfigureAwait(false);
@@ -312,7 +327,7 @@ internal sealed class JobNode(
 
         // Not disposed, because the session ends with the process.
         session.Lost.Register(Changed);
-        Log.NodeJoined(logger, session.LeaseId);
+        Log.NodeJoined(scheduler.Logger, session.LeaseId);
         return session;
     }
 
@@ -334,11 +349,11 @@ internal sealed class JobNode(
                 .ConfigureAwait(false);
             if (isRestarted == true)
             {
-                Log.JobRecovered(logger, PlainText.Name($"{firing.JobKey}"), PlainText.Name(firing.Instance));
+                Log.JobRecovered(scheduler.Logger, PlainText.Name($"{firing.JobKey}"), PlainText.Name(firing.Instance));
             }
             else if (isRestarted == false)
             {
-                Log.JobLost(logger, PlainText.Name($"{firing.JobKey}"), PlainText.Name(firing.Instance));
+                Log.JobLost(scheduler.Logger, PlainText.Name($"{firing.JobKey}"), PlainText.Name(firing.Instance));
             }
         }
     }
@@ -354,7 +369,7 @@ internal sealed class JobNode(
 
         if (failure is not null && before is null)
         {
-            Log.NodeFailed(logger, PlainText.Line(failure));
+            Log.NodeFailed(scheduler.Logger, PlainText.Line(failure));
         }
     }
 }

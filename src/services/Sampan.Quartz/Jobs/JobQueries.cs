@@ -2,6 +2,7 @@ using System.Text.Json;
 using Quartz;
 using Quartz.Impl.AdoJobStore;
 using Sampan.JobStorage;
+using Sampan.JobTenants;
 
 namespace Sampan.Jobs;
 
@@ -33,13 +34,13 @@ internal static class JobQueries
     }
 
     /// <summary>Jobs, by group and name.</summary>
-    public static PagedResult<JobHeader> Jobs(JobTables tables, JobQuery query) => Page(
-        tables.All<StoredJob>()
-            .Where(job => (query.Group?.IsMatch(job.Key) ?? true) && (query.Name?.IsMatch(job.Key) ?? true))
+    public static PagedResult<JobHeader> Jobs(TenantView view, JobQuery query) => Page(
+        view.Jobs
+            .Where(job => (query.Group?.IsMatch(job.Key) ?? true) && (query.Name?.IsMatch(view.Shown(job.Key)) ?? true))
             .OrderBy(job => job.Key.Group, StringComparer.Ordinal).ThenBy(job => job.Key.Name, StringComparer.Ordinal),
         query,
         job => new JobHeader(
-            job.Key,
+            view.Shown(job.Key),
             job.Description,
             job.TypeName,
             job.IsDurable,
@@ -48,8 +49,8 @@ internal static class JobQueries
             job.RequestsRecovery));
 
     /// <summary>Triggers, by group and name.</summary>
-    public static PagedResult<TriggerHeader> Triggers(JobTables tables, TriggerQuery query) => Page(
-        tables.All<StoredTrigger>().Where(trigger => IsMatch(tables, query, trigger))
+    public static PagedResult<TriggerHeader> Triggers(TenantView view, TriggerQuery query) => Page(
+        view.Triggers.Where(trigger => IsMatch(view, query, trigger))
             .OrderBy(trigger => trigger.Key.Group, StringComparer.Ordinal)
             .ThenBy(trigger => trigger.Key.Name, StringComparer.Ordinal),
         query,
@@ -59,11 +60,11 @@ internal static class JobQueries
             using var document = JsonDocument.Parse(stored.Value);
             var trigger = document.RootElement.GetProperty("trigger");
             return new TriggerHeader(
-                stored.Key,
-                stored.JobKey,
+                view.Shown(stored.Key),
+                view.Shown(stored.JobKey),
                 trigger.Text("Description"),
                 TypeOf(trigger.Text("TriggerType")),
-                StateOf(tables, stored),
+                StateOf(view.Tables, stored),
                 trigger.Time("StartTimeUtc") ?? DateTimeOffset.MinValue,
                 trigger.Time("EndTimeUtc"),
                 stored.Next,
@@ -106,16 +107,16 @@ internal static class JobQueries
     }
 
     /// <summary>The jobs that run, by trigger and ID.</summary>
-    public static PagedResult<FireInstance> Firings(JobTables tables, FireInstanceQuery query) => Page(
-        tables.Firings.Where(firing => IsMatch(query, firing))
+    public static PagedResult<FireInstance> Firings(TenantView view, FireInstanceQuery query) => Page(
+        view.Tables.Firings.Where(firing => view.Sees(firing.Tenant) && IsMatch(view, query, firing))
             .OrderBy(firing => firing.TriggerKey.Group, StringComparer.Ordinal)
             .ThenBy(firing => firing.TriggerKey.Name, StringComparer.Ordinal)
             .ThenBy(firing => firing.Id, StringComparer.Ordinal),
         query,
         firing => new FireInstance(
             firing.Id,
-            firing.TriggerKey,
-            firing.JobKey,
+            view.Shown(firing.TriggerKey),
+            view.Shown(firing.JobKey),
             firing.Instance,
             FireInstanceState.Executing,
             firing.Fired,
@@ -125,22 +126,22 @@ internal static class JobQueries
             InterruptRequestedUtc = firing.InterruptRequested,
         });
 
-    private static bool IsMatch(FireInstanceQuery query, StoredFiring firing) =>
+    private static bool IsMatch(TenantView view, FireInstanceQuery query, StoredFiring firing) =>
         (query.TriggerGroup?.IsMatch(firing.TriggerKey) ?? true)
-        && (query.TriggerName?.IsMatch(firing.TriggerKey) ?? true)
-        && (query.Job?.Equals(firing.JobKey) ?? true)
+        && (query.TriggerName?.IsMatch(view.Shown(firing.TriggerKey)) ?? true)
+        && (query.Job is null || view.Stored(query.Job).Equals(firing.JobKey))
         && (query.SchedulerInstanceId is null
             || string.Equals(query.SchedulerInstanceId, firing.Instance, StringComparison.Ordinal))
         && query.State is null or FireInstanceState.Executing;
 
-    private static bool IsMatch(JobTables tables, TriggerQuery query, StoredTrigger trigger) =>
+    private static bool IsMatch(TenantView view, TriggerQuery query, StoredTrigger trigger) =>
         (query.Group?.IsMatch(trigger.Key) ?? true)
-        && (query.Name?.IsMatch(trigger.Key) ?? true)
-        && (query.Job?.Equals(trigger.JobKey) ?? true)
+        && (query.Name?.IsMatch(view.Shown(trigger.Key)) ?? true)
+        && (query.Job is null || view.Stored(query.Job).Equals(trigger.JobKey))
         && (query.CalendarName is null
             || string.Equals(query.CalendarName, trigger.CalendarName, StringComparison.Ordinal))
         && (query.NextFireTimeBefore is not { } before || trigger.Next < before)
-        && (query.State is not { } state || state == StateOf(tables, trigger));
+        && (query.State is not { } state || state == StateOf(view.Tables, trigger));
 
     // The names that Quartz's database has for the types of triggers.
     private static string TypeOf(string? name) => name switch

@@ -46,4 +46,7 @@ internal static partial class Log
 
     [LoggerMessage(16013, LogLevel.Warning, "the trigger {Trigger} is left to other instances: {Reason}")]
     public static partial void TriggerLeft(ILogger logger, string trigger, string reason);
+
+    [LoggerMessage(16015, LogLevel.Warning, "the schedule needs attention: {Problem}")]
+    public static partial void ScheduleWrong(ILogger logger, string problem);
 }

@@ -29,9 +29,11 @@ internal sealed class PlannedFiring(StoredFiring document, StoredJob job, IJobDe
     public TriggerFiredBundle ToBundle()
     {
         trigger.FireInstanceId = document.Id;
+        trigger.Key = new(TenantStamps.GivenName(document.TriggerKey.Name, document.Tenant), trigger.Key.Group);
+        trigger.JobKey = new(job.GivenName, job.Key.Group);
         return new TriggerFiredBundle
         {
-            JobDetail = detail,
+            JobDetail = detail.With(trigger.JobKey, job.Tenant),
             Trigger = trigger,
             Calendar = Calendar,
             Recovering = string.Equals(
@@ -41,6 +43,24 @@ internal sealed class PlannedFiring(StoredFiring document, StoredJob job, IJobDe
             PreviousFireTimeUtc = Previous,
             NextFireTimeUtc = trigger.NextFireTimeUtc,
             SupersededFireInstanceIds = Superseded,
+        };
+    }
+
+    /// <summary>Adds the suffix of the tenant again, which <see cref="ToBundle"/> has removed from the keys.</summary>
+    public TriggeredJobCompleteContext WithStoredKeys(TriggeredJobCompleteContext ended)
+    {
+        var stored = ended.Trigger;
+        if (document.Tenant is not null)
+        {
+            stored = (IOperableTrigger)stored.Clone();
+            (stored.Key, stored.JobKey, stored.FireInstanceId) = (document.TriggerKey, job.Key, document.Id);
+        }
+
+        return new TriggeredJobCompleteContext
+        {
+            Trigger = stored,
+            JobDetail = ended.JobDetail.With(job.Key, job.Tenant),
+            Instruction = ended.Instruction,
         };
     }
 }

@@ -68,9 +68,11 @@ internal static class RecoveryPlans
         JobTransaction jobs, StoredFiring firing, StoredTrigger? original, TimeProvider time)
     {
         var data = original?.OpenData(jobs.Json) ?? new JobDataMap();
+        TenantStamps.Write(data, firing.Tenant ?? original?.Tenant, data.Text(TenantStamps.BaggageEntry));
         if (!data.ContainsKey(SchedulerConstants.FailedJobOriginalTriggerName))
         {
-            data[SchedulerConstants.FailedJobOriginalTriggerName] = firing.TriggerKey.Name;
+            data[SchedulerConstants.FailedJobOriginalTriggerName] =
+                TenantStamps.GivenName(firing.TriggerKey.Name, firing.Tenant);
             data[SchedulerConstants.FailedJobOriginalTriggerGroup] = firing.TriggerKey.Group;
             data.PutAsString(SchedulerConstants.FailedJobOriginalTriggerFireTime, firing.Fired);
             data.PutAsString(

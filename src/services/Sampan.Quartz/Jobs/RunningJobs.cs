@@ -8,7 +8,7 @@ internal sealed class RunningJobs
     // Guards the fields below.
     private readonly Lock _gate = new();
     private readonly Dictionary<string, long> _leases = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, StoredJob> _jobs = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, PlannedFiring> _jobs = new(StringComparer.Ordinal);
     private readonly HashSet<string> _interrupted = new(StringComparer.Ordinal);
     private int _starting;
 
@@ -30,7 +30,7 @@ internal sealed class RunningJobs
             foreach (var firing in firings)
             {
                 _leases[firing.Document.Id] = firing.Document.NodeLease;
-                _jobs[firing.Document.Id] = firing.Job;
+                _jobs[firing.Document.Id] = firing;
             }
         }
     }
@@ -68,7 +68,7 @@ internal sealed class RunningJobs
     }
 
     /// <summary>The job as it was when it started; null if it does not run in this process.</summary>
-    public StoredJob? JobOf(string id)
+    public PlannedFiring? Find(string id)
     {
         lock (_gate)
         {

@@ -1,4 +1,6 @@
 using Quartz;
+using Sampan.JobStorage;
+using Sampan.Tenants;
 
 namespace Sampan.Jobs;
 
@@ -31,4 +33,15 @@ internal sealed record ScheduledJob
 
     /// <summary>The instances on which the trigger has started its job, if it still runs.</summary>
     public required IReadOnlyList<RunningJob> Running { get; init; }
+
+    /// <summary>Whether an earlier version declared the trigger, and no running instance does.</summary>
+    public bool IsUndeclared { get; init; }
+
+    /// <summary>The tenant for which the job runs.</summary>
+    public Tenant? Tenant { get; init; }
+
+    /// <summary>Whether a text is NAME or GROUP.NAME of a key, with or without the suffix of the tenant.</summary>
+    public bool IsNamed<T>(Key<T>? key, string text) => key is not null
+        && new[] { key.Name, TenantStamps.GivenName(key.Name, Tenant) }
+            .SelectMany(name => new[] { name, $"{key.Group}.{name}" }).Contains(text, StringComparer.Ordinal);
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Quartz;
+using Sampan.JobTenants;
 
 namespace Sampan.Jobs;
 
@@ -11,9 +12,13 @@ namespace Sampan.Jobs;
 internal sealed class SchedulerFactory(ISchedulerFactory quartz, string name, SchedulerStart start, ILogger logger)
     : ISchedulerFactory
 {
-    // Guards _creation.
+    // Guards the fields below.
     private readonly Lock _gate = new();
     private Task<IScheduler>? _creation;
+    private TenantScheduler? _wrapped;
+
+    /// <summary>Null if the application has no tenants.</summary>
+    public CurrentTenant? Tenants { get; init; }
 
     /// <inheritdoc/>
     public async ValueTask<IScheduler> GetScheduler(CancellationToken cancellationToken = default)
@@ -27,12 +32,12 @@ internal sealed class SchedulerFactory(ISchedulerFactory quartz, string name, Sc
         if (creation.IsCompletedSuccessfully)
         {
             // It refuses a scheduler that was shut down.
-            return await quartz.GetScheduler(cancellationToken).ConfigureAwait(false);
+            return Wrap(await quartz.GetScheduler(cancellationToken).ConfigureAwait(false));
         }
 
         var first = await Task.WhenAny(creation, start.WhenDetachedAsync()).WaitAsync(cancellationToken)
             .ConfigureAwait(false);
-        return await first.ConfigureAwait(false);
+        return Wrap(await first.ConfigureAwait(false));
     }
 
     /// <inheritdoc/>
@@ -46,8 +51,17 @@ internal sealed class SchedulerFactory(ISchedulerFactory quartz, string name, Sc
             ? await GetScheduler(cancellationToken).ConfigureAwait(false)
             : await quartz.LookupScheduler(schedulerName, cancellationToken).ConfigureAwait(false);
 
+    private IScheduler Wrap(IScheduler scheduler)
+    {
+        lock (_gate)
+        {
+            return Tenants is null ? scheduler : _wrapped ??= new TenantScheduler(scheduler, Tenants);
+        }
+    }
+
     private async Task<IScheduler> CreateAsync()
     {
+        start.Begin();
         var creation = quartz.GetScheduler(CancellationToken.None).AsTask();
         await ((Task)creation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var failure = creation.Exception?.GetBaseException().Message;

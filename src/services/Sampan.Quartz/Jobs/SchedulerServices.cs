@@ -31,4 +31,13 @@ internal sealed record SchedulerServices
 
     /// <summary>The log.</summary>
     public required ILogger Logger { get; init; }
+
+    /// <summary>The name of the application; null if it has no host.</summary>
+    public required string? Application { get; init; }
+
+    /// <summary>The tenant of the calling code.</summary>
+    public required CurrentTenant Tenants { get; init; }
+
+    /// <summary>The threads that run jobs.</summary>
+    public required IThreadPool Threads { get; init; }
 }

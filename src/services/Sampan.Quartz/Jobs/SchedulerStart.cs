@@ -14,8 +14,14 @@ internal sealed class SchedulerStart : ISchedulerPlugin
 
     private readonly TaskCompletionSource _outage = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private readonly TaskCompletionSource _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // A detached scheduler also gets calls from the application while Quartz creates it.
+    private readonly AsyncLocal<bool> _isCreator = new();
+
     // Guards the fields below.
     private readonly Lock _gate = new();
+    private readonly HashSet<TriggerKey> _triggers = [];
     private bool _isComplete;
     private string? _failure;
 
@@ -46,6 +52,27 @@ internal sealed class SchedulerStart : ISchedulerPlugin
     /// <summary>Whether the program has, or gets, the scheduler before its jobs are stored.</summary>
     public bool IsDetached => _outage.Task.IsCompleted;
 
+    /// <summary>Whether the caller is Quartz, which stores the jobs of <c>AddQuartz</c>.</summary>
+    public bool IsDeclaring => _isCreator.Value && !IsComplete;
+
+    /// <summary>The triggers of <c>AddQuartz</c>; null until all are stored. The set never changes afterward.</summary>
+    public IReadOnlySet<TriggerKey>? Declared => IsComplete && Failure is null ? _triggers : null;
+
+    /// <summary>Completes when the start has ended.</summary>
+    public Task Completion => _completed.Task;
+
+    /// <summary>The calling method creates the scheduler.</summary>
+    public void Begin() => _isCreator.Value = true;
+
+    /// <summary>Remembers a trigger if <see cref="IsDeclaring"/>.</summary>
+    public bool MaybeDeclare(TriggerKey trigger)
+    {
+        lock (_gate)
+        {
+            return IsDeclaring && _triggers.Add(trigger);
+        }
+    }
+
     /// <summary>Quartz calls this before it stores the jobs of the program.</summary>
     public ValueTask Initialize(
         string pluginName, IScheduler scheduler, CancellationToken cancellationToken = default)
@@ -70,6 +97,7 @@ internal sealed class SchedulerStart : ISchedulerPlugin
         lock (_gate)
         {
             (_isComplete, _failure) = (true, failure);
+            _completed.TrySetResult();
         }
     }
 }

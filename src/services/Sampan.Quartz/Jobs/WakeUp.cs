@@ -29,9 +29,11 @@ internal sealed class WakeUp : IDisposable
     /// <param name="lookedAt">
     /// When the scheduler has looked for due triggers. It does not accept those that are left, so they do not wake it.
     /// </param>
-    public void Update(DateTimeOffset? lookedAt = null)
+    /// <param name="polls">Whether it must look at those again within a second.</param>
+    public void Update(DateTimeOffset? lookedAt = null, bool polls = false)
     {
-        if (_jobs.Read(tables => NextTurn(tables, lookedAt ?? DateTimeOffset.MinValue)) is not { } next)
+        var latest = polls ? lookedAt?.AddSeconds(1) : null;
+        if (_jobs.Read(tables => NextTurn(tables, lookedAt ?? DateTimeOffset.MinValue, latest)) is not { } next)
         {
             _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             return;
@@ -58,14 +60,14 @@ internal sealed class WakeUp : IDisposable
     private async Task WakeAsync() =>
         await _signaler.SignalSchedulingChange(candidateNewNextFireTimeUtc: null).ConfigureAwait(false);
 
-    private DateTimeOffset? NextTurn(JobTables tables, DateTimeOffset after)
+    private DateTimeOffset? NextTurn(JobTables tables, DateTimeOffset after, DateTimeOffset? latest)
     {
         if (_node.Find(tables) is not { } node)
         {
             return null;
         }
 
-        DateTimeOffset? first = null;
+        var first = latest;
         foreach (var trigger in tables.Waiting)
         {
             if (trigger.Next >= first)

@@ -1,0 +1,88 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Quartz;
+using Sampan.Jobs;
+using Sampan.TestClusters;
+
+namespace Sampan.Quartz.Tests;
+
+/// <summary>A schedule that differs from what the application intends is refused or reported.</summary>
+[Collection(JobTests.Name)]
+public sealed class DeclarationTests(SharedStores stores)
+{
+    private static readonly DateTimeOffset _later = new(2099, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_renamed_trigger_is_reported_when_the_last_old_instance_has_stopped(bool keepsStored)
+    {
+        var name = $"renamed-{keepsStored}";
+        await using var old = await StartAsync("daily");
+
+        // A job starts only after the instance has joined, which marks its triggers.
+        await old.Scheduler.TriggerJob(new JobKey("report"));
+        await old.Probe.NextAsync();
+        await old.Scheduler.ScheduleJob(TriggerBuilder.Create().ForJob("report").StartAt(_later).Build());
+        await old.Scheduler.PauseAll();
+        await old.Scheduler.ResumeAll();
+        await using var next = await StartAsync("nightly");
+        var editor = new JobEditor(next.Services.GetRequiredService<EtcdConnection>(), TimeProvider.System);
+        Assert.Empty(await UndeclaredAsync());
+
+        await old.Scheduler.Shutdown(waitForJobsToComplete: true);
+        await old.Services.GetRequiredService<EtcdSharedSession>().DisposeAsync();
+        await next.Lines.WhenAsync("No running instance declares the trigger DEFAULT.daily, but");
+        Assert.Equal(HealthStatus.Degraded, await HealthOfAsync(next));
+        Assert.True(await editor.DeleteAsync(Assert.Single(await UndeclaredAsync()), default));
+        Assert.Empty(await UndeclaredAsync());
+
+        async Task<IEnumerable<ScheduledJob>> UndeclaredAsync() => (await editor.ReadAsync(default))
+            .Where(job => job.IsUndeclared && name.Equals(job.Scheduler, StringComparison.Ordinal));
+
+        async Task<JobProgram> StartAsync(string trigger)
+        {
+            var program = await JobProgram.CreateAsync(StoreKind.Sampan, stores, quartz =>
+            {
+                quartz.Services.Configure<QuartzOptions>(options => options.Scheduling.IgnoreDuplicates = keepsStored);
+                quartz.AddJob<ProbeJob>(job => job.WithIdentity("report"));
+                quartz.AddTrigger(one => one.WithIdentity("kept").ForJob("report").StartAt(_later));
+                quartz.AddTrigger(one => one.WithIdentity(trigger).ForJob("report").StartAt(_later));
+            }, name);
+            await program.Scheduler.Start();
+            return program;
+        }
+    }
+
+    [Theory]
+    [InlineData(QuartzSchedulerOptions.DefaultInstanceName, HealthStatus.Degraded)]
+    [InlineData("shared on purpose", HealthStatus.Healthy)]
+    public async Task Applications_that_share_the_default_scheduler_are_reported(string name, HealthStatus expected)
+    {
+        var cluster = await stores.GetAsync(ServerKind.Sampan);
+        await cluster.PutAsync(
+            $"/sampan/jobs/{name}/nodes/7f",
+            """{"instance":"host1","standby":true,"format":2,"application":"billing","declared":[17]}""");
+        await using var program = await JobProgram.CreateAsync(StoreKind.Sampan, stores, test: name);
+        Assert.Equal(expected, await HealthOfAsync(program));
+    }
+
+    [Fact]
+    public async Task A_large_set_with_a_wrong_job_stores_nothing_and_a_later_failure_says_what_is_stored()
+    {
+        await using var program = await JobProgram.CreateAsync(StoreKind.Sampan, stores);
+        await FailAsync(new JobDataMap { ["type"] = typeof(int) });
+        Assert.Empty((await program.Scheduler.QueryJobs(new JobQuery())).Items);
+
+        var partial = await FailAsync(new JobDataMap { ["text"] = new string('x', 1_700_000) });
+        Assert.StartsWith("Only the first 100 of 150 jobs and triggers", partial.Message, StringComparison.Ordinal);
+
+        Task<JobPersistenceException> FailAsync(JobDataMap last) => Assert.ThrowsAsync<JobPersistenceException>(
+            async () => await program.Scheduler.ScheduleJobs(Enumerable.Range(1, 150).ToDictionary(
+                number => JobBuilder.Create<ProbeJob>().StoreDurably().UsingJobData(number < 150 ? [] : last).Build(),
+                IReadOnlyCollection<ITrigger> (_) => [])));
+    }
+
+    private static async Task<HealthStatus> HealthOfAsync(JobProgram program) =>
+        (await program.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["jobs"].Status;
+}
