@@ -90,7 +90,7 @@ internal sealed class ShardsCommand
         {
             shards.CreateMap(), shards.Add(), shards.List(), shards.Move(), shards.Abort(), shards.Check(),
             shards.Clean(), shards.Drain(), shards.Suspend(), shards.Resume(), shards.Remove(),
-            FollowCommand.Create(shards._cluster),
+            shards.Retire(), shards.Reconcile(), FollowCommand.Create(shards._cluster),
         };
         shards._cluster.AddTo(command);
         return command;
@@ -110,7 +110,7 @@ internal sealed class ShardsCommand
             """
             With --count, a hash of the user's ID selects the shard. With --names, each
             tenant has its own shard. With neither option, the command creates an empty map
-            for tenants. An existing database is used where it is, and is not changed.
+            for tenants. An existing database is used where it is, and keeps its data.
 
             Examples:
               sampan shards create shop --count 16 --schema shop.sql --server "a=Host=10.0.0.1"
@@ -259,6 +259,39 @@ internal sealed class ShardsCommand
             await (parsed.GetValue(undo) ? drain.UndoAsync() : drain.RunAsync(target, parsed.GetValue(_online)))
                 .ConfigureAwait(false);
         });
+    }
+
+    private ExplainedCommand Retire()
+    {
+        var server = new Argument<string>("SERVER") { Description = "The name of the drained server." };
+        var command = new ExplainedCommand(
+            "retire", "Removes a drained server from a map.", "The command deletes no database.")
+        {
+            _map, server,
+        };
+        return With(command, async (parsed, run) =>
+        {
+            var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
+            await new ServerDrain(run, ShardsRun.ServerOf(map, "SERVER", parsed.GetRequiredValue(server)))
+                .RetireAsync(map).ConfigureAwait(false);
+        });
+    }
+
+    private ExplainedCommand Reconcile()
+    {
+        var isDryRun = new Option<bool>("--dry-run") { Description = "Prints the changes without making them." };
+        var command = new ExplainedCommand(
+            "reconcile",
+            "Updates a map from its databases, after a restore of the cluster.",
+            """
+            The map gets the tenants, removals, moves, suspensions and drains that came
+            after the backup. The command changes no database. You can run it again, and
+            while applications are running. The exit code is 1 if a problem remains.
+            """)
+        {
+            _map, isDryRun,
+        };
+        return With(command, (parsed, run) => new MapReconciliation(run).RunAsync(parsed.GetValue(isDryRun)));
     }
 
     private ExplainedCommand Suspend() => ForTenant(

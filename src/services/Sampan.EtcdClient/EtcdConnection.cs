@@ -159,12 +159,24 @@ public sealed class EtcdConnection : IDisposable
         ReadAsync(range, PageKeysMax, limits, cancellation);
 
     /// <summary>Reads keys in pages, all as of the revision of the first page.</summary>
-    internal async Task<EtcdKeys> ReadAsync(
-        EtcdRange range, int pageKeys, CallLimits limits, CancellationToken cancellation)
+    internal Task<EtcdKeys> ReadAsync(
+        EtcdRange range, int pageKeys, CallLimits limits, CancellationToken cancellation) =>
+        ReadPagesAsync(range, new RangeRequest { Limit = pageKeys }, limits, cancellation);
+
+    /// <summary>Reads the keys that were created at a revision or after it, with or without their values.</summary>
+    internal Task<EtcdKeys> ReadSinceAsync(
+        EtcdRange range, long createRevision, bool hasValues, CancellationToken cancellation) => ReadPagesAsync(
+        range,
+        new RangeRequest { Limit = PageKeysMax, MinCreateRevision = createRevision, KeysOnly = !hasValues },
+        Limits,
+        cancellation);
+
+    private async Task<EtcdKeys> ReadPagesAsync(
+        EtcdRange range, RangeRequest options, CallLimits limits, CancellationToken cancellation)
     {
         while (true)
         {
-            var request = new RangeRequest { Key = range.Begin, RangeEnd = range.End, Limit = pageKeys };
+            var request = new RangeRequest(options) { Key = range.Begin, RangeEnd = range.End };
             var response = await CallAsync(EtcdMethods.Range, request, limits, cancellation).ConfigureAwait(false);
             var revision = response.Header.Revision;
             var read = new List<KeyValue>(response.Kvs);

@@ -74,8 +74,7 @@ internal sealed class MapCreation(ShardsRun run)
             changes[document.Setting($"Places:{shard}")] = server;
         }
 
-        await document.ChangeAsync(now => Apply(now, changes, shards), isNew ? "create" : "add", run.Cancellation)
-            .ConfigureAwait(false);
+        await PublishAsync(servers, changes, shards, isNew).ConfigureAwait(false);
         var found = shards.Count(shard => states[shard].Current is not null);
         await run.SayAsync(
             $"Databases created: {shards.Count - found}; found: {found}. Shards of {map.Name}: "
@@ -93,6 +92,32 @@ internal sealed class MapCreation(ShardsRun run)
             ? throw new ShardsException(
                 $"'{parts[0].Split(':')[0]}:...' is not a valid name. Names cannot contain ':'.")
             : (parts[0].ToLowerInvariant(), parts.ElementAtOrDefault(1));
+
+    private async Task PublishAsync(
+        MapServers servers, Dictionary<string, string?> changes, List<string> shards, bool isNew)
+    {
+        var (notes, map) = (new MapNotes(run), servers.Map);
+        var (_, added) = await run.Document.ChangeAndGetAsync(
+            values =>
+            {
+                Apply(values, changes, shards);
+                return Servers.Select(one => notes.StampServer(values, Split(one).Name, NoteState.Active)).ToList();
+            },
+            isNew ? "create" : "add",
+            run.Cancellation).ConfigureAwait(false);
+
+        // Each backup that has the map has its first servers.
+        foreach (var note in isNew ? [] : added)
+        {
+            await notes.WriteAsync(map, map.Servers.Keys, note).ConfigureAwait(false);
+        }
+
+        foreach (var tenant in map.Count is null ? shards : [])
+        {
+            var server = servers[changes[run.Document.Setting($"Places:{tenant}")] ?? string.Empty];
+            await notes.WriteTenantAsync(server, tenant, map.DatabaseOf(tenant)).ConfigureAwait(false);
+        }
+    }
 
     // Since the first read, an application can have added one of the tenants, or a server can have been drained.
     private void Apply(

@@ -153,7 +153,8 @@ internal sealed class MapInspection(ShardsRun run, MapServers servers)
 
     private string Unmapped(ShardDatabase database) =>
         "is not in the map, but can have a tenant's only data, for example after a restore of the cluster. "
-        + $"`sampan shards add {Map.Name} --names TENANT={database.Name}` adds it";
+        + $"`sampan shards reconcile {Map.Name}` or `sampan shards add {Map.Name} --names TENANT={database.Name}` "
+        + "adds it";
 
     private string Describe(string shard, ShardState state) => (state.Current, state.Copies) switch
     {

@@ -201,12 +201,14 @@ public sealed partial class ShardedDataSource
         async Task RunAsync(CancellationToken stop)
         {
             using var connection = new EtcdConnection(cluster, _time, _logger);
-            var document = new MapDocument(new ClusterAccess(connection, Environment.MachineName, _time), Name);
+            var document = new MapDocument(
+                new ClusterAccess(connection, Environment.MachineName, _time), Name, _releases);
             var run = new ShardsRun(document, _time, TextWriter.Null, stop)
             {
                 Connection = _configuration.GetConnectionString(Name),
                 Servers = _router.Map.Servers,
                 CreateSource = settings => Build(new NpgsqlDataSourceBuilder(settings)),
+                Warn = problem => Sharding.Log.ChangeNotConfirmed(_logger, tenant, Name, PlainText.Line(problem)),
             };
             try
             {
@@ -215,7 +217,7 @@ public sealed partial class ShardedDataSource
                 await WaitForMapAsync(isApplied, run.AnnounceTimeout).ConfigureAwait(false);
                 if (await others.ConfigureAwait(false) is { } problem)
                 {
-                    Sharding.Log.ChangeNotConfirmed(_logger, tenant, Name, PlainText.Line(problem));
+                    await run.WarnAsync(problem).ConfigureAwait(false);
                 }
             }
             catch (EtcdException exception)

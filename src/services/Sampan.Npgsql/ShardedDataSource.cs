@@ -28,6 +28,7 @@ public sealed partial class ShardedDataSource : IDisposable
     private readonly IDisposable _changes;
     private readonly ITimer _timer;
     private readonly TimeProvider _time;
+    private readonly Documents.ReleaseCache _releases = new();
 
     // Each new tenant needs up to three connections, so a burst of sign-ups could use all those of a server.
     private readonly SemaphoreSlim _creations = new(4);

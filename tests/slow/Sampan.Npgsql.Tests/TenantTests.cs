@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Documents;
 using Sampan.Npgsql.Tests.Fixture;
 using Sampan.Sharding.Administration;
 using Sampan.Testing;
@@ -43,7 +44,12 @@ public sealed class TenantTests(Site site)
             await service.WriteAsync("acme");
         }));
         await Assert.ThrowsAsync<TenantExistsException>(() => service.AddAsync("acme", () => throw new IOException()));
-        await map.Run.Document.PublishAsync([new("Filler", new string('x', 950_000))], "fill", default);
+        var document = map.Run.Document;
+        var release = await document.PublishAsync([new(ReleaseFormats.Setting, "1"), new("Filler", "")], "", default);
+        var key = $"/sampan/config/shards-{map.Name}/releases/{release}";
+        var usedBytes = (await site.Cluster.ReadAsync(EtcdRange.Key(key), default)).All[key].Value.Length;
+        await document.PublishAsync(
+            [new("Filler", new string('x', DocumentPublisher.SizeBytesMax - usedBytes - 20))], "", default);
         Assert.Contains("is full", (await Assert.ThrowsAsync<ShardsException>(() => service.AddAsync("x"))).Message);
         Assert.Equal(string.Empty, await map.DatabasesAsync(site.A));
         Assert.Equal(2, await service.WriteAsync("acme"));

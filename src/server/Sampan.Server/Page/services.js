@@ -55,7 +55,8 @@ async function historyOf(name) {
     `Release ${release}, ${time(value.time)}${value.author ? ` by ${value.author}` : ''}`
       + `${value.note ? `: ${value.note}` : ''}`,
     element('pre', { tabIndex: 0, ariaLabel: `Values of release ${release}` },
-      Object.entries(value.values ?? {}).map(([key, text]) => `${key}=${hide(text ?? '')}`).join('\n')))));
+      value.changes ? `sampan config get ${name} --release ${release}`
+        : Object.entries(value.values ?? {}).map(([key, text]) => `${key}=${hide(text ?? '')}`).join('\n')))));
 }
 
 function hide(text) {

@@ -11,7 +11,7 @@ namespace Sampan.Documents;
 [JsonSerializable(typeof(InstanceRecord))]
 [JsonSerializable(typeof(LastGoodValues))]
 [JsonSerializable(typeof(ReaderRecord))]
-[JsonSerializable(typeof(Release))]
+[JsonSerializable(typeof(StoredRelease))]
 internal sealed partial class DocumentJson : JsonSerializerContext
 {
     /// <summary>

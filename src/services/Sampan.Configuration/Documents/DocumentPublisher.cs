@@ -8,7 +8,7 @@ namespace Sampan.Documents;
 /// Changes a document. Each change is one transaction, which requires that the document is as the administrator saw it.
 /// </summary>
 internal sealed class DocumentPublisher(
-    EtcdConnection connection, string document, string author, TimeProvider time)
+    EtcdConnection connection, string document, string author, TimeProvider time, ReleaseCache? releases = null)
 {
     /// <summary>The largest release. Servers accept requests of 1.5 MiB by default.</summary>
     public const int SizeBytesMax = 1 << 20;
@@ -16,8 +16,11 @@ internal sealed class DocumentPublisher(
     /// <summary>The number of releases that are stored.</summary>
     public const int ReleasesMax = 100;
 
+    // The end of a sweep frees many releases at once, and each deletion is stored too.
+    private const int DeletionsMax = 4;
+
     private readonly ConfigurationKeys _keys = new(connection.Root);
-    private readonly DocumentReader _reader = new(connection, document);
+    private readonly DocumentReader _reader = new(connection, document, releases);
 
     /// <summary>
     /// Publishes a release with the changed values of the main one. With a rollout, only its instances use the release.
@@ -54,9 +57,9 @@ internal sealed class DocumentPublisher(
         int? published = null;
         if (!draft.Values.SequenceEqual(main.Values))
         {
-            var number = state.Last + 1;
-            var release = new Release { Base = state.Release, Note = note, Values = draft.Values };
-            await AddReleaseAsync(transaction, number, release, main.Base, cancellation).ConfigureAwait(false);
+            var release = new Release { Base = state.Release, Values = draft.Values };
+            (var number, revision) = await AddReleaseAsync(
+                transaction, (state, revision, main), release, note, cancellation).ConfigureAwait(false);
             published = number;
             next = rollout is null
                 ? state with { Release = number, Last = number }
@@ -155,9 +158,13 @@ internal sealed class DocumentPublisher(
                 draft.SetReaders(draft.Readers, key ?? throw new PublishException(
                     $"The reader {excluded.Name} cannot decrypt the secrets of release {main.Base}; to encrypt them "
                     + "again, give a key that can, as in --private-key recovery.key."));
-                var copy = earlier with { Note = $"rollback to release {main.Base}", Values = draft.Values };
-                next = next with { Release = state.Last + 1, Last = state.Last + 1 };
-                await AddReleaseAsync(transaction, next.Last, copy, state.Release, cancellation).ConfigureAwait(false);
+                (var number, revision) = await AddReleaseAsync(
+                    transaction,
+                    (state, revision, main),
+                    earlier with { Values = draft.Values },
+                    $"rollback to release {main.Base}",
+                    cancellation).ConfigureAwait(false);
+                next = next with { Release = number, Last = number };
             }
         }
 
@@ -193,19 +200,60 @@ internal sealed class DocumentPublisher(
         $"No release of {document} is being rolled out. "
         + $"`sampan config set {document} NAME=VALUE --percent 10` begins a rollout.");
 
-    private Task AddReleaseAsync(
-        EtcdTransaction transaction, int number, Release release, int kept, CancellationToken cancellation)
+    // Returns the number of the release, and the revision of the state that the transaction must require.
+    private async Task<(int Number, long Revision)> AddReleaseAsync(
+        EtcdTransaction transaction,
+        (DocumentState State, long Revision, Release Main) seen,
+        Release release,
+        string? note,
+        CancellationToken cancellation)
     {
-        var text = JsonSerializer.Serialize(
-            release with { Author = author, Time = time.GetUtcNow() }, DocumentJson.Readable.Release);
-        if (Encoding.UTF8.GetByteCount(text) is var sizeBytes && sizeBytes > SizeBytesMax)
+        var (state, revision, main) = seen;
+        var stored = new StoredRelease
         {
-            throw new PublishException($"The release has {sizeBytes} bytes; the limit is {SizeBytesMax}.");
+            Base = release.Base, Author = author, Time = time.GetUtcNow(), Note = note, Values = release.Values,
+        };
+        var isMap = ReleaseFormats.IsTenantMap(document, release.Values);
+        var parts = !isMap
+            || await ReleaseFormats.IsCompleteAsync(_reader, main, stored, cancellation).ConfigureAwait(false)
+            ? [TextOf(stored)]
+            : ReleaseChanges.Between(state, main, release.Values).ConvertAll(changes =>
+                TextOf(stored with { Format = StoredRelease.ChangesFormat, Values = null, Changes = changes }));
+
+        // No instance uses these parts until the last one becomes the main release.
+        var number = state.Last + 1;
+        foreach (var part in parts.SkipLast(1))
+        {
+            var write = new EtcdTransaction().Put(_keys.Release(document, number), part, revision: 0);
+            revision = await WriteAsync(write, state with { Last = number++ }, revision, cancellation)
+                .ConfigureAwait(false);
         }
 
-        transaction.Put(_keys.Release(document, number), text, revision: 0);
-        return DeleteOldAsync(transaction, number - ReleasesMax, [release.Base, kept], cancellation);
+        transaction.Put(_keys.Release(document, number), parts[^1], revision: 0);
+        int[] needed = [release.Base, main.Base, state.Release];
+        if (!isMap && main.Changes is null)
+        {
+            await DeleteOldAsync(transaction, number - ReleasesMax, needed, cancellation).ConfigureAwait(false);
+        }
+        else if (Math.Min(number - ReleasesMax + 1, main.Base) is > 1 and var kept)
+        {
+            var unneeded = await _reader.Releases.ListUnneededAsync(kept, cancellation).ConfigureAwait(false);
+            foreach (var old in unneeded.Where(old => old < (main.Changes?.First ?? kept)).Take(DeletionsMax))
+            {
+                transaction.Delete(EtcdRange.Key(_keys.Release(document, old)));
+            }
+        }
+
+        return (number, revision);
     }
+
+    private static string TextOf(StoredRelease release) =>
+        release.ToJson() is var text && Encoding.UTF8.GetByteCount(text) is var sizeBytes && sizeBytes <= SizeBytesMax
+            ? text
+            : throw new PublishException($"The release has {sizeBytes} bytes; the limit is {SizeBytesMax}.")
+            {
+                IsTooLarge = true,
+            };
 
     private async Task DeleteOldAsync(
         EtcdTransaction transaction, int number, int[] needed, CancellationToken cancellation)
@@ -228,11 +276,12 @@ internal sealed class DocumentPublisher(
         return transaction.Put(_keys.Current(document), text, revision);
     }
 
-    private Task WriteAsync(
+    private Task<long> WriteAsync(
         EtcdTransaction transaction, DocumentState next, long revision, CancellationToken cancellation) =>
         WriteAsync(AddState(transaction, next, revision), cancellation);
 
-    private async Task WriteAsync(EtcdTransaction transaction, CancellationToken cancellation)
+    // Returns the revision of the change.
+    private async Task<long> WriteAsync(EtcdTransaction transaction, CancellationToken cancellation)
     {
         var result = await connection.WriteAsync(transaction, cancellation).ConfigureAwait(false);
         if (!result.IsApplied)
@@ -242,5 +291,8 @@ internal sealed class DocumentPublisher(
                 $"{now.Author} has changed {document} in the meantime; its newest release is {now.Last}. Nothing was "
                 + $"overwritten. See `sampan config history {document}`, and repeat your change if it is still right.");
         }
+
+        // If an attempt without an answer took effect, the result has the keys that it wrote. The state can be newer.
+        return result.Found.All.Values.Select(key => key.ModRevision).DefaultIfEmpty(result.Found.Revision).Min();
     }
 }

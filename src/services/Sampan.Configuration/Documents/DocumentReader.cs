@@ -1,12 +1,14 @@
-using System.Globalization;
 using Sampan.Secrets;
 
 namespace Sampan.Documents;
 
 /// <summary>Reads a document, its releases and the instances that use it.</summary>
-internal sealed class DocumentReader(EtcdConnection connection, string document)
+internal sealed class DocumentReader(EtcdConnection connection, string document, ReleaseCache? releases = null)
 {
     private readonly ConfigurationKeys _keys = new(connection.Root);
+
+    /// <summary>The keys of the releases.</summary>
+    public ReleaseStore Releases { get; } = new(connection, document, releases ?? new());
 
     /// <summary>
     /// Returns the state and its revision. A document that does not exist has the release 0 and the revision 0.
@@ -29,34 +31,27 @@ internal sealed class DocumentReader(EtcdConnection connection, string document)
             return new Release();
         }
 
-        var key = _keys.Release(document, number);
-        var found = (await connection.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false)).Find(key);
-        return found is not null
-            ? RecordReader.Require(found, DocumentJson.Readable.Release)
-            : throw new PublishException(
+        return await Releases.FindAsync(number, cancellation).ConfigureAwait(false)
+            ?? throw new PublishException(
                 $"{document} has no release {number}. `sampan config history {document}` shows its releases.");
     }
 
-    /// <summary>Returns all releases that are stored, the newest first.</summary>
-    public async Task<IReadOnlyList<(int Number, Release Release)>> ReadHistoryAsync(CancellationToken cancellation)
+    /// <summary>Returns the releases, the newest first, without old changes that are kept only for readers.</summary>
+    public async Task<IReadOnlyList<(int Number, StoredRelease Release)>> ReadHistoryAsync(
+        CancellationToken cancellation)
     {
-        var prefix = _keys.Releases(document);
-        var found = await connection.ReadAsync(EtcdRange.Prefix(prefix), cancellation).ConfigureAwait(false);
-        var history = new List<(int Number, Release Release)>();
-        foreach (var key in found.All.Values)
+        var found = await Releases.ListAsync(sinceRevision: 0, hasValues: true, cancellation).ConfigureAwait(false);
+        var history = new List<(int Number, StoredRelease Release)>();
+        foreach (var (number, key) in found.OrderByDescending(release => release.Key))
         {
-            if (!int.TryParse(key.Key.AsSpan(prefix.Length), CultureInfo.InvariantCulture, out var number)
-                || !string.Equals(key.Key, _keys.Release(document, number), StringComparison.Ordinal))
+            if (RecordReader.Read(key, DocumentJson.Readable.StoredRelease, one => one.FindProblem(number)) is { } read
+                && (read.Changes is null || history.Count < DocumentPublisher.ReleasesMax))
             {
-                RecordReader.Skip(key, "its name does not end with the number of a release");
-            }
-            else if (RecordReader.Read(key, DocumentJson.Readable.Release) is { } release)
-            {
-                history.Add((number, release));
+                history.Add((number, read));
             }
         }
 
-        return [.. history.OrderByDescending(release => release.Number)];
+        return history;
     }
 
     /// <summary>Returns the readers of the document's secrets, by name.</summary>

@@ -12,4 +12,7 @@ internal sealed record InstanceRecord
         get;
         init => field = value ?? new(StringComparer.Ordinal);
     } = new(StringComparer.Ordinal);
+
+    /// <summary>The newest format of releases that the instance can read; 0 if it knows only format 1.</summary>
+    public int FormatMax { get; init; }
 }

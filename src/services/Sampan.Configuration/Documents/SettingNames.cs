@@ -15,6 +15,12 @@ internal static class SettingNames
             return null;
         }
 
+        if (values is SortedDictionary<string, string?> same && same.Comparer == StringComparer.OrdinalIgnoreCase)
+        {
+            // This copies the tree without comparing names.
+            return new(same, same.Comparer);
+        }
+
         var sorted = new SortedDictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
         foreach (var value in values)
         {

@@ -15,12 +15,12 @@ internal sealed class DocumentLayer : ILayer
     private static readonly LayerValues _empty = new(
         Release: 0, new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase));
 
-    private readonly EtcdConnection _connection;
     private readonly Instance _instance;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly ConfigurationKeys _keys;
     private readonly KeyRangeCache _cache;
+    private readonly DocumentReader _reader;
 
     // Guards _failure, which other threads read.
     private readonly Lock _gate = new();
@@ -29,8 +29,9 @@ internal sealed class DocumentLayer : ILayer
     public DocumentLayer(
         EtcdConnection connection, string document, Instance instance, TimeProvider time, ILogger logger)
     {
-        (_connection, Name, _instance, _time, _logger) = (connection, document, instance, time, logger);
+        (Name, _instance, _time, _logger) = (document, instance, time, logger);
         _keys = new ConfigurationKeys(connection.Root);
+        _reader = new DocumentReader(connection, document);
         _cache = new KeyRangeCache(connection, EtcdRange.Key(_keys.Current(document)));
     }
 
@@ -75,16 +76,15 @@ internal sealed class DocumentLayer : ILayer
     /// <inheritdoc/>
     public async Task<IReadOnlyList<LayerValues>> ReadEarlierAsync(CancellationToken cancellation)
     {
-        var reader = new DocumentReader(_connection, Name);
         var found = new List<LayerValues>();
         try
         {
-            var (state, _) = await reader.ReadStateAsync(cancellation).ConfigureAwait(false);
-            var release = await reader.ReadReleaseAsync(state.Release, cancellation).ConfigureAwait(false);
+            var (state, _) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
+            var release = await _reader.ReadReleaseAsync(state.Release, cancellation).ConfigureAwait(false);
             while (release.Base > 0 && found.Count < EarlierMax)
             {
                 var number = release.Base;
-                release = await reader.ReadReleaseAsync(number, cancellation).ConfigureAwait(false);
+                release = await _reader.ReadReleaseAsync(number, cancellation).ConfigureAwait(false);
                 found.Add(new LayerValues(number, release.Values));
             }
         }
@@ -130,10 +130,10 @@ internal sealed class DocumentLayer : ILayer
             return _empty;
         }
 
-        var key = _keys.Release(Name, number);
-        var found = (await _connection.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false)).Find(key)
-            ?? throw new EtcdException($"The key {key} does not exist.");
-        return new LayerValues(number, RecordReader.Require(found, DocumentJson.Readable.Release).Values);
+        var found = await _reader.Releases.FindAsync(number, cancellation).ConfigureAwait(false)
+            ?? throw new EtcdException(
+                $"The key {_keys.Release(Name, number)} does not exist, or needs a release that does not.");
+        return new LayerValues(number, found.Values);
     }
 
     // Waits for the next attempt, or for a change that comes first.

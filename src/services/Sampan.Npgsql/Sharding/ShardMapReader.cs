@@ -16,7 +16,7 @@ internal static class ShardMapReader
     /// <summary>Names in PostgreSQL have at most 63 bytes, and a move appends up to 18.</summary>
     public const int DatabaseBytesMax = 45;
 
-    private const int NameLengthMax = 16, ServersMax = 64, TenantsMax = 10_000, ConnectionsMax = 100_000;
+    private const int NameLengthMax = 16, ServersMax = 64, TenantsMax = 100_000, ConnectionsMax = 100_000;
     private const int ReadsMax = 100;
 
     private static readonly TimeSpan _moveTimeoutMax = TimeSpan.FromHours(1);

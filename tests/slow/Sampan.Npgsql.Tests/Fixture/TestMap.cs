@@ -46,6 +46,10 @@ public sealed class TestMap(Site site, string name)
         FROM pg_database WHERE starts_with(datname, '{{name}}_')
         """);
 
+    /// <summary>The keys of the map's document.</summary>
+    public Task<EtcdKeys> ReadKeysAsync() =>
+        site.Cluster.ReadAsync(EtcdRange.Prefix($"/sampan/config/shards-{name}/"), CancellationToken.None);
+
     /// <summary>The servers that the map names for shard 0.</summary>
     public async Task<string> PlacesAsync() =>
         string.Join(',', (await Run.Document.ReadAsync(CancellationToken.None)).Places["0"]);

@@ -53,6 +53,19 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
             .ConfigureAwait(false))
         .Select(name => ShardDatabase.Parse(Name, name));
 
+    /// <summary>Lists all databases, or those with one open name, with the lines of their comments.</summary>
+    public async Task<List<(ShardDatabase Database, string[] Lines)>> ReadCommentsAsync(string? openName) =>
+    [
+        .. (await session.ListAsync(
+                $"""
+                SELECT unnest(ARRAY[datname::text, coalesce(shobj_description(oid, 'pg_database'), '')])
+                FROM pg_database WHERE starts_with(datname, {Session.Text(openName ?? "")}) AND NOT {IsReservation}
+                """).ConfigureAwait(false))
+            .Chunk(2)
+            .Select(row => (Database: ShardDatabase.Parse(Name, row[0]), row[1] is "" ? [] : row[1].Split('\n')))
+            .Where(one => openName?.Equals(one.Database.OpenName, StringComparison.Ordinal) ?? true),
+    ];
+
     /// <summary>
     /// Occupies a name with an empty database that accepts no connections, so that a migration tool with an old address
     /// cannot create the shard here again.
@@ -88,10 +101,8 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
     /// </summary>
     public async Task<bool> TryLockAsync(string name, TimeSpan timeout)
     {
-        var key = BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"sampan {name}")));
         var begin = run.Time.GetTimestamp();
-        while (!await session.HoldsAsync(string.Create(CultureInfo.InvariantCulture, $"pg_try_advisory_lock({key})"))
-            .ConfigureAwait(false))
+        while (!await session.HoldsAsync($"pg_try_advisory_lock({KeyOf(name)})").ConfigureAwait(false))
         {
             if (run.Time.GetElapsedTime(begin) >= timeout)
             {
@@ -103,6 +114,9 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
 
         return true;
     }
+
+    /// <summary>Releases a lock before the session ends.</summary>
+    public Task UnlockAsync(string name) => session.RunAsync($"SELECT pg_advisory_unlock({KeyOf(name)})");
 
     /// <summary>
     /// Renames a database. PostgreSQL lets new sessions wait meanwhile, and renames it only when the others have ended.
@@ -154,6 +168,10 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
         SELECT pg_terminate_backend(pid) FROM pg_stat_activity JOIN pg_roles ON pg_roles.oid = usesysid
         WHERE datname = {Session.Text(database.Name)} AND (NOT rolsuper OR current_setting('is_superuser') = 'on')
         """;
+
+    private static string KeyOf(string name) =>
+        BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"sampan {name}")))
+            .ToString(CultureInfo.InvariantCulture);
 
     private Task<bool> IsReservedAsync(string name) => session.HoldsAsync(
         $"EXISTS (SELECT FROM pg_database WHERE datname = {Session.Text(name)} AND {IsReservation})");

@@ -3,15 +3,20 @@ using Sampan.Documents;
 namespace Sampan.Sharding.Administration;
 
 /// <summary>The configuration document of a shard map.</summary>
-internal sealed class MapDocument(ClusterAccess cluster, string name)
+internal sealed class MapDocument(ClusterAccess cluster, string name, ReleaseCache? releases = null)
 {
     // Commands for other shards change the same document. Of those that do so at the same time, one succeeds.
     private const int AttemptsMax = 200;
 
-    private readonly DocumentReader _reader = new(cluster.Connection, ShardMap.DocumentOf(name));
+    private readonly ReleaseCache _releases = releases ?? new();
 
     /// <summary>The name of the map.</summary>
     public string Name => name;
+
+    /// <summary>The name with the root of its keys, which differs between the environments of a cluster.</summary>
+    public string Path => $"{cluster.Connection.Root}/{name}";
+
+    private DocumentReader Reader => new(cluster.Connection, ShardMap.DocumentOf(name), _releases);
 
     /// <summary>The names of all maps. It skips wrong records with a warning.</summary>
     public static async Task<string[]> ListAsync(EtcdConnection connection, CancellationToken cancellation)
@@ -39,8 +44,8 @@ internal sealed class MapDocument(ClusterAccess cluster, string name)
     /// <summary>The values of the main release; none if the map does not exist.</summary>
     public async Task<SortedDictionary<string, string?>> ReadValuesAsync(CancellationToken cancellation)
     {
-        var (state, _) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
-        return (await _reader.ReadReleaseAsync(state.Release, cancellation).ConfigureAwait(false)).Values;
+        var (state, _) = await Reader.ReadStateAsync(cancellation).ConfigureAwait(false);
+        return (await Reader.ReadReleaseAsync(state.Release, cancellation).ConfigureAwait(false)).Values;
     }
 
     /// <summary>Reads the map, which must exist.</summary>
@@ -83,21 +88,21 @@ internal sealed class MapDocument(ClusterAccess cluster, string name)
         Action<SortedDictionary<string, string?>> change, string note, CancellationToken cancellation)
     {
         var publisher = new DocumentPublisher(
-            cluster.Connection, ShardMap.DocumentOf(name), cluster.Author, cluster.Time);
+            cluster.Connection, ShardMap.DocumentOf(name), cluster.Author, cluster.Time, _releases);
         for (var attempt = 1; ; attempt++)
         {
             try
             {
                 return await publisher.PublishAsync(Change, rollout: null, note, cancellation).ConfigureAwait(false)
-                    ?? (await _reader.ReadStateAsync(cancellation).ConfigureAwait(false)).State.Release;
+                    ?? (await Reader.ReadStateAsync(cancellation).ConfigureAwait(false)).State.Release;
             }
-            catch (PublishException) when (attempt < AttemptsMax)
+            catch (PublishException exception) when (attempt < AttemptsMax && !exception.IsTooLarge)
             {
                 // The next attempt changes the newest release.
             }
             catch (PublishException exception)
             {
-                throw new ShardsException(exception.Message);
+                throw new ShardsException(exception.Message, exception);
             }
             catch (EtcdException exception)
             {
@@ -112,6 +117,15 @@ internal sealed class MapDocument(ClusterAccess cluster, string name)
         }
     }
 
+    /// <summary>Like <see cref="ChangeAsync"/>, and also returns the last result of the function.</summary>
+    public async Task<(int Release, T Result)> ChangeAndGetAsync<T>(
+        Func<SortedDictionary<string, string?>, T> change, string note, CancellationToken cancellation)
+    {
+        T[] last = [];
+        var release = await ChangeAsync(values => last = [change(values)], note, cancellation).ConfigureAwait(false);
+        return (release, last[0]);
+    }
+
     /// <summary>Waits until all programs use a release. Returns those that do not at the timeout.</summary>
     /// <exception cref="ShardsException">A program has rejected it, as when PgBouncer cannot be paused.</exception>
     public async Task<string[]> WaitForAsync(int release, TimeSpan timeout, CancellationToken cancellation)
@@ -120,7 +134,7 @@ internal sealed class MapDocument(ClusterAccess cluster, string name)
         var document = ShardMap.DocumentOf(name);
 
         // While tenants sign up, an instance can skip this release and report a later one.
-        var instances = await _reader.WaitForAsync(
+        var instances = await Reader.WaitForAsync(
             one => one.Record.Releases[document] >= release
                 || one.Record.Rejected.GetValueOrDefault(document)?.Release >= release,
             limit.Token,

@@ -46,6 +46,16 @@ internal sealed record ShardsRun(
     /// <summary>Whether an exception of <see cref="ReachedAsync"/> stands for a kill, which no abort follows.</summary>
     public Func<Exception, bool> IsKill { get; init; } = _ => false;
 
+    /// <summary>Logs a warning in an application; null in the CLI.</summary>
+    public Action<string>? Warn { get; init; }
+
+    /// <summary>Reports a problem that does not stop the command.</summary>
+    public Task WarnAsync(string problem)
+    {
+        Warn?.Invoke(problem);
+        return SayAsync($"Warning: {problem}");
+    }
+
     /// <summary>Writes a line of progress, without characters that control a terminal.</summary>
     public async Task SayAsync(string line)
     {

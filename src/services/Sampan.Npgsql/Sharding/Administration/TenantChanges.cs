@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+
 namespace Sampan.Sharding.Administration;
 
 /// <summary>Suspends and removes tenants, for applications and for the CLI.</summary>
@@ -13,15 +15,24 @@ internal static class TenantChanges
     }
 
     /// <summary>Suspends or resumes a tenant. Returns the release that has the change.</summary>
-    public static Task<int> SetSuspendedAsync(ShardsRun run, string tenant, bool isSuspended) =>
-        run.Document.ChangeAsync(
+    public static async Task<int> SetSuspendedAsync(ShardsRun run, string tenant, bool isSuspended)
+    {
+        var notes = new MapNotes(run);
+        var (release, (map, stamp)) = await run.Document.ChangeAndGetAsync(
             values =>
             {
-                CheckExists(run.Document.Parse(values), tenant);
+                var now = run.Document.Parse(values);
+                CheckExists(now, tenant);
                 Mark(run, values, tenant, isSuspended);
+                return (now, notes.Stamp(values, MapNotes.Tenants, tenant));
             },
             $"{(isSuspended ? "suspend" : "resume")} tenant {tenant}",
-            run.Cancellation);
+            run.Cancellation).ConfigureAwait(false);
+        var state = isSuspended ? NoteState.Suspended : NoteState.Active;
+        var note = new MapNote(run.Document.Path, map.DatabaseOf(tenant), tenant, state, stamp);
+        await notes.WriteAsync(map, map.Places[tenant], note).ConfigureAwait(false);
+        return release;
+    }
 
     /// <summary>Removes a tenant, or finishes an interrupted removal. Returns the release without the tenant.</summary>
     public static async Task<int> RemoveAsync(ShardsRun run, string tenant)
@@ -49,18 +60,7 @@ internal static class TenantChanges
             await run.ReachedAsync(MoveStep.Closed).ConfigureAwait(false);
         }
 
-        return await ChangeAsync("remove", values =>
-        {
-            values.Remove(run.Document.Setting($"Places:{tenant}"));
-            values.Remove(run.Document.Setting($"Databases:{tenant}"));
-            Mark(run, values, tenant, isSuspended: false);
-            if (!map.Databases.ContainsKey(tenant) || !TenantCreation.IsUniqueName(map.Name, name))
-            {
-                // A restored backup can bring this name back, and `sampan shards add` adopts existing databases.
-                var key = $"{tenant}.{MoveId.Create(run.Time.GetUtcNow())}";
-                MapMarks.Set(values, map.Name, nameof(MapMarks.Removed), key, name);
-            }
-        }).ConfigureAwait(false);
+        return await ChangeAsync("remove", values => Forget(run, values, map, tenant)).ConfigureAwait(false);
 
         // Another caller can have removed the tenant, and a third can have added a new tenant with its name.
         Task<int> ChangeAsync(string verb, Action<SortedDictionary<string, string?>> change) =>
@@ -75,6 +75,26 @@ internal static class TenantChanges
                 },
                 $"{verb} tenant {tenant}",
                 run.Cancellation);
+    }
+
+    /// <summary>Deletes a tenant whose databases are renamed from the values of its map.</summary>
+    public static void Forget(ShardsRun run, SortedDictionary<string, string?> values, ShardMap map, string tenant)
+    {
+        values.Remove(run.Document.Setting($"Places:{tenant}"));
+        values.Remove(run.Document.Setting($"Databases:{tenant}"));
+        values.Remove(new MapNotes(run).SettingOf(MapNotes.Tenants, tenant));
+        Mark(run, values, tenant, isSuspended: false);
+        if (!map.Databases.ContainsKey(tenant) || !TenantCreation.IsUniqueName(map.Name, map.DatabaseOf(tenant)))
+        {
+            MarkRemoved(run, values, tenant, map.DatabaseOf(tenant));
+        }
+    }
+
+    /// <summary>Remembers a name. A restore can bring it back, and <c>add</c> adopts existing databases.</summary>
+    public static void MarkRemoved(ShardsRun run, IDictionary<string, string?> values, string tenant, string database)
+    {
+        var key = $"{tenant}.{RandomNumberGenerator.GetHexString(9, lowercase: true)}";
+        MapMarks.Set(values, run.Document.Name, nameof(MapMarks.Removed), key, database);
     }
 
     /// <summary>Waits until all running instances use a release. Returns null, or a warning if some may not.</summary>

@@ -17,10 +17,6 @@ internal sealed class TenantCreation(
     // With another length than that of a move's ID, no tenant's name can make its database look like a copy.
     private const int SuffixLength = 10;
 
-    // A full map must still have space for moves, suspensions and removals.
-    private const int MapBytesMax = Documents.DocumentPublisher.SizeBytesMax / 10 * 9;
-    private const int JsonBytesPerSetting = 12;
-
     private static readonly TimeSpan _dropTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Returns a unique name for the database of a tenant.</summary>
@@ -31,6 +27,13 @@ internal sealed class TenantCreation(
     public static bool IsUniqueName(string map, string database) =>
         database.Split('_') is [var first, _, .., { Length: SuffixLength } suffix]
         && string.Equals(first, map, StringComparison.Ordinal) && suffix.All(char.IsAsciiHexDigitLower);
+
+    /// <summary>Returns the tenant in a unique name; null for other names, and if it can have been cut off.</summary>
+    public static string? FindTenant(string map, string database) =>
+        IsUniqueName(map, database) && database.Length < ShardMapReader.DatabaseBytesMax
+        && database[(map.Length + 1)..^(SuffixLength + 1)] is var name && ShardMapReader.IsTenant(name)
+            ? name.ToLowerInvariant()
+            : null;
 
     /// <summary>Adds the tenant on this server, or on any server. Returns the release that has the tenant.</summary>
     public async Task<int> RunAsync(string? wanted)
@@ -84,10 +87,17 @@ internal sealed class TenantCreation(
             database = await server.RenameAsync(database, database.Opened()).ConfigureAwait(false);
             var release = await run.Document.ChangeAsync(Add, $"add tenant {tenant}", run.Cancellation)
                 .ConfigureAwait(false);
-            return mayBeInMap ? release : isTaken ? throw new TenantExistsException(map.Name, tenant) : null;
+            if (!mayBeInMap)
+            {
+                return isTaken ? throw new TenantExistsException(map.Name, tenant) : null;
+            }
+
+            await new MapNotes(run).WriteTenantAsync(server, tenant, database.Name).ConfigureAwait(false);
+            return release;
         }
         catch (ShardsException exception) when (
-            exception.InnerException is EtcdException { Code: Grpc.Core.StatusCode.PermissionDenied })
+            exception.InnerException is EtcdException { Code: Grpc.Core.StatusCode.PermissionDenied }
+                or Documents.PublishException { IsTooLarge: true })
         {
             mayBeInMap = false;
             throw;
@@ -111,20 +121,11 @@ internal sealed class TenantCreation(
                 values[run.Document.Setting($"Places:{tenant}")] = server.Name;
                 values[run.Document.Setting($"Databases:{tenant}")] = database.Name;
                 MapMarks.Set(values, map.Name, nameof(MapMarks.Suspended), tenant, value: null);
-                CheckLimits(values);
+
+                // If the map is full, this throws while the database can still be deleted.
+                run.Document.Parse(values);
                 mayBeInMap = true;
             }
-        }
-    }
-
-    private void CheckLimits(SortedDictionary<string, string?> values)
-    {
-        run.Document.Parse(values);
-        if (values.Sum(one => one.Key.Length + one.Value?.Length + JsonBytesPerSetting) > MapBytesMax)
-        {
-            throw new ShardsException(
-                $"The shard map {run.Document.Name} is full: new tenants may fill at most {MapBytesMax} bytes. Remove "
-                + "tenants, or create a second map.");
         }
     }
 
