@@ -56,10 +56,16 @@ public sealed class CommandSet<TState>
         Json = JsonContract.ForUse(json);
         _nulls = new NullCheck(Json);
         ContractCheck.OfState(json, typeof(TState));
+        var deep = new JsonSerializerOptions(Json) { MaxDepth = JsonContract.DepthMax };
+        deep.MakeReadOnly();
+        StateJson = (JsonTypeInfo<TState>)deep.GetTypeInfo(typeof(TState));
     }
 
     /// <summary>The JSON settings of all types in the set.</summary>
     internal JsonSerializerOptions Json { get; }
+
+    /// <summary>The JSON form of the state, which may be nested more deeply than a command.</summary>
+    internal JsonTypeInfo<TState> StateJson { get; }
 
     /// <summary>The names of all commands.</summary>
     internal IReadOnlyList<string> CommandNames =>
@@ -120,6 +126,23 @@ public sealed class CommandSet<TState>
     {
         var type = Find(query.GetType(), nameof(Query));
         return RequestFormat.EncodeQuery(type, JsonSerializer.SerializeToUtf8Bytes(query, type.Json));
+    }
+
+    /// <summary>Reads a stored state. Throws an <see cref="InvalidDataException"/> if the class cannot.</summary>
+    internal TState ReadState(byte[] json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, StateJson)
+                ?? throw new InvalidDataException("The state in the snapshot is null.");
+        }
+        catch (JsonException exception)
+        {
+            throw new InvalidDataException(
+                $"The class {TypeRules.NameOf(typeof(TState))} cannot read the stored state: "
+                + $"{exception.Message.TrimEnd('.')}. Nothing is lost: start the store with a class that can read it.",
+                exception);
+        }
     }
 
     /// <summary>Finds the description of a command or query that a caller passed.</summary>

@@ -114,6 +114,23 @@ public sealed class Group<TState>
         GroupWatch.RunAsync(_channel, _retries, cancellation);
 
     /// <summary>
+    /// Returns a value of the state on this store, and then each new value. A slow caller skips to the newest value,
+    /// and does not delay the group. It ends when the store stops or deletes its replica, and throws a
+    /// <see cref="RaftException"/> if the group fails.
+    /// </summary>
+    /// <param name="read">
+    /// Returns a value or a copy, as in a read with <see cref="ReadConsistency.Local"/>. A value that equals the
+    /// previous one is skipped; collections are compared by their elements.
+    /// </param>
+    /// <param name="cancellation">Ends the watch with an <see cref="OperationCanceledException"/>.</param>
+    public IAsyncEnumerable<TValue> WatchAsync<TValue>(
+        Func<TState, TValue> read, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(read);
+        return StateWatch<TState, TValue>.RunAsync(_channel, _retries, read, cancellation);
+    }
+
+    /// <summary>
     /// Runs work while this store leads the group: once per term, after this store has applied all commands of earlier
     /// terms. Returns when <paramref name="stopping"/> is canceled and the work has ended; an exception of the work
     /// goes to the caller.

@@ -82,6 +82,9 @@ internal sealed partial class Log(ILogger logger, string cluster, WorkerThreadOp
     [LoggerMessage(10003, LogLevel.Warning, "{Warning}")]
     public partial void StoreWarning(string warning);
 
+    [LoggerMessage(10090, LogLevel.Error, "group {Group}: {Problem}")]
+    public partial void StateProblem(ulong group, string problem);
+
     [LoggerMessage(
         10040,
         LogLevel.Warning,

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Guarding;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
@@ -58,6 +59,9 @@ public sealed class SampanGroups
     /// <summary>Is notified of each group that is added from now on. Null without dependency injection.</summary>
     internal IGroupRegistry? Registry { get; init; }
 
+    /// <summary>Protects the states of the application. The store sets it before it creates a state machine.</summary>
+    internal StateGuards? Guards { get; set; }
+
     /// <summary>All entries, by ascending group.</summary>
     internal IEnumerable<GroupRange> Ranges => _ranges.Values;
 
@@ -70,6 +74,14 @@ public sealed class SampanGroups
     /// </summary>
     internal void AddJob(string name, Func<StoreHost, CancellationToken, Task> run) =>
         _jobs.Add(new StoreJob(name, run));
+
+    /// <summary>Adds a group with one of Sampan's own states, which needs no guard.</summary>
+    internal void AddOwn<TState>(ulong group, CommandSet<TState> commands)
+        where TState : class, new()
+    {
+        Add(new TypedRange<TState>(group, group, commands, isDynamic: false));
+        Registry?.Add<TState>(group, isDynamic: false);
+    }
 
     /// <summary>Adds groups of a kind that another package defines.</summary>
     internal void Add(GroupRange added)
@@ -104,7 +116,7 @@ public sealed class SampanGroups
         ulong first, ulong last, CommandSet<TState> commands, bool isDynamic)
         where TState : class, new()
     {
-        Add(new TypedRange<TState>(first, last, commands, isDynamic));
+        Add(new TypedRange<TState>(first, last, commands, isDynamic, application: this));
         Registry?.Add<TState>(first, isDynamic);
         return new GroupBuilder<TState>(this, commands);
     }

@@ -61,6 +61,13 @@ public sealed record SampanOptions
     public bool LeaseReads { get; set; }
 
     /// <summary>
+    /// Whether the store refuses likely mistakes that it otherwise only logs: empty <see cref="Stores"/>, a restore
+    /// that lacks a group, <c>MapSampan</c> without a decision about access, and a renamed property in a snapshot of
+    /// an earlier release. Set it in code for production, so that it also works if the settings are missing.
+    /// </summary>
+    public bool Strict { get; set; }
+
+    /// <summary>
     /// Certificates for the connections between stores; null: no TLS. All stores of a cluster use TLS, or none does.
     /// </summary>
     public SampanCertificates? Certificates { get; set; }

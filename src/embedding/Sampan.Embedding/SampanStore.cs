@@ -7,6 +7,7 @@ using Sampan.Backups;
 using Sampan.Base;
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Guarding;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -43,6 +44,7 @@ public sealed class SampanStore : IAsyncDisposable
         Meter = new RequestMeter(_instruments, time);
         var timed = new TimedFileSystem(files, StoreInstruments.AddSyncs(_instruments), time);
         Host = new StoreHost(settings, groups, _events, timed, new Health.StoreClock(time));
+        Guards = groups.Guards = new StateGuards(Host, options, _log);
         StoreInstruments.Add(_instruments, this, _events);
         foreach (var range in groups.Ranges)
         {
@@ -112,6 +114,9 @@ public sealed class SampanStore : IAsyncDisposable
 
     /// <summary>The parts of the store.</summary>
     internal StoreHost Host { get; }
+
+    /// <summary>Checks and compares the states of the application.</summary>
+    internal StateGuards Guards { get; }
 
     /// <summary>Returns what the store uses instead of its transport; for tests that cut connections.</summary>
     internal Func<ITransport, ITransport> Intercept { get; init; } = static transport => transport;
@@ -225,6 +230,8 @@ public sealed class SampanStore : IAsyncDisposable
         {
             throw new SampanException(reason, exception);
         }
+
+        RestoredCluster.CheckGroups(Options, _files, Host);
     }
 
     /// <summary>Starts the store and creates its groups, if this store is one of their founders.</summary>
@@ -252,6 +259,7 @@ public sealed class SampanStore : IAsyncDisposable
         }
 
         Host.StartJobs();
+        Guards.Start();
     }
 
     /// <summary>Ends the jobs, then stops the store without a transfer of leadership. Can be called again.</summary>

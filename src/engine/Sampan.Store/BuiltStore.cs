@@ -22,6 +22,7 @@ public sealed class BuiltStore : IDisposable
                 .Where(group => group.Replica == ReplicaId.None && group.Tombstone != ReplicaId.None)
                 .Select(group => group.Group),
         ];
+        HadEntries = recovered.Groups.Any(group => group.LastIndex > group.Base.Index);
         _store = store;
         _log = log;
         _directory = directory;
@@ -37,6 +38,9 @@ public sealed class BuiltStore : IDisposable
     /// Whether this store had a replica of a group that was removed before the start, and has no other one.
     /// </summary>
     internal bool WasRemoved(GroupId group) => _removed.Contains(group);
+
+    /// <summary>Whether the log had entries before the start. A restore writes none.</summary>
+    internal bool HadEntries { get; }
 
     /// <inheritdoc cref="MultiRaftStore.Disk"/>
     internal (int OpenRound, bool IsLogFull, bool IsOutOfSpace) Disk => _store.Disk;

@@ -21,7 +21,7 @@ public static class SampanKeyValueExtensions
         var options = new KeyValueOptions();
         configure?.Invoke(options);
         var store = new RegionStore(options);
-        groups.AddGroup(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
+        groups.AddOwn(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
         groups.Add(new RegionRange(store));
         groups.AddJob("manage regions", store.ManageAsync);
         groups.AddJob("decide on regions", store.DecideAsync);

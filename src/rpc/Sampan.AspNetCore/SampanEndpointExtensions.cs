@@ -17,7 +17,8 @@ public static class SampanEndpointExtensions
     /// <remarks>
     /// <para>
     /// Without a policy, all callers have full access, and the log has a warning. If that is intended, call
-    /// <c>AllowAnonymous()</c> on the returned object.
+    /// <c>AllowAnonymous()</c> on the returned object. With <see cref="SampanOptions.Strict"/>, all calls are refused
+    /// until the program has made one of these choices.
     /// </para>
     /// <para>
     /// The program has called <c>builder.AddSampan()</c> and <c>builder.Services.AddGrpc()</c>. The paths of the
@@ -45,7 +46,7 @@ public static class SampanEndpointExtensions
             both.MapGrpcService<KvService>();
         }
 
-        ((IEndpointConventionBuilder)both).Finally(new AccessWarning(endpoints.ServiceProvider).Check);
+        ((IEndpointConventionBuilder)both).Finally(new AccessCheck(endpoints.ServiceProvider).Check);
         return both;
     }
 }

@@ -1,8 +1,6 @@
 using System.Text;
 using Sampan.Json;
 using Sampan.Machine;
-using Sampan.Model;
-using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
 
 namespace Sampan.Commands.Tests;
@@ -187,51 +185,5 @@ public sealed class CommandStateMachineTests
         Assert.Equal(SessionTable.SessionsMax, table.Count);
         Assert.Null(table.Find(1));
         Assert.NotNull(table.Find(2));
-    }
-
-    private sealed class MemorySnapshot : ISnapshotSink, ISnapshotSource
-    {
-        private readonly List<(string Name, MemoryStream Bytes)> _files = [];
-
-        public MemorySnapshot(IStateMachine machine)
-        {
-            using var writer = machine.BeginSnapshot();
-            while (writer.WriteNext(this))
-            {
-                // The next part follows.
-            }
-        }
-
-        public SnapshotMeta Meta => throw new NotSupportedException();
-
-        public ReadOnlyMemory<byte> Manifest => default;
-
-        public IReadOnlyList<SnapshotFile> ExpectedFiles => [];
-
-        public long LengthBytes => _files.Sum(file => file.Bytes.Length);
-
-        public IEnumerable<string> Contents =>
-            _files.Select(file => $"{file.Name}: {Convert.ToHexString(file.Bytes.ToArray())}");
-
-        public IReadOnlyList<SnapshotFile> Files =>
-            [.. _files.Select(file => new SnapshotFile(file.Name, file.Bytes.Length, 0))];
-
-        public void BeginFile(string name) => _files.Add((name, new MemoryStream()));
-
-        public void Write(ReadOnlySpan<byte> bytes) => _files[^1].Bytes.Write(bytes);
-
-        public void Commit() => throw new NotSupportedException();
-
-        public int Read(string file, long offsetBytes, Span<byte> into)
-        {
-            var bytes = _files.Single(one => one.Name == file).Bytes;
-            bytes.Position = offsetBytes;
-            return bytes.Read(into);
-        }
-
-        public void Dispose()
-        {
-            // Nothing is on disk.
-        }
     }
 }

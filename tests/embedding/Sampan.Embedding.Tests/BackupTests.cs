@@ -3,6 +3,7 @@ using Sampan.Hosting.Tests;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Testing;
+using Sampan.TestSupport;
 
 namespace Sampan.Embedding.Tests;
 
@@ -65,6 +66,25 @@ public sealed class BackupTests : IDisposable
             () => StartAsync(OptionsOf(2, "new", restored.Cluster)));
         Assert.Contains("so restore them here too", empty.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(PathOf("new-2")));
+    }
+
+    [Fact]
+    public async Task A_forgotten_backup_is_refused_by_a_strict_store_and_otherwise_logged()
+    {
+        const string Mistake = "was restored without a backup of group 2.";
+        var restored = Restore(1, "new", await SaveOneAsync());
+        var strict = OptionsOf(1, "new", restored.Cluster) with { Founders = [1], Strict = true };
+        Assert.Contains(Mistake, (await Assert.ThrowsAsync<SampanException>(() => StartAsync(strict))).Message);
+
+        using var lines = new LogLines();
+        await using (var store = await SampanStore.StartAsync(strict with { Strict = false }, Declare, lines.Factory()))
+        {
+            Assert.Contains(Mistake, string.Concat(lines.All));
+            Assert.Equal(2, await store.Group<Counter>(1).ProposeAsync(new Counter.Add(1)));
+        }
+
+        // A later version of the application can add a group.
+        await using var later = await SampanStore.StartAsync(strict, all => Declare(all.AddGroup<Counter>(3).Groups));
     }
 
     [Fact]
@@ -134,10 +154,10 @@ public sealed class BackupTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private static Task<SampanStore> StartAsync(SampanOptions options) => SampanStore.StartAsync(
-        options,
-        groups => groups.AddGroup<Counter>(1).Command<Counter.Add>("add")
-            .Groups.AddGroup<Counter>(2).Command<Counter.Add>("add"));
+    private static Task<SampanStore> StartAsync(SampanOptions options) => SampanStore.StartAsync(options, Declare);
+
+    private static void Declare(SampanGroups groups) => groups.AddGroup<Counter>(1).Command<Counter.Add>("add")
+        .Groups.AddGroup<Counter>(2).Command<Counter.Add>("add");
 
     private static Task StopAsync(IEnumerable<SampanStore> stores) =>
         Task.WhenAll(stores.Select(store => store.DisposeAsync().AsTask()));

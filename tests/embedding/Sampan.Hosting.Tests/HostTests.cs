@@ -53,6 +53,15 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    public async Task A_strict_store_does_not_run_alone_by_mistake()
+    {
+        var host = TestHost.Create(_folder, ("Strict", "true"));
+        var failure = await Assert.ThrowsAsync<ArgumentException>(() => host.App.StartAsync());
+        Assert.StartsWith("Stores is \"\"; it must be the addresses of all stores", failure.Message);
+        Assert.Empty(Directory.GetFileSystemEntries(_folder));
+    }
+
+    [Fact]
     public async Task A_port_in_use_fails_the_start_with_one_sentence()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);

@@ -12,6 +12,9 @@ namespace Sampan.Json;
 /// </summary>
 internal static class JsonContract
 {
+    /// <summary>How deeply the objects and collections of a state can be nested.</summary>
+    public const int DepthMax = 256;
+
     /// <summary>Settings for types that are inspected at run time.</summary>
     [RequiresUnreferencedCode("Trimmed programs pass a source-generated JsonSerializerContext.")]
     [RequiresDynamicCode("Programs that are compiled ahead of time pass a source-generated JsonSerializerContext.")]

@@ -159,11 +159,12 @@ internal static class TypeRules
         type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .All(field => field.IsPublic);
 
+    /// <summary>The types of the comparers of a collection.</summary>
     [UnconditionalSuppressMessage(
         "Trimming",
         "IL2075",
         Justification = "A program that removed the property from one collection removed it from the other.")]
-    private static IEnumerable<Type?> ComparersOf(IEnumerable collection) =>
+    public static IEnumerable<Type?> ComparersOf(IEnumerable collection) =>
         _comparers.Select(
             name => collection.GetType().GetProperty(name)?.GetValue(collection)?.GetType());
 }

@@ -13,16 +13,18 @@ namespace Sampan.Machine;
 /// Keeps a state of the user in memory and applies typed commands to it, each once. A snapshot contains the state as
 /// JSON, and the sessions.
 /// </summary>
-internal sealed class CommandStateMachine<TState> : IStateMachine
+internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachine
     where TState : class, new()
 {
     private const string StateFile = "state.json";
     private const string SessionFile = "sessions";
+    private const string HistoryFile = "history";
 
     private readonly CommandSet<TState> _commands;
     private readonly JsonTypeInfo<TState> _json;
     private readonly ResultWriter _result;
     private readonly SessionTable _sessions;
+    private TaskCompletionSource? _nextChange;
 
     /// <summary>An empty state.</summary>
     public CommandStateMachine(CommandSet<TState> commands)
@@ -35,7 +37,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
     {
         _sessions = sessions;
         _commands = commands;
-        _json = (JsonTypeInfo<TState>)commands.Json.GetTypeInfo(typeof(TState));
+        _json = commands.StateJson;
         _result = new ResultWriter(commands.Json);
     }
 
@@ -44,6 +46,12 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
 
     /// <summary>Gets the state after commands or a snapshot, on the thread that applies them and sets this.</summary>
     public Action<TState>? Observer { get; set; }
+
+    /// <summary>Protects the state of an application. Null for Sampan's states, which JSON restores exactly.</summary>
+    public StateGuard<TState>? Guard { get; init; }
+
+    /// <summary>Completes when the state may have changed. Only the thread that applies commands can get it.</summary>
+    public Task NextChange => (_nextChange ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
     /// <summary>Whether a member of the state is this collection, which commands can change.</summary>
     public bool HasMember(IEnumerable collection)
@@ -71,7 +79,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
             context.SetResult(i, Apply(commands[i]));
         }
 
-        Observer?.Invoke(State);
+        Notify();
         return commands.Length;
     }
 
@@ -101,37 +109,59 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
     }
 
     /// <inheritdoc/>
-    public ISnapshotWriter BeginSnapshot() => new FrozenFiles(
-        (StateFile, JsonSerializer.SerializeToUtf8Bytes(State, _json)), (SessionFile, _sessions.Encode()));
+    public ISnapshotWriter BeginSnapshot() => Freeze(isBackup: false);
+
+    /// <inheritdoc/>
+    public ISnapshotWriter BeginBackup() => Freeze(isBackup: true);
+
+    /// <inheritdoc/>
+    public void CheckIfSmall()
+    {
+        if (Guard is { IsSmall: true })
+        {
+            Guard.Check(State);
+        }
+    }
 
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
     {
-        State = ReadState(ReadFile(snapshot, StateFile))
-            ?? throw new InvalidDataException("The state in the snapshot is null.");
+        var (json, history) = (ReadFile(snapshot, StateFile), ReadFile(snapshot, HistoryFile));
+        State = Guard is not null && (json ?? history) is not null
+            ? Guard.Restore(json, history, (state, entry) => Run(state, entry.Payload.Span, entry))
+            : _commands.ReadState(json ?? throw new InvalidDataException($"The snapshot has no file {StateFile}."));
         _sessions.Decode(ReadFile(snapshot, SessionFile));
+        Notify();
+    }
+
+    private FrozenFiles Freeze(bool isBackup)
+    {
+        var sessions = (SessionFile, _sessions.Encode());
+        return Guard?.Freeze(State, isBackup) switch
+        {
+            null => new((StateFile, JsonSerializer.SerializeToUtf8Bytes(State, _json)), sessions),
+            (null, var history) => new(sessions, (HistoryFile, history)),
+            ({ } json, var history) => new((StateFile, json), sessions, (HistoryFile, history)),
+        };
+    }
+
+    private void Notify()
+    {
         Observer?.Invoke(State);
+        Guard?.EndBatch();
+        _nextChange?.SetResult();
+        _nextChange = null;
     }
 
-    private TState? ReadState(byte[] json)
+    private static byte[]? ReadFile(ISnapshotSource snapshot, string name)
     {
-        try
+        if (snapshot.Files.Where(file => string.Equals(file.Name, name, StringComparison.Ordinal)).ToArray()
+            is not [var found])
         {
-            return JsonSerializer.Deserialize(json, _json);
+            return null;
         }
-        catch (JsonException exception)
-        {
-            throw new InvalidDataException(
-                $"The class {TypeRules.NameOf(typeof(TState))} cannot read the stored state: "
-                + $"{exception.Message.TrimEnd('.')}. Nothing is lost: start the store with a class that can read it.",
-                exception);
-        }
-    }
 
-    private static byte[] ReadFile(ISnapshotSource snapshot, string name)
-    {
-        var bytes = new byte[snapshot.Files.First(
-            file => string.Equals(file.Name, name, StringComparison.Ordinal)).LengthBytes];
+        var bytes = new byte[found.LengthBytes];
         var read = 0;
         while (read < bytes.Length)
         {
@@ -160,6 +190,11 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
 
         if (_sessions.Use(position.Session, command.TimeTicks) is not { } session)
         {
+            if (Guard is not null && RequestFormat.ReadReload(bytes) is not ReloadNeed.None and var need)
+            {
+                State = Guard.Reload(State, need);
+            }
+
             return [(byte)ResultKind.UnknownSession];
         }
 
@@ -169,12 +204,14 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
             return known ?? [(byte)ResultKind.Forgotten];
         }
 
-        Run(RequestFormat.NamedPartOf(bytes), command);
+        var part = RequestFormat.NamedPartOf(bytes);
+        Run(State, part, command);
+        Guard?.Record(command, part, State);
         session.Add(position.Sequence, _result.Written);
         return _result.Written;
     }
 
-    private void Run(ReadOnlySpan<byte> part, in Command entry)
+    private void Run(TState state, ReadOnlySpan<byte> part, in Command entry)
     {
         var (type, value) = Decode(part, isCommand: true);
         if (value is not IStateCommand<TState> command)
@@ -183,10 +220,11 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
                 $"The JSON of the command \"{Encoding.UTF8.GetString(type.Name)}\" at {entry.Position} is null.");
         }
 
+        Guard?.Inspect(type, part[(1 + type.Name.Length)..]);
         var time = new DateTimeOffset(entry.TimeTicks, TimeSpan.Zero);
         try
         {
-            command.Run(State, new CommandContext(entry.Position, time), _result);
+            command.Run(state, new CommandContext(entry.Position, time), _result);
         }
         catch (CommandException refusal)
         {

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Sampan.Json;
+using Sampan.Machine;
 
 namespace Sampan.Sessions;
 
@@ -49,6 +50,18 @@ internal static class RequestFormat
         WriteNamed(bytes.AsSpan(CommandHeaderBytes), name, content);
         return bytes;
     }
+
+    /// <summary>
+    /// Encodes a reload entry (<see cref="StateGuard{TState}"/>): a command without a name in session 0. That session
+    /// never exists, so an earlier release skips the entry.
+    /// </summary>
+    public static byte[] EncodeReload(ReloadNeed need) => EncodeCommand([], [(byte)need]);
+
+    /// <summary>Reads a reload entry. Returns <see cref="ReloadNeed.None"/> for other entries.</summary>
+    public static ReloadNeed ReadReload(ReadOnlySpan<byte> bytes) =>
+        TryReadCommand(bytes, out var position) && position.Session == 0 && NamedPartOf(bytes) is [0, var need]
+            ? (ReloadNeed)need
+            : ReloadNeed.None;
 
     /// <summary>Sets the position of a command in its session.</summary>
     public static void Place(Memory<byte> command, SessionPosition position)

@@ -1,3 +1,4 @@
+using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Storage.Backups;
@@ -28,7 +29,8 @@ internal sealed class FrozenState(IRaftGroup group) : IStateReader, IDisposable
         {
             var members = context.Members ?? group.Status.Configuration;
             var meta = new SnapshotMeta(context.Applied, new ConfigurationEntry(0, members), context.TimeTicks);
-            _encoder = new BackupEncoder(group.Id, meta, machine.BeginSnapshot());
+            var writer = machine is IGuardedMachine typed ? typed.BeginBackup() : machine.BeginSnapshot();
+            _encoder = new BackupEncoder(group.Id, meta, writer);
             context.Return(this);
         }
     }

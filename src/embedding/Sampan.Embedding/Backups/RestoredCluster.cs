@@ -46,6 +46,31 @@ internal static class RestoredCluster
         }
     }
 
+    /// <summary>
+    /// Reports a group that would begin empty at the first start after a restore. With
+    /// <see cref="SampanOptions.Strict"/>, it throws a <see cref="SampanException"/> before the group is created.
+    /// </summary>
+    public static void CheckGroups(SampanOptions options, IFileSystem files, StoreHost host)
+    {
+        var missing = host.FindMissing()
+            .Where(group => host.Find(group) is { IsMovable: false } && !host.WasRemoved(group)).ToArray();
+        if (missing.Length == 0 || host.Store is not { HadEntries: false }
+            || FirstState.OriginIn(files, options.FullDataPath) is null
+            || !OptionRules.FoundersOf(options).Contains(options.Store))
+        {
+            return;
+        }
+
+        var mistake = $"{options.FullDataPath} was restored without a backup of group {string.Join(", ", missing)}. "
+            + "Restore all stores again, with the files of all groups.";
+        if (options.Strict)
+        {
+            throw new SampanException($"{mistake} To begin with an empty group, start once with Strict = false.");
+        }
+
+        host.Events.OnRemark($"{mistake} Otherwise the group begins empty.");
+    }
+
     private static bool IsRestored(string name) => name.Length > Mark.Length + HashLength
         && name[..^HashLength].EndsWith(Mark, StringComparison.Ordinal);
 }

@@ -56,6 +56,12 @@ internal static class OptionRules
     /// <summary>Checks the settings that may change while the store runs.</summary>
     public static void CheckStores(SampanOptions options)
     {
+        Require(
+            options.Stores.Count > 0 || !options.Strict,
+            nameof(options.Stores),
+            string.Empty,
+            "the addresses of all stores, even of a single one, because Strict is set. Check the spelling of the "
+            + "section Sampan");
         var addresses = new Dictionary<StoreAddress, ulong>();
         foreach (var (store, text) in options.Stores)
         {

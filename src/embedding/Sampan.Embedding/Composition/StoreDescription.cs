@@ -18,6 +18,7 @@ internal static class StoreDescription
                 $"  store {peer.Store}: {(peer.IsConnected ? "connected" : "not connected")}, {peer.SentBytes} bytes "
                 + $"sent, {peer.ReceivedBytes} received"),
             .. (store.Directory?.List() ?? []).Select(group => LineOf(group.Status)),
+            .. store.Guards.Problems.Select(problem => $"  {problem.Text}"),
         ];
         return string.Join(Environment.NewLine, lines);
     }

@@ -18,6 +18,11 @@ internal static class StoreInstruments
         meter.CreateObservableGauge("sampan.groups", () => Roles(store), "{group}", "Groups on this store, by role");
         meter.CreateObservableGauge(
             "sampan.group.lag", () => Lags(store), "{entry}", "Committed entries that are not applied on this store");
+        meter.CreateObservableGauge(
+            "sampan.state.problems",
+            () => store.Guards.Problems.Count(),
+            "{group}",
+            "Groups whose state differs between stores, or cannot be saved exactly");
         meter.CreateObservableGauge("sampan.peers", () => Peers(store), "{store}", "Other stores, by connection");
         meter.CreateObservableGauge(
             "sampan.queue.utilization", () => Queues(store), "1", "How full a queue is; at 1, it refuses more");

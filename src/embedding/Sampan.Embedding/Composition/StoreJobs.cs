@@ -23,6 +23,9 @@ internal sealed class StoreJobs : IAsyncDisposable
         _time = time;
     }
 
+    /// <summary>Whether the jobs were canceled, because the store stops. Any thread.</summary>
+    public bool AreEnded => _stopping.IsCancellationRequested;
+
     /// <summary>
     /// Runs a job once. The returned task completes when the job ends or the store stops. It never fails.
     /// </summary>

@@ -21,6 +21,9 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
                 ? "The store has not started."
                 : $"Group {group} has no replica on this store. Add the store to the group.");
 
+    /// <summary>Whether the store has stopped, so that it will get no replica.</summary>
+    public bool IsClosed => host.Jobs.AreEnded;
+
     /// <inheritdoc/>
     public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
         ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)

@@ -12,6 +12,12 @@ internal sealed class StateReader<TState, TResult>(Func<TState, TResult> read) :
     private TResult? _result;
     private ExceptionDispatchInfo? _failure;
 
+    /// <summary>Whether the caller needs <see cref="NextChange"/>.</summary>
+    public bool IsWatching { get; init; }
+
+    /// <summary>Completes when the state may have changed since the read.</summary>
+    public Task NextChange { get; private set; } = Task.CompletedTask;
+
     /// <summary>What the function returned. Throws its exception, if there was one.</summary>
     public TResult Result
     {
@@ -27,6 +33,7 @@ internal sealed class StateReader<TState, TResult>(Func<TState, TResult> read) :
     {
         var commands = (CommandStateMachine<TState>)machine;
         var state = commands.State;
+        NextChange = IsWatching ? commands.NextChange : NextChange;
         try
         {
             _result = read(state);

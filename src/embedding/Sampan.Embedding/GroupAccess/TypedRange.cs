@@ -6,9 +6,15 @@ using Sampan.Sessions;
 namespace Sampan.GroupAccess;
 
 /// <summary>Groups with a typed state. The observer gets it after each change, on the thread that applies.</summary>
+/// <remarks>Only the states that an application has declared get a <see cref="StateGuard{TState}"/>.</remarks>
 internal sealed class TypedRange<TState>(
-    ulong first, ulong last, CommandSet<TState> commands, bool isDynamic, Action<TState>? observer = null)
-    : GroupRange(first, last, new Factory(commands, observer), isDynamic)
+    ulong first,
+    ulong last,
+    CommandSet<TState> commands,
+    bool isDynamic,
+    Action<TState>? observer = null,
+    SampanGroups? application = null)
+    : GroupRange(first, last, new Factory(commands, observer, application), isDynamic)
     where TState : class, new()
 {
     /// <summary>Their commands and queries.</summary>
@@ -26,13 +32,15 @@ internal sealed class TypedRange<TState>(
     public override string? NameOf(GroupId group, ReadOnlyMemory<byte> command) =>
         RequestCheck.NameOf(Commands, command.Span);
 
-    private sealed class Factory(CommandSet<TState> commands, Action<TState>? observer) : IStateMachineFactory
+    private sealed class Factory(CommandSet<TState> commands, Action<TState>? observer, SampanGroups? application)
+        : IStateMachineFactory
     {
-        public IStateMachine Create(GroupId group) => new CommandStateMachine<TState>(commands) { Observer = observer };
-
-        public void Delete(GroupId group)
+        public IStateMachine Create(GroupId group) => new CommandStateMachine<TState>(commands)
         {
-            // The state is in memory.
-        }
+            Observer = observer,
+            Guard = application?.Guards?.Add(group, commands),
+        };
+
+        public void Delete(GroupId group) => application?.Guards?.Remove(group);
     }
 }

@@ -23,4 +23,7 @@ internal enum Question : byte
 
     /// <summary>The receiver reports the time of its system clock.</summary>
     Clock = 20,
+
+    /// <summary>The receiver sends the hash and a part of the JSON of an application's state.</summary>
+    State = 30,
 }

@@ -15,7 +15,7 @@ internal static class SettingsReader
         nameof(SampanOptions.Cluster), nameof(SampanOptions.Store), nameof(SampanOptions.Stores),
         nameof(SampanOptions.Founders), nameof(SampanOptions.DataPath), nameof(SampanOptions.ElectionTimeout),
         nameof(SampanOptions.GroupsMax), nameof(SampanOptions.RequestTimeout), nameof(SampanOptions.LeaseReads),
-        nameof(SampanOptions.Certificates),
+        nameof(SampanOptions.Certificates), nameof(SampanOptions.Strict),
     ];
 
     private static readonly string[] _certificateNames =
@@ -81,9 +81,10 @@ internal static class SettingsReader
                 options.RequestTimeout = DurationOf(setting);
                 break;
             case nameof(SampanOptions.LeaseReads):
-                options.LeaseReads = bool.TryParse(TextOf(setting), out var isOn)
-                    ? isOn
-                    : throw Wrong(setting, setting.Value, "true or false");
+                options.LeaseReads = FlagOf(setting);
+                break;
+            case nameof(SampanOptions.Strict):
+                options.Strict = FlagOf(setting);
                 break;
             default:
                 options.Certificates = CertificatesOf(setting);
@@ -139,6 +140,9 @@ internal static class SettingsReader
         ulong.TryParse(text?.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : throw Wrong(setting, text, "the number of a store");
+
+    private static bool FlagOf(IConfigurationSection setting) =>
+        bool.TryParse(TextOf(setting), out var isOn) ? isOn : throw Wrong(setting, setting.Value, "true or false");
 
     private static TimeSpan DurationOf(IConfigurationSection setting) => Quantities.ParseDuration(TextOf(setting))
         ?? throw Wrong(setting, TextOf(setting), "a duration like 500ms, 5s or 00:00:05");

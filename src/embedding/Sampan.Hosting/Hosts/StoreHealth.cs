@@ -28,8 +28,13 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
         var groups = store.Raft.List().Select(group => group.Status).ToArray();
         var added = await AddedGroups.FindAsync(store, groups, cancellationToken).ConfigureAwait(false);
         var waiting = added.Count == 0 ? string.Empty : $"; {added.Count} new ones wait until more stores are upgraded";
+        // Most problems of a state affect all stores. If these became unready, a working application would be down.
+        var (problem, isOutvoted) = store.Guards.Problems.FirstOrDefault();
+        var notes = problem is null ? waiting : $"{waiting}; {problem}";
         return groups.FirstOrDefault(group => group.Failure is not null) is { } stopped
             ? HealthCheckResult.Unhealthy($"group {stopped.Group} is stopped on this store: {stopped.Failure}")
+            : isOutvoted
+            ? HealthCheckResult.Degraded(problem, data: _unready)
             : groups.Any(group => group.IsOutOfSpace)
             ? HealthCheckResult.Degraded("the disk is full: commands are refused until it has free space")
             : store.Host.FindMissing().FirstOrDefault(IsRequired) is { Value: > 0 } missing
@@ -42,7 +47,7 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
                 data: leaderless.CommitIndex == 0 ? _unready : null)
             : store.Host.Refusal is { } refusal
             ? HealthCheckResult.Degraded(refusal)
-            : HealthCheckResult.Healthy($"{groups.Length} groups, {groups.Count(IsLed)} led by this store{waiting}");
+            : HealthCheckResult.Healthy($"{groups.Length} groups, {groups.Count(IsLed)} led by this store{notes}");
     }
 
     private static bool IsLed(GroupStatus group) => group.IsLeader;

@@ -8,7 +8,7 @@ internal static partial class Log
     [LoggerMessage(
         25000,
         LogLevel.Warning,
-        "MapSampan has no authorization policy, so all callers can read and change the data and members of this store: "
+        "MapSampan has no authorization policy, so all callers {Access}: "
         + "add RequireAuthorization, or AllowAnonymous if the network protects the port")]
-    public static partial void OpenToAll(ILogger logger);
+    public static partial void OpenToAll(ILogger logger, string access);
 }

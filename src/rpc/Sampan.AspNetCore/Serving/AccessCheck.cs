@@ -1,0 +1,52 @@
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Sampan.Serving;
+
+/// <summary>
+/// Warns once if the application has not decided who may call the services of its store. A strict store also refuses
+/// the calls. It cannot refuse to start, because routing builds the endpoints at the first request.
+/// </summary>
+internal sealed class AccessCheck(IServiceProvider services)
+{
+    private const string PermissionDenied = "7";
+
+    private bool _hasWarned;
+
+    /// <summary>Checks an endpoint after all conventions were applied. Routing can build it several times.</summary>
+    public void Check(EndpointBuilder endpoint)
+    {
+        // gRPC also adds endpoints for unknown services.
+        var path = (endpoint as RouteEndpointBuilder)?.RoutePattern.RawText;
+        if (path?.Contains("sampan.v1.", StringComparison.Ordinal) != true
+            || endpoint.Metadata.Any(
+                one => one is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData or IAllowAnonymous)
+            || services.GetService<IOptions<AuthorizationOptions>>()?.Value.FallbackPolicy is not null)
+        {
+            return;
+        }
+
+        var isStrict = services.GetRequiredService<SampanStore>().Options.Strict;
+        endpoint.RequestDelegate = isStrict ? RefuseAsync : endpoint.RequestDelegate;
+        if (!_hasWarned)
+        {
+            _hasWarned = true;
+            Log.OpenToAll(
+                services.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan"),
+                isStrict ? "are refused" : "can read and change the data and members of this store");
+        }
+    }
+
+    private static Task RefuseAsync(HttpContext context)
+    {
+        context.Response.ContentType = "application/grpc";
+        context.Response.Headers.GrpcStatus = PermissionDenied;
+        context.Response.Headers.GrpcMessage = "MapSampan needs RequireAuthorization or AllowAnonymous";
+        return Task.CompletedTask;
+    }
+}
