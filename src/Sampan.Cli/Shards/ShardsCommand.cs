@@ -69,6 +69,11 @@ internal sealed class ShardsCommand
         Description = "Reserves the database name on the old server, so that no tool creates the database again.",
     };
 
+    private readonly Option<bool> _strict = new("--strict")
+    {
+        Description = "Refuses a move that can expose a password, or break the custom types of PgBouncer's clients.",
+    };
+
     /// <summary>Creates the command.</summary>
     public static Command Create()
     {
@@ -209,7 +214,7 @@ internal sealed class ShardsCommand
               sampan shards move shop 3 --to b --online
             """)
         {
-            _map, _shard, to, _online, _subscription, _reserve,
+            _map, _shard, to, _online, _subscription, _reserve, _strict,
         };
         return With(command, async (parsed, run) =>
         {
@@ -243,7 +248,7 @@ internal sealed class ShardsCommand
               sampan shards drain crm a --online
             """)
         {
-            _map, server, to, _online, _subscription, _reserve, undo,
+            _map, server, to, _online, _subscription, _reserve, _strict, undo,
         };
         return With(command, async (parsed, run) =>
         {
@@ -251,9 +256,10 @@ internal sealed class ShardsCommand
             var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
             var drain = new ServerDrain(run, ShardsRun.ServerOf(map, "SERVER", parsed.GetRequiredValue(server)));
             var target = parsed.GetValue(to) is { } name ? ShardsRun.ServerOf(map, "--to", name) : null;
-            if (parsed.GetValue(undo) && (target is not null || parsed.GetValue(_online) || run.ReservesName))
+            if (parsed.GetValue(undo)
+                && (target is not null || parsed.GetValue(_online) || run.ReservesName || run.IsStrict))
             {
-                throw new ShardsException("--undo moves no shards; omit --to, --online and --reserve-name.");
+                throw new ShardsException("--undo moves no shards; omit --to, --online, --strict and --reserve-name.");
             }
 
             await (parsed.GetValue(undo) ? drain.UndoAsync() : drain.RunAsync(target, parsed.GetValue(_online)))
@@ -473,7 +479,12 @@ internal sealed class ShardsCommand
             throw new ShardsException("--subscription needs --online; other moves have no subscription.");
         }
 
-        return run with { Subscription = parsed.GetValue(_subscription), ReservesName = parsed.GetValue(_reserve) };
+        return run with
+        {
+            Subscription = parsed.GetValue(_subscription),
+            ReservesName = parsed.GetValue(_reserve),
+            IsStrict = parsed.GetValue(_strict),
+        };
     }
 
     private ShardsRun RunOf(ParseResult parsed, ClusterAccess cluster, string name, CancellationToken cancellation)

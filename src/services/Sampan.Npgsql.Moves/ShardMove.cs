@@ -17,6 +17,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
     // pg_dump and pg_restore can need the default timeout of requests for this size, on a busy server.
     private const long LargeBytes = 200_000_000;
 
+    private readonly MoveRisks _risks = new(run);
     private bool _hasBegun;
 
     /// <summary>How long programs could not open the shard; null if this command has not closed it.</summary>
@@ -33,10 +34,12 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
         if (!HasFailed(moving))
         {
             await moving.ConfigureAwait(false);
+            await ConfirmResumedAsync().ConfigureAwait(false);
             return;
         }
 
         var outcome = _hasBegun ? await AbortAsync().ConfigureAwait(false) : "Nothing was changed.";
+        await ConfirmResumedAsync().ConfigureAwait(false);
         throw new ShardsException(
             $"the move of shard {shard} of {map.Name} to {target} has failed.\n  {ReasonOf(moving)}\n  {outcome}");
     }
@@ -47,6 +50,9 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
         (ShardsException or EtcdException) and var expected => expected.Message,
         var other => $"{other.GetType().Name}: {other.Message}",
     };
+
+    private Task ConfirmResumedAsync() =>
+        _hasBegun ? _risks.ConfirmResumedAsync(map.DatabaseOf(shard)) : Task.CompletedTask;
 
     private bool HasFailed(Task ended) =>
         ended.IsCanceled || (ended.Exception?.InnerException is { } exception && !run.IsKill(exception));
@@ -92,6 +98,8 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
 
         if (await FindResumableAsync(servers, state, source).ConfigureAwait(false) is { } resumed)
         {
+            await _risks.CheckAsync(servers[source.Server], servers[target], source, isOnline: true)
+                .ConfigureAwait(false);
             _hasBegun = true;
             await SayAsync("continue", $"{resumed} has a subscription").ConfigureAwait(false);
             await CopyAsync(servers, source, resumed, isNew: false).ConfigureAwait(false);
@@ -112,6 +120,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
         }
 
         ShardsRun.CheckNotDrained(await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false), target);
+        await _risks.CheckAsync(servers[source.Server], servers[target], source, isOnline).ConfigureAwait(false);
         await new MoveChecks(servers[source.Server], servers[target], source, run).RunAsync(isOnline)
             .ConfigureAwait(false);
         var sizeBytes = (await servers[source.Server].ReadSizesAsync([source]).ConfigureAwait(false))[source.Name];

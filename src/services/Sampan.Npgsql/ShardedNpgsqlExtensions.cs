@@ -41,15 +41,19 @@ public static class ShardedNpgsqlExtensions
         builder.Services.AddSingleton<ITenantMap>(
             provider => new TenantMap(provider.GetRequiredKeyedService<ShardedDataSource>(name)));
         builder.Services.TryAddSingleton(provider => provider.GetRequiredKeyedService<ShardedDataSource>(name));
-        builder.Services.AddSingleton<IHostedService>(provider => new MapAtStart(provider, name));
+        builder.Services.AddSingleton<IHostedService>(provider => new MapAtStart(builder.Services, provider, name));
         return builder;
     }
 
     // A wrong map stops the start, and not the first request.
-    private sealed class MapAtStart(IServiceProvider provider, string name) : IHostedService
+    private sealed class MapAtStart(IServiceCollection services, IServiceProvider provider, string name)
+        : IHostedService
     {
-        public Task StartAsync(CancellationToken cancellationToken) =>
-            Task.FromResult(provider.GetRequiredKeyedService<ShardedDataSource>(name));
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            SharedContexts.Report(services, provider, name);
+            return Task.FromResult(provider.GetRequiredKeyedService<ShardedDataSource>(name));
+        }
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }

@@ -88,6 +88,24 @@ public sealed class PoolTests(Site site)
     }
 
     [PostgresFact]
+    public async Task Idle_connections_are_not_kept_while_other_instances_use_most_of_a_server()
+    {
+        using var server = Site.StartServer(primary: null, "max_connections = 40");
+        var map = site.NewMap();
+        await map.SucceedAsync("create", "--names=a,b,c", $"--server=a={server.ConnectionString}");
+        await server.SqlAsync("postgres", $"CREATE ROLE {map.Name} LOGIN");
+        _settings[$"ConnectionStrings:{map.Name}"] = $"Username={map.Name}";
+        using var crm = Open(
+            map, ("Servers:a", server.ConnectionString), ("Places:a", "a"), ("Places:b", "a"), ("Places:c", "a"));
+        var first = await BackendsAsync(crm, "a", "b");
+        Assert.Equal(first, await BackendsAsync(crm, "a", "b"));
+
+        var others = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => server.OpenAsync("postgres")));
+        Assert.DoesNotContain(await BackendsAsync(crm, "c", "b"), first.Contains);
+        await Task.WhenAll(others.Select(other => other.DisposeAsync().AsTask()));
+    }
+
+    [PostgresFact]
     public async Task Idle_connections_are_closed_when_the_server_refuses_a_new_one()
     {
         var map = site.NewMap();

@@ -10,8 +10,19 @@ internal sealed class IdlePools
     // Invariant: the sum of the sizes of these pools.
     private int _connections;
 
-    /// <summary>The server's <c>max_connections</c>; null until it is read.</summary>
-    public int? ServerConnectionsMax { get; set; }
+    /// <summary>How many connections these pools keep, unless the map sets a limit.</summary>
+    public int DefaultLimit { get; private set; } = int.MaxValue;
+
+    /// <summary>
+    /// Limits these pools to a quarter of the server's connections, and to less if another quarter would not stay free.
+    /// So the idle pools of many instances do not fill the server together.
+    /// </summary>
+    public void Observe(DatabaseFacts facts)
+    {
+        // The connection that has asked is about to become idle.
+        var (quarter, others) = (facts.ConnectionsMax / 4, facts.Connections - _connections - 1);
+        DefaultLimit = Math.Clamp(facts.ConnectionsMax - quarter - others, 0, quarter);
+    }
 
     /// <summary>Adds a pool whose last request has ended.</summary>
     public void Add(ShardPool pool)

@@ -17,4 +17,12 @@ internal static partial class Log
 
     [LoggerMessage(21003, LogLevel.Warning, "tenant {Tenant} of {Map} has changed. {Reason}")]
     public static partial void ChangeNotConfirmed(ILogger logger, string tenant, string map, string reason);
+
+    [LoggerMessage(
+        21004,
+        LogLevel.Warning,
+        "all requests share the pool or the options of {Context}, so with a connection of {Map} it can write to the "
+        + "database of another tenant. Register it with AddShardedDbContext. If it uses no shard, set the log level of "
+        + "{Category} to None")]
+    public static partial void ContextShared(ILogger logger, string context, string map, string category);
 }

@@ -17,9 +17,6 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
 
     private const int AttemptsMax = 3;
 
-    // By default, an instance leaves three quarters of a server's connections to other clients.
-    private const int IdleShare = 4;
-
     private static readonly TimeSpan _refusalTime = TimeSpan.FromSeconds(1);
 
     // Guards the fields below, and the state of the pools.
@@ -220,6 +217,9 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
         lock (_gate)
         {
             isKept = route.IsPooled && !pool.IsRemoved;
+
+            // The first connection of a pool is new, and so asks how full the server is.
+            var isFirst = isKept && pool.Size == 0;
             if (isKept)
             {
                 Count(pool, isOpen: true);
@@ -229,7 +229,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
             // A migration can follow Npgsql's first load at once, so the first check assumes that it found no types.
             var (types, checkedAt) = pool.Loaded.GetValueOrDefault(host, (string.Empty, pool.CreatedAt));
             var isDue = isRetry || time.GetElapsedTime(checkedAt, now) >= TypeCheckInterval;
-            if (isDue || (isKept && pool.Idle.ServerConnectionsMax is null && pool.Loaded.Count == 0))
+            if (isDue || isFirst)
             {
                 (pool.Loaded[host], loaded) = ((types, now), types);
             }
@@ -263,7 +263,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
         lock (_gate)
         {
             pool.Loaded[host] = (facts.Types, time.GetTimestamp());
-            pool.Idle.ServerConnectionsMax = facts.ConnectionsMax;
+            pool.Idle.Observe(facts);
         }
     }
 
@@ -279,8 +279,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
             {
                 // The newest pool stays, or a single busy shard would connect again for each burst of requests.
                 pool.Idle.Add(pool);
-                emptied = pool.Idle.Trim(
-                    _idleConnectionsMax ?? (pool.Idle.ServerConnectionsMax ?? int.MaxValue) / IdleShare, kept: pool);
+                emptied = pool.Idle.Trim(_idleConnectionsMax ?? pool.Idle.DefaultLimit, kept: pool);
             }
         }
 

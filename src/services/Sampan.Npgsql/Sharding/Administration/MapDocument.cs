@@ -16,7 +16,8 @@ internal sealed class MapDocument(ClusterAccess cluster, string name, ReleaseCac
     /// <summary>The name with the root of its keys, which differs between the environments of a cluster.</summary>
     public string Path => $"{cluster.Connection.Root}/{name}";
 
-    private DocumentReader Reader => new(cluster.Connection, ShardMap.DocumentOf(name), _releases);
+    /// <summary>Reads the releases and the instances.</summary>
+    public DocumentReader Reader => new(cluster.Connection, ShardMap.DocumentOf(name), _releases);
 
     /// <summary>The names of all maps. It skips wrong records with a warning.</summary>
     public static async Task<string[]> ListAsync(EtcdConnection connection, CancellationToken cancellation)

@@ -25,6 +25,9 @@ internal sealed record ShardsRun(
     /// <summary>Whether a move keeps the name of the database occupied on the server that the shard has left.</summary>
     public bool ReservesName { get; init; }
 
+    /// <summary>Whether a move that would begin with a warning is refused.</summary>
+    public bool IsStrict { get; init; }
+
     /// <summary>How long the command waits for another one. A killed one can still have a statement running.</summary>
     public TimeSpan LockTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -1,0 +1,70 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Sampan.Npgsql.Moves;
+using Sampan.Npgsql.Tests.Fixture;
+using Sampan.Npgsql.Tests.Manual;
+using Sampan.Npgsql.Tests.Proxies;
+using Sampan.Sharding.Administration;
+using Sampan.TestSupport;
+using Sampan.TestSupport.Levels;
+
+namespace Sampan.Npgsql.Tests;
+
+/// <summary>Purpose: a risk that Sampan cannot remove is reported to the user who takes it.</summary>
+[Collection(Site.Name)]
+public sealed class RiskTests(Site site)
+{
+    [Fact]
+    public async Task A_context_that_can_keep_the_connection_of_another_tenant_is_reported_at_the_start()
+    {
+        Assert.True(await IsReportedAsync(builder => builder.Services.AddDbContextPool<Books>(_ => { })));
+        Assert.True(await IsReportedAsync(builder => builder.Services.AddDbContextFactory<Books>()));
+        Assert.True(await IsReportedAsync(builder => builder.Services.AddPooledDbContextFactory<Books>(_ => { })));
+        Assert.False(await IsReportedAsync(builder => builder.Services.AddDbContext<Books>()));
+        Assert.False(await IsReportedAsync(builder => builder.AddShardedDbContext<Books>("crm", _ => null)));
+
+        static async Task<bool> IsReportedAsync(Action<HostApplicationBuilder> register)
+        {
+            using var lines = new LogLines();
+            var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+            builder.Configuration.AddInMemoryCollection([new("Shards:crm:Servers:a", "Host=127.0.0.1")]);
+            builder.AddShardedNpgsql("crm").Logging.AddProvider(lines);
+            register(builder);
+            using var host = builder.Build();
+            await host.StartAsync();
+            return lines.All.Any(line => line.Contains("Sampan.Npgsql.Contexts.Books"));
+        }
+    }
+
+    [PostgresFact]
+    public async Task A_move_reports_custom_types_behind_PgBouncer_and_a_follower_that_stops()
+    {
+        var map = await site.CreateMapAsync(TenantService.Schema);
+        await using var output = new StringWriter();
+        var run = map.Run with { Output = output };
+        var follower = new RunningFollower(
+            site.Cluster, RunningFollower.OptionsOf(map.Name, FollowOptions.PgBouncer, await site.WriteAsync("")));
+        await follower.SettleAsync();
+        Assert.Contains("has custom types, such as status", await map.FailAsync("move", "0", "--to=b", "--strict"));
+        Assert.Equal(string.Empty, await map.DatabasesAsync(site.B));
+
+        await map.MoveAsync("b", isOnline: false, run: run);
+        Assert.Contains("has custom types", $"{output}");
+        Assert.DoesNotContain("can still be paused", $"{output}");
+        await map.MoveAsync(
+            "a", isOnline: false, async step => await (step == MoveStep.Closed ? follower.DisposeAsync() : new()), run);
+        Assert.Contains("can still be paused", $"{output}");
+    }
+
+    [PostgresFact]
+    public async Task A_strict_move_does_not_send_a_password_that_the_target_can_log()
+    {
+        var map = await site.CreateMapAsync();
+        await site.A.SqlAsync("postgres", $"CREATE ROLE {map.Name} LOGIN SUPERUSER");
+        await site.B.SqlAsync("postgres", $"CREATE ROLE {map.Name} LOGIN CREATEDB");
+        string[] move = ["0", "--to=b", "--online", "--strict", $"--connection=Username={map.Name};Password=secret"];
+        Assert.Contains("afterward.\n  Nothing was changed.", await map.FailAsync("move", move));
+    }
+}
