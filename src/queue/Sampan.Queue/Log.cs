@@ -13,4 +13,7 @@ internal static partial class Log
 
     [LoggerMessage(22160, LogLevel.Information, "the file {File} of queue region {Region} was repaired")]
     public static partial void FileRepaired(ILogger logger, string file, string region);
+
+    [LoggerMessage(22170, LogLevel.Warning, "unread messages expire: {Text}")]
+    public static partial void UnreadExpired(ILogger logger, string text);
 }

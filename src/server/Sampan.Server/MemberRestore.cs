@@ -99,6 +99,7 @@ public sealed class MemberRestore
         // Members that an earlier release has restored lack the keys below or the offsets, so their IDs differ.
         var mark = (HasSagas(state) ? " marked" : string.Empty)
             + (FindOtherRestoredKeys(state).Length > 0 ? " roots" : string.Empty)
+            + (DeadLetterChecks.MaybeMarkLost(state) ? " lost" : string.Empty)
             + (backup?.Find(RecordKind.Topics) is null ? string.Empty : " offsets");
         var origin = string.Create(
             CultureInfo.InvariantCulture, $"{Convert.ToHexStringLower(hash)} {raisedBy}{mark}{Describe(groups)}\n");

@@ -6,6 +6,9 @@ internal static class DeadLetters
     /// <summary>The end of the name of a topic with dead letters.</summary>
     public const string Suffix = Catalog.Topic.DeadSuffix;
 
+    /// <summary>The end of the name of a topic with retries.</summary>
+    public const string RetrySuffix = ".retry";
+
     /// <summary>Whether a topic is one for dead letters.</summary>
     public static bool IsTopic(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);
 
@@ -13,7 +16,7 @@ internal static class DeadLetters
     public static string TopicOf(string topic, string group) => $"{topic}.{group}{Suffix}";
 
     /// <summary>Returns the topic from which a consumer group gets messages again.</summary>
-    public static string RetryTopicOf(string topic, string group) => $"{topic}.{group}.retry";
+    public static string RetryTopicOf(string topic, string group) => $"{topic}.{group}{RetrySuffix}";
 
     /// <summary>
     /// Returns a topic and a consumer group for which <see cref="TopicOf"/> gives this name, or null. Both can contain

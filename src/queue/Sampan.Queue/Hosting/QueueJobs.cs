@@ -14,7 +14,11 @@ namespace Sampan.Queue.Hosting;
 /// The background work of a member for its queue regions. Each job runs until it is canceled, and uses no timer before
 /// the cluster has a catalog.
 /// </summary>
-internal sealed class QueueJobs(QueueStore queue, StoreHost host)
+/// <param name="queue">The queue.</param>
+/// <param name="host">The member.</param>
+/// <param name="report">Is called before unread messages are deleted, and with an empty list after each check.</param>
+internal sealed class QueueJobs(
+    QueueStore queue, StoreHost host, Func<IReadOnlyList<UnreadMessages>, CancellationToken, Task> report)
 {
     private const int TrimsMax = 1000;
 
@@ -32,7 +36,9 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
     }
 
     /// <summary>Returns the commands that delete the expired messages and the deleted topics of a region.</summary>
-    public static List<byte[]> PlanDeletions(QueueMachine machine, CatalogView view, DateTimeOffset now)
+    /// <remarks>It adds the trims of these commands to the empty list, if there is one.</remarks>
+    public static List<byte[]> PlanDeletions(
+        QueueMachine machine, CatalogView view, DateTimeOffset now, List<PartitionTrim>? trims = null)
     {
         if (machine.State.IsRestored)
         {
@@ -40,7 +46,8 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
             return [QueueCommands.Trim()];
         }
 
-        var (dropped, trims) = (new SortedSet<long>(), new List<PartitionTrim>());
+        trims ??= [];
+        var dropped = new SortedSet<long>();
         foreach (var partition in machine.GetPartitions().Select(status => status.Partition))
         {
             if (view.FindTopic(partition.Topic) is { } topic)
@@ -136,6 +143,8 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
                 {
                     await TryDeleteAsync(machine, stopping).ConfigureAwait(false);
                 }
+
+                await report([], stopping).ConfigureAwait(false);
             }
         }
     }
@@ -151,7 +160,23 @@ internal sealed class QueueJobs(QueueStore queue, StoreHost host)
         {
             // This member may not know yet that a topic now keeps its messages longer.
             var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
-            foreach (var command in PlanDeletions(machine, view, queue.Time.GetUtcNow()))
+            var trims = new List<PartitionTrim>();
+            var commands = PlanDeletions(machine, view, queue.Time.GetUtcNow(), trims);
+            var expired = trims.ToLookup(
+                trim => view.FindTopic(trim.Partition.Topic)?.Name ?? string.Empty,
+                trim => (machine.GetStatus(trim.Partition), trim.Offset),
+                StringComparer.Ordinal);
+
+            // The report comes first, because nothing would show the loss after a crash between the two steps.
+            var unread = await queue.Catalog
+                .ReadAsync(state => UnreadMessages.Find(state, expired), ReadConsistency.Linearizable, stopping)
+                .ConfigureAwait(false);
+            if (unread.Count > 0)
+            {
+                await report(unread, stopping).ConfigureAwait(false);
+            }
+
+            foreach (var command in commands)
             {
                 await queue.ProposeAsync(machine.Group, command, stopping).ConfigureAwait(false);
             }

@@ -1,3 +1,4 @@
+using Sampan.Etcd.Machine.Backup;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
@@ -21,6 +22,25 @@ internal sealed class DeadLetterChecks(QueueStore queue) : IAlarmChecks
     // Runs beside the other checks, so that a region without a leader does not delay their alarms.
     private Task<Dictionary<string, string?>?>? _reading;
     private long? _begunAt;
+
+    /// <summary>The alarm of a topic with dead letters.</summary>
+    public static string AlarmOf(string topic) => AlarmKeys.NameOf(Name + topic[..^DeadLetters.Suffix.Length]);
+
+    /// <summary>
+    /// A backup has the alarms of dead letters, but no messages. This adds a cause that only a person ends, and returns
+    /// whether there was such an alarm.
+    /// </summary>
+    public static bool MaybeMarkLost(RestoredState state)
+    {
+        var alarms = state.FindKeys(StoreAlarms.Keys.Items + Name).Where(IsOwn)
+            .Select(key => StoreAlarms.Keys.Split(key)?.Name).OfType<string>().Distinct(StringComparer.Ordinal)
+            .ToList();
+        alarms.ForEach(alarm => state.Put(
+            $"{StoreAlarms.Keys.ItemsOf(alarm)}lost",
+            "These dead letters were lost in a restore, because a backup contains no messages. After you have dealt "
+                + $"with the loss: `sampan alarms end {alarm}`"));
+        return alarms.Count > 0;
+    }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<KeyValuePair<string, string>>> FindChangesAsync(
@@ -54,8 +74,7 @@ internal sealed class DeadLetterChecks(QueueStore queue) : IAlarmChecks
     private static bool IsOwn(string key) =>
         key.StartsWith(StoreAlarms.Keys.Items + Name, StringComparison.Ordinal) && DeadLetters.IsTopic(key);
 
-    private static string KeyOf(Topic topic) =>
-        StoreAlarms.Keys.ItemsOf(AlarmKeys.NameOf(Name + topic.Name[..^DeadLetters.Suffix.Length])) + topic.Name;
+    private static string KeyOf(Topic topic) => StoreAlarms.Keys.ItemsOf(AlarmOf(topic.Name)) + topic.Name;
 
     private static string TextOf(Topic dead) => DeadLetters.Split(dead.Name) is var (topic, group)
         ? $"The consumer group {group} could not handle messages of {topic}. `sampan dead {topic} {group}` shows them. "

@@ -8,6 +8,7 @@ using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
 using Sampan.Regions.Backups;
+using Sampan.Server.Alarms;
 using Sampan.Server.Health;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
@@ -53,7 +54,7 @@ internal sealed class QueueGroups : ServerPart, IDisposable
     /// <inheritdoc/>
     public override Task StartAsync(CancellationToken cancellation)
     {
-        new QueueJobs(Store, _member.Host).Start();
+        new QueueJobs(Store, _member.Host, new ExpiryAlarms(_member.Alarms.Keys, _member.Logger).ReportAsync).Start();
         _ = _member.Host.Jobs.Start("deliver delayed messages", new DelayJob(Store, _member.Logger).RunAsync);
         _kafka?.Start(_member.Host, _member.Tls);
         return Task.CompletedTask;
