@@ -39,7 +39,7 @@ internal static class ConsumersCommand
               sampan consumers reset packing orders --to earliest
             """)
         {
-            lag, Reset(connection), Delete(connection),
+            lag, Reset(connection), SkipCommand.Create(connection), Delete(connection),
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(
             parsed, client => ShowAsync(parsed, new QueueAccess(client, cancellation), name: null)));

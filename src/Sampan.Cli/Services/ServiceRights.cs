@@ -56,6 +56,7 @@ internal sealed record ServiceRights(string Service, string Root)
             yield return ($"/sampan/topics/{topic}.{group}.", true, Write);
             yield return ($"/sampan/consumers/{group}", false, Write);
             yield return ($"/sampan/environments/{group}/", true, Readwrite);
+            yield return (SkipRequests.PrefixOf(group), true, Readwrite);
         }
 
         if (Sent.Count + Handled.Count > 0)

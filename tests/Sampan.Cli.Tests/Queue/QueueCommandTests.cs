@@ -114,6 +114,27 @@ public sealed partial class QueueCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Skipping_a_message_succeeds_only_if_a_handler_confirms_it()
+    {
+        await using var store = await RunningStore.StartAsync(_folder, ("listen-kafka-address", _kafka));
+        _endpoint = store.Endpoint;
+        Assert.Contains("has no .NET handler for orders", await FailAsync("consumers skip packing orders a/1"));
+        await RunAsync("topics create orders.packing.retry");
+        Assert.Contains("ID", await FailAsync("consumers skip packing orders "));
+
+        using var handler = new EtcdConnection(new EtcdClientOptions { Endpoints = { _endpoint } });
+        await using var requests = new KeyRangeCache(handler, EtcdRange.Prefix("/sampan/skips/packing/orders/"));
+        await requests.ReadNextAsync(default);
+        var skipping = RunAsync("consumers skip packing orders a/1");
+        var request = Assert.Single((await requests.ReadNextAsync(default)).Keys.All.Values);
+        Assert.Equal("a/1", request.Text);
+        await handler.WriteAsync(
+            new EtcdTransaction().Put(request.Key, string.Empty, request.ModRevision, request.Lease), default);
+        Assert.StartsWith("The message is a dead letter.", await skipping);
+        Assert.Contains("No handler has confirmed", await FailAsync("consumers skip packing orders b --timeout 50ms"));
+    }
+
+    [Fact]
     public async Task Dead_letters_raise_an_alarm_until_they_are_retried_or_deleted()
     {
         await using var store = await RunningStore.StartAsync(_folder, ("listen-kafka-address", _kafka));

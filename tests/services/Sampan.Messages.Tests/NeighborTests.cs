@@ -6,6 +6,7 @@ using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Messaging;
 using Sampan.Tenants;
 using Sampan.Testing;
@@ -32,6 +33,36 @@ public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue
         await app.HandledAsync(30);
         _released.SetResult();
         Assert.Equal(Enumerable.Range(0, 3000), (await app.HandledAsync(3000)).Select(one => one.Value.Number));
+    }
+
+    [Fact]
+    public async Task A_skipped_message_becomes_a_dead_letter_and_frees_its_key()
+    {
+        await using var app = await StartAsync(
+            queue,
+            one => Add(one).Group(_topic).InOrder().RetryAfter(TimeSpan.FromHours(1)),
+            (message, _) => message.Value.Number == 1 ? throw new IOException() : Task.CompletedTask);
+        await app.Sender.SendAsync(_topic, new Order("ann", 1), "ann", new MessageOptions { Id = "a/1" }, default);
+        await app.SendAsync(_topic, "ann", 2);
+        await app.Log.WhenAsync("retry in 01:00:00");
+
+        var cluster = app.Services.GetRequiredService<EtcdConnection>();
+        Assert.True(await SkipRequests.RequestAsync(cluster, _topic, _topic, "a/1", default).WaitAsync(Limit));
+        await app.Sender.SendAsync(_topic, new Order("ann", 3), "ann", new MessageOptions { Id = "a/1" }, default);
+        Assert.Equal([2, 3], (await app.HandledAsync(2)).Select(one => one.Value.Number));
+        Assert.Contains("\"number\":1", (await queue.ReadAsync($"{_topic}.{_topic}.dead", 1))[0].Value);
+    }
+
+    // A message that crashes the process must not reach the handler after the next start.
+    [Fact]
+    public async Task A_new_instance_knows_a_skipped_message_before_its_first_call()
+    {
+        var options = new EtcdClientOptions { Endpoints = { queue.Server.Endpoint } };
+        using var cluster = new EtcdConnection(options, new ManualTime(), NullLogger.Instance);
+        await cluster.WriteAsync(new EtcdTransaction().Put($"/sampan/skips/shop/{_topic}/7f", "a/1", 0), default);
+        var skipped = new SkippedMessages(cluster, new HandlerSettings(_topic) { Group = "shop" });
+        Assert.True(await skipped.ContainsAsync(
+            new() { Message = new() { Headers = [new Header(MessageHeaders.Id, "a/1"u8.ToArray())] } }));
     }
 
     [Fact]

@@ -39,4 +39,7 @@ internal static partial class Log
 
     [LoggerMessage(24009, LogLevel.Warning, "the outbox of {Database} keeps its messages: {Reason}")]
     public static partial void NotRelayed(ILogger logger, string database, string reason);
+
+    [LoggerMessage(24011, LogLevel.Debug, "attempt {Attempt} at message {Id} of {Topic} begins")]
+    public static partial void Calling(ILogger logger, int attempt, string id, string topic);
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Confluent.Kafka;
+using Microsoft.Extensions.Logging;
 using Sampan.Tenants;
 
 namespace Sampan.Messaging;
@@ -8,6 +9,7 @@ namespace Sampan.Messaging;
 internal sealed class MessageDelivery(
     QueueClient client,
     HandlerSettings settings,
+    SkippedMessages skipped,
     Func<ConsumeResult<byte[]?, byte[]?>, int, CancellationToken, Task> handle) : IDisposable
 {
     private const int ErrorLengthMax = 1000;
@@ -59,6 +61,7 @@ internal sealed class MessageDelivery(
             {
                 Log.Dead(client.Logger, attempt, id, settings.Topic, settings.DeadTopic, failure);
                 await StoreAsync(received, failure, retry: null, leaving).ConfigureAwait(false);
+                await skipped.ConfirmAsync(received, _aborted.Token).ConfigureAwait(false);
                 return;
             }
 
@@ -77,8 +80,9 @@ internal sealed class MessageDelivery(
                 return;
             }
 
-            SetStall(received, isHeld ? null : $"holds back its key, because it keeps failing: {failure.Message}");
-            await Task.Delay(delay, client.Time, leaving).ConfigureAwait(false);
+            SetStall(received, isHeld ? null : "holds back its key (see `sampan consumers skip`), because it keeps "
+                + $"failing: {failure.Message}");
+            await skipped.WaitAsync(received, delay, leaving).ConfigureAwait(false);
         }
     }
 
@@ -95,7 +99,19 @@ internal sealed class MessageDelivery(
         await _calls.EnterAsync(caller, leaving).ConfigureAwait(false);
         try
         {
+            var isSkipped = await skipped.ContainsAsync(received).ConfigureAwait(false);
             leaving.ThrowIfCancellationRequested();
+            if (isSkipped)
+            {
+                return new RejectedMessageException("An administrator has skipped the message.");
+            }
+
+            if (client.Logger.IsEnabled(LogLevel.Debug))
+            {
+                var id = MessageHeaders.IdOf(received);
+                Log.Calling(client.Logger, attempt, id, settings.Topic);
+            }
+
             using var entered = client.Tenants.Restore(tenant);
             using var activity = Baggage.StartSpan(
                 client.Activities,

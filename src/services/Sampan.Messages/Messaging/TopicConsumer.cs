@@ -15,7 +15,7 @@ internal sealed class TopicConsumer(
     // After an error, a consumer without messages subscribes again after this time, to learn whether the error remains.
     private static readonly TimeSpan _doubtTime = TimeSpan.FromSeconds(20);
 
-    private readonly MessageDelivery _delivery = new(client, settings, handle);
+    private readonly MessageDelivery _delivery = new(client, settings, new(shared.Connection, settings), handle);
 
     // Only the consumer's thread uses these. The Kafka client also calls the handlers for rebalances on that thread.
     private OwnedPartitions? _owned;
