@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
@@ -40,6 +41,9 @@ public sealed class KeyValueStore
     /// <summary>The revisions of all regions, for backups.</summary>
     internal StoreRevisions Revisions => new(_router);
 
+    /// <summary>The source of the spans of requests; null if the directory reports them itself.</summary>
+    internal ActivitySource? Activities { get; init; }
+
     /// <summary>Returns a key with its value; null if it is absent.</summary>
     /// <param name="key">The key.</param>
     /// <param name="consistency">
@@ -52,12 +56,14 @@ public sealed class KeyValueStore
         CancellationToken cancellation = default)
     {
         Limits.CheckKey(key, nameof(key));
+        using var span = StartSpan("kv get");
         var result = await _router.SendAsync(
             key.Memory,
             (Key: key.Memory, Consistency: consistency),
             static (region, read, ended) => region.GetAsync(read.Key, read.Consistency, ended),
             consistency,
             cancellation).ConfigureAwait(false);
+        span?.SetStatus(ActivityStatusCode.Unset);
         return RequireDone(result).Found is [{ Revision: > 0 } found] ? KeyValue.Of(key, found) : null;
     }
 
@@ -177,7 +183,9 @@ public sealed class KeyValueStore
     {
         WriteOperation[] writes = [WriteOperation.Put(key.Memory, value.Memory)];
         Limits.Check(writes);
+        using var span = StartSpan("kv put");
         var result = await _router.WriteAsync(writes, cancellation).ConfigureAwait(false);
+        span?.SetStatus(ActivityStatusCode.Unset);
         return result.Status == RegionStatus.Done ? result.Revision : ResultOf(writes, result).Revision;
     }
 
@@ -210,6 +218,7 @@ public sealed class KeyValueStore
     /// </summary>
     public async ValueTask<long> DeleteRangeAsync(Bytes from, Bytes to, CancellationToken cancellation = default)
     {
+        using var span = StartSpan("kv delete range");
         var deleted = 0L;
         var isEmpty = !to.IsEmpty && from.Span.SequenceCompareTo(to.Span) >= 0;
         for (ReadOnlyMemory<byte>? next = from.Memory; !isEmpty && next is { } start;)
@@ -241,6 +250,7 @@ public sealed class KeyValueStore
             next = page.Next;
         }
 
+        span?.SetStatus(ActivityStatusCode.Unset);
         return deleted;
     }
 
@@ -282,8 +292,15 @@ public sealed class KeyValueStore
         }
 
         Limits.Check(writes);
-        return ResultOf(writes, await _router.WriteAsync(writes, cancellation).ConfigureAwait(false));
+        using var span = StartSpan("kv write");
+        var result = ResultOf(writes, await _router.WriteAsync(writes, cancellation).ConfigureAwait(false));
+        span?.SetStatus(ActivityStatusCode.Unset);
+        return result;
     }
+
+    // The caller clears the status unless it throws. Keys can contain personal data, so spans do not have them.
+    private Activity? StartSpan(string name) => Activities?.StartActivity(name, ActivityKind.Client)
+        ?.SetTag("db.system.name", "sampan").SetStatus(ActivityStatusCode.Error);
 
     private static KeyWriteResult ResultOf(WriteOperation[] writes, RegionResult result) =>
         result.Status switch
@@ -318,7 +335,7 @@ public sealed class KeyValueStore
     public async Task<KeyLock> LockAsync(
         Bytes key, TimeSpan? lease = null, CancellationToken cancellation = default) =>
         await KeyLock.TakeAsync(this, key, lease, isPatient: true, _locks, cancellation).ConfigureAwait(false)
-            ?? throw new System.Diagnostics.UnreachableException("a patient caller returns only with the lock");
+            ?? throw new UnreachableException("a patient caller returns only with the lock");
 
     /// <summary>
     /// Takes a lock, or returns null if another caller holds it. That is known at its next renewal, so this takes up to
@@ -388,6 +405,7 @@ public sealed class KeyValueStore
         ReadConsistency consistency,
         CancellationToken cancellation)
     {
+        using var span = StartSpan("kv scan");
         var query = RegionFormat.Scan(kind, range.Start.Span, range.IsUnbounded ? default : range.End.Span, keysMax);
         var result = await _router.SendAsync(
             kind == RegionQueryKind.ScanBack ? range.LastKey() : range.Start,
@@ -395,6 +413,7 @@ public sealed class KeyValueStore
             static (region, read, ended) => region.ReadAsync(read.Query, read.Consistency, ended),
             consistency,
             cancellation).ConfigureAwait(false);
+        span?.SetStatus(ActivityStatusCode.Unset);
 
         // A store of an earlier release can only return the keys with their values.
         return result.Status == RegionStatus.Invalid && kind is RegionQueryKind.ScanKeys or RegionQueryKind.Count

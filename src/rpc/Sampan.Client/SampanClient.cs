@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Grpc.Net.Client;
 using Sampan.Calls;
 using Sampan.Routing;
@@ -23,6 +24,11 @@ namespace Sampan;
 /// </remarks>
 public sealed class SampanClient : IAsyncDisposable, IDisposable
 {
+    /// <summary>The name of the source of the key-value store's spans.</summary>
+    internal const string TelemetryName = "Sampan.Client";
+
+    private static readonly ActivitySource _activities = new(TelemetryName);
+
     private readonly StoreEndpoint[] _endpoints;
     private readonly GrpcChannel[] _channels;
     private readonly TimeSpan _requestTimeout;
@@ -144,7 +150,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
             _time)
         { Together = SendTogether };
         _members?.Start();
-        return new KeyValueStore(directory, _requestTimeout, _time);
+        return new KeyValueStore(directory, _requestTimeout, _time) { Activities = _activities };
 
         RequestBatches Find(StoreEndpoint endpoint) => batches.GetOrAdd(
             endpoint, static (one, self) => new(one, self.GetAttemptTimeout, self._gate, self._time), this);

@@ -114,12 +114,21 @@ public sealed class EtcdConnection : IDisposable
     /// </exception>
     public async Task<EtcdTransactionResult> WriteAsync(EtcdTransaction transaction, CancellationToken cancellation)
     {
-        var attempts = 0;
+        var (attempts, refused) = (0, 0);
         var response = await CallAsync(
-            (endpoint, options) =>
+            async (endpoint, options) =>
             {
                 attempts++;
-                return UnaryAsync(endpoint, options, EtcdMethods.Txn, transaction.Request);
+                try
+                {
+                    return await UnaryAsync(endpoint, options, EtcdMethods.Txn, transaction.Request)
+                        .ConfigureAwait(false);
+                }
+                catch (RpcException failure) when (CallFailure.HadNoEffect(failure))
+                {
+                    refused++;
+                    throw;
+                }
             },
             Limits,
             cancellation).ConfigureAwait(false);
@@ -127,8 +136,11 @@ public sealed class EtcdConnection : IDisposable
             response.Header.Revision,
             response.Responses.Select(answer => answer.ResponseRange).OfType<RangeResponse>()
                 .SelectMany(answer => answer.Kvs));
-        return new EtcdTransactionResult(
-            response.Succeeded || (attempts > 1 && transaction.HasTakenEffect(found)), found, attempts);
+        var isUnknown = !response.Succeeded && attempts - refused > 1;
+        return new(response.Succeeded || (isUnknown && transaction.HasTakenEffect(found)), found, attempts)
+        {
+            IsOutcomeUnknown = isUnknown,
+        };
     }
 
     /// <summary>Begins a session: a lease that is renewed until the session is disposed.</summary>

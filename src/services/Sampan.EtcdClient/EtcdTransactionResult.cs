@@ -9,6 +9,12 @@ public sealed class EtcdTransactionResult
     /// <summary>Whether the keys were changed. If not, another client had changed one of them before.</summary>
     public bool IsApplied { get; }
 
+    /// <summary>
+    /// Whether an attempt got no answer, and the retry found changed keys. Either that attempt or another client has
+    /// changed them, so <see cref="IsApplied"/> only says whether the first written key has this transaction's value.
+    /// </summary>
+    public bool IsOutcomeUnknown { get; internal init; }
+
     /// <summary>The revision of the change, or the one at which it was refused.</summary>
     public long Revision => Found.Revision;
 

@@ -1,8 +1,10 @@
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Sampan.Limits;
 
 namespace Sampan;
@@ -10,6 +12,9 @@ namespace Sampan;
 /// <summary>Adds quotas that all instances of a program share.</summary>
 public static class SampanQuotaExtensions
 {
+    // ASP.NET Core does not list the policies of its options, and AddQuota has no access to the services.
+    private static readonly ConditionalWeakTable<RateLimiterOptions, List<string>> _policies = [];
+
     /// <summary>
     /// Adds a <see cref="QuotaRateLimiter"/> for each rule of a section, with the name of the rule as its key in
     /// dependency injection. The rules can change while the program runs. Call <c>AddEtcdClient</c> before.
@@ -36,6 +41,7 @@ public static class SampanQuotaExtensions
                 "AddSampanQuotas can be called only once. Put all rules in one section.");
         }
 
+        services.AddHealthChecks().AddCheck<QuotaSet>("sampan-quotas");
         return services.AddSampanLocks()
             .AddSingleton(provider => new QuotaSet(
                 section,
@@ -48,7 +54,11 @@ public static class SampanQuotaExtensions
                 provider.GetRequiredService<QuotaSet>(),
                 section,
                 provider.GetRequiredService<EtcdConnection>().Time,
-                LoggerOf(provider)));
+                LoggerOf(provider))
+            {
+                Policies = () => _policies.GetOrCreateValue(
+                    provider.GetRequiredService<IOptions<RateLimiterOptions>>().Value),
+            });
     }
 
     /// <summary>
@@ -68,6 +78,7 @@ public static class SampanQuotaExtensions
     public static RateLimiterOptions AddQuota(this RateLimiterOptions options, string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
+        _policies.GetOrCreateValue(options).Add(name);
         return options.AddPolicy(name, new QuotaPolicy(name, options));
     }
 

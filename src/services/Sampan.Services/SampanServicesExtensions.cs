@@ -71,6 +71,9 @@ public static class SampanServicesExtensions
                 // Each service has its own circuit breaker.
                 http => http.AddStandardResilienceHandler(ResilienceRules.Apply)
                     .SelectPipelineBy(_ => ResilienceRules.BreakerOf));
+        _ = settings.SafeRetriesOnly
+            ? builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(ResilienceRules.RetrySafely)
+            : builder.Services.AddSingleton<IHttpMessageHandlerBuilderFilter, SecondHandlerWarning>();
 
         // The function that returns the tenant of a job's caller may need the services of its request.
         builder.Services.AddHttpContextAccessor().TryAddSingleton(provider =>

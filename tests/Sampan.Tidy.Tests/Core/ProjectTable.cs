@@ -331,7 +331,11 @@ internal static class ProjectTable
             IsWeb = true,
             MayInject = true,
         },
-        new("Services", ProjectKind.Async, ["Base", "Client", "Configuration", "Discovery", "EtcdClient", "Locks"])
+        new(
+            "Services",
+            ProjectKind.Async,
+            ["Base", "Client", "Configuration", "Discovery", "EtcdClient", "Locks"],
+            FirstEventId: 26000)
         {
             Namespace = Embedded,
             Packages =

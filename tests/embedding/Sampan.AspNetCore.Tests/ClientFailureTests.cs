@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -67,6 +68,18 @@ public sealed class ClientFailureTests : IDisposable
     }
 
     [Fact]
+    public async Task A_call_names_the_span_of_its_caller_as_the_parent()
+    {
+        await using var host = await StoreHost.StartAsync(_folder);
+        using var handler = new ParentRecorder { InnerHandler = new SocketsHttpHandler { UseProxy = false } };
+        await using var client = new SampanClient(
+            new SampanClientOptions { Addresses = { host.Address }, Channel = one => one.HttpHandler = handler });
+        using var span = new Activity("request").AddBaggage("größe", "groß").Start();
+        await client.Group(1, Counter.NewCommands()).ProposeAsync(new Counter.Add(1));
+        Assert.Equal(span.Id, handler.Parent);
+    }
+
+    [Fact]
     public async Task An_unknown_command_is_refused_and_the_group_continues()
     {
         await using var host = await StoreHost.StartAsync(_folder);
@@ -103,4 +116,16 @@ public sealed class ClientFailureTests : IDisposable
     }
 
     private static string Describe(RaftException failure) => $"{failure.Code} {failure.Outcome}: {failure.Message}";
+
+    private sealed class ParentRecorder : DelegatingHandler
+    {
+        public string? Parent { get; private set; }
+
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            Parent ??= request.Headers.TryGetValues("traceparent", out var values) ? values.Single() : null;
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
 }

@@ -1,9 +1,11 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Connections;
 using Sampan.Protocol.Auth;
 using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
+using Sampan.Testing;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Network;
 
@@ -76,8 +78,29 @@ public sealed class EtcdConnectionTests(SharedClusters clusters) : IClassFixture
         var writing = connection.WriteAsync(new EtcdTransaction().Put("lost", "unique", revision: 0), default);
         await observed.ReadNextAsync(default);
         link.Break();
-        Assert.True((await writing).IsApplied);
+        Assert.True(await writing is { IsApplied: true, IsOutcomeUnknown: true });
         Assert.Equal(1, (await observer.ReadAsync(EtcdRange.Key("lost"), default)).Find("lost")?.Version);
+    }
+
+    [Fact]
+    public async Task A_refused_connection_does_not_make_the_write_of_another_client_look_like_the_own()
+    {
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        await cluster.PutAsync("winner", "taken");
+        var closed = $"http://127.0.0.1:{Ports.Take(1)[0]}";
+
+        // With this clock, no attempt times out.
+        using var connection = new EtcdConnection(
+            new EtcdClientOptions { Endpoints = { closed, $"{cluster.Addresses[0]}" } },
+            new ManualTime(),
+            NullLogger.Instance);
+        if (connection.Endpoints.Current.Address != new Uri(closed))
+        {
+            connection.Endpoints.Leave(connection.Endpoints.Current);
+        }
+
+        var result = await connection.WriteAsync(new EtcdTransaction().Put("winner", "taken", revision: 0), default);
+        Assert.Equal((2, false, false), (result.Attempts, result.IsApplied, result.IsOutcomeUnknown));
     }
 
     [Theory]

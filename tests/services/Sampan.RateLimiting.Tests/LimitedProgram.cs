@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.TestSupport;
@@ -62,6 +63,10 @@ internal sealed class LimitedProgram : IAsyncDisposable
     }
 
     public EtcdConnection Connection => _application.Services.GetRequiredService<EtcdConnection>();
+
+    public async Task<HealthStatus> CheckHealthAsync() =>
+        (await _application.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync())
+            .Entries["sampan-quotas"].Status;
 
     /// <summary>The limiter of a quota.</summary>
     public QuotaRateLimiter Limiter(string name) =>

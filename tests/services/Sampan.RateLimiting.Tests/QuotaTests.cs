@@ -2,6 +2,7 @@ using System.Net;
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Sampan.Limits.Shares;
 using Sampan.TestClusters;
@@ -186,10 +187,13 @@ public sealed class QuotaTests(SharedClusters clusters) : IClassFixture<SharedCl
         await using var program = await LimitedProgram.StartAsync(
             cluster, [], add: builder => builder.Services.AddRateLimiter(limits => limits.AddQuota("web")));
         using var http = new HttpClient { BaseAddress = program.Address };
-        Assert.Equal(HttpStatusCode.InternalServerError, (await http.GetAsync("/")).StatusCode);
+        await program.Lines.WhenAsync("The quota \"web\" has no rule in Quotas.");
+        Assert.Equal(HealthStatus.Degraded, await program.CheckHealthAsync());
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("/")).StatusCode);
         program.Set("web:PerSecond", "100");
         await program.Lines.WhenAsync("the quota web has the rule 100 per second");
-        Assert.NotEqual(HttpStatusCode.InternalServerError, (await http.GetAsync("/")).StatusCode);
+        Assert.True((await http.GetAsync("/")).StatusCode is HttpStatusCode.OK or HttpStatusCode.TooManyRequests);
+        Assert.Equal(HealthStatus.Healthy, await program.CheckHealthAsync());
     }
 
     [Fact]

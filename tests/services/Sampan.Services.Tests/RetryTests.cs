@@ -29,6 +29,28 @@ public sealed class RetryTests(SharedClusters clusters) : IClassFixture<SharedCl
         Assert.Equal((received, status), (requests, response.StatusCode));
     }
 
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 1)]
+    public async Task A_second_handler_is_reported_or_kept_from_repeating_a_POST(bool isSafe, int received)
+    {
+        var requests = 0;
+        await using var server = await ServeAsync(
+            () => Interlocked.Increment(ref requests) == 1 ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.OK);
+        await using var caller = await ServiceProgram.StartAsync(
+            (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].ToString(),
+            "caller",
+            builder => builder.Services.AddHttpClient("own")
+                .AddStandardResilienceHandler(options => options.Retry.Delay = TimeSpan.Zero),
+            settings: $"--SampanServices:SafeRetriesOnly={isSafe}");
+        using var usual = caller.ClientOf("usual");
+        using var http = caller.Application.Services.GetRequiredService<IHttpClientFactory>().CreateClient("own");
+        using var response = await http.PostAsync(server.Urls.First(), content: null);
+        Assert.Equal(received, requests);
+        Assert.Equal(
+            isSafe ? 0 : 1, caller.Lines.All.Count(line => line.Contains("a second resil", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task No_request_fails_while_one_of_two_instances_refuses_connections()
     {

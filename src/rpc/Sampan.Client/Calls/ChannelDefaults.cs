@@ -26,6 +26,9 @@ internal static class ChannelDefaults
             KeepAlivePingTimeout = _pingDelay,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             EnableMultipleHttp2Connections = true,
+
+            // One HTTP request carries the requests of many callers, so its span would belong to no trace.
+            ActivityHeadersPropagator = null,
         };
         handler.Properties[WithoutBalancer] = true;
         return handler;

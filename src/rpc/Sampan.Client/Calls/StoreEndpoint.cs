@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Grpc.Core;
 using Sampan.Wire;
 
@@ -12,8 +13,19 @@ internal sealed class StoreEndpoint(string address, Groups.GroupsClient client, 
     /// <summary>Sends calls there.</summary>
     public Groups.GroupsClient Client { get; } = client;
 
-    /// <summary>The options of a call.</summary>
-    public CallOptions OptionsFor(CancellationToken ended) => new(headers, cancellationToken: ended);
+    /// <summary>The options of a call. The store continues the caller's trace.</summary>
+    public CallOptions OptionsFor(CancellationToken ended)
+    {
+        if (Activity.Current is not { IdFormat: ActivityIdFormat.W3C } span || headers?.Get("traceparent") is not null)
+        {
+            return new(headers, cancellationToken: ended);
+        }
+
+        Metadata traced = [.. headers ?? []];
+        DistributedContextPropagator.Current.Inject(
+            span, traced, static (carrier, name, value) => (carrier as Metadata)?.Add(name, value));
+        return new(traced, cancellationToken: ended);
+    }
 
     /// <summary>Whether a member has named it. It is used only while no given address works.</summary>
     public bool IsLearned { get; init; }

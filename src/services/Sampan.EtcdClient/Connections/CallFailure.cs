@@ -17,6 +17,14 @@ internal static class CallFailure
         _ => false,
     };
 
+    /// <summary>Whether the request certainly was not executed: it had no connection, or no valid token.</summary>
+    public static bool HadNoEffect(RpcException failure) => NeedsLogin(failure)
+        || failure.Status.DebugException is HttpRequestException
+        {
+            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
+                or HttpRequestError.SecureConnectionError,
+        };
+
     /// <summary>Whether the call needs a new token: the old one has ended, or the cluster now requires users.</summary>
     public static bool NeedsLogin(RpcException failure) => failure.StatusCode == StatusCode.Unauthenticated
         || failure.Status.Detail is "etcdserver: user name is empty" or "etcdserver: revision of auth store is old";

@@ -19,4 +19,7 @@ internal static partial class Log
 
     [LoggerMessage(18004, LogLevel.Warning, "the quota {Quota} rejects requests, as no permit can be stored: {Reason}")]
     public static partial void PermitFailed(ILogger logger, string quota, string reason);
+
+    [LoggerMessage(18005, LogLevel.Error, "endpoints reject their requests with the status 503: {Reason}")]
+    public static partial void NoRule(ILogger logger, string reason);
 }

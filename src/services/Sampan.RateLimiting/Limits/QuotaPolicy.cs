@@ -18,15 +18,25 @@ internal sealed class QuotaPolicy(string name, RateLimiterOptions options) : IRa
         var quotas = httpContext.RequestServices.GetService<QuotaSet>()
             ?? throw new InvalidOperationException("AddQuota needs the rules of the quotas: call AddSampanQuotas too.");
 
-        // Found before the partition exists, because .NET keeps the exception of a partition that could not be created.
-        var limiter = quotas.Find(name);
-        return RateLimitPartition.Get(name, _ => limiter);
+        if (quotas.Require(name) is { } limiter)
+        {
+            return RateLimitPartition.Get(name, _ => limiter);
+        }
+
+        // Accepting the request would leave the endpoint unprotected. The only permit of this limiter is taken.
+        httpContext.Items[this] = StatusCodes.Status503ServiceUnavailable;
+        return RateLimitPartition.Get(string.Empty, key =>
+        {
+            var closed = new ConcurrencyLimiter(new ConcurrencyLimiterOptions { PermitLimit = 1 });
+            _ = closed.AttemptAcquire();
+            return closed;
+        });
     }
 
     private ValueTask RejectAsync(OnRejectedContext context, CancellationToken cancellation)
     {
         var response = context.HttpContext.Response;
-        response.StatusCode = StatusCodes.Status429TooManyRequests;
+        response.StatusCode = context.HttpContext.Items[this] as int? ?? StatusCodes.Status429TooManyRequests;
         if (context.Lease.TryGetMetadata(MetadataName.RetryAfter, out var retryAfter))
         {
             response.Headers.RetryAfter =

@@ -17,6 +17,9 @@ internal sealed class QuotaService(QuotaSet quotas, IConfiguration section, Time
     private readonly Signal _changed = new(time);
     private readonly List<QuotaRateLimiter> _added = [];
 
+    /// <summary>Returns the quotas of <c>AddQuota</c>, whose missing rules are reported at the start.</summary>
+    public Func<IEnumerable<string>> Policies { get; init; } = () => [];
+
     /// <summary>
     /// Joins the quotas, and waits for the first shares. The web server starts afterwards, so it rejects no request for
     /// this reason.
@@ -25,6 +28,11 @@ internal sealed class QuotaService(QuotaSet quotas, IConfiguration section, Time
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         _added.AddRange(quotas.Update(isStart: true));
+        foreach (var name in Policies())
+        {
+            quotas.Require(name);
+        }
+
         var ready = Task.WhenAll(_added.Select(limiter => limiter.Ready));
         await base.StartAsync(cancellationToken).ConfigureAwait(false);
         await ready.WaitAsync(_startTimeout, time, cancellationToken)

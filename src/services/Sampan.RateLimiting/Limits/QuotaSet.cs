@@ -1,12 +1,13 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Sampan.Limits;
 
 /// <summary>The limiters of a program, by the rules of its configuration.</summary>
-internal sealed class QuotaSet : IAsyncDisposable
+internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
 {
     private const int NameLengthMax = 63;
 
@@ -27,6 +28,7 @@ internal sealed class QuotaSet : IAsyncDisposable
         new(StringComparer.OrdinalIgnoreCase);
 
     private readonly Dictionary<string, string> _mistakes = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> _required = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>A set without limiters.</summary>
     public QuotaSet(IConfiguration section, EtcdConnection connection, EtcdLockProvider locks, ILogger logger)
@@ -58,19 +60,34 @@ internal sealed class QuotaSet : IAsyncDisposable
 
     /// <summary>Returns the limiter of a quota.</summary>
     /// <exception cref="InvalidOperationException">The configuration has no valid rule for it.</exception>
-    public QuotaRateLimiter Find(string name)
+    public QuotaRateLimiter Find(string name) =>
+        TryFind(name) ?? throw new InvalidOperationException(DescribeMissing(name));
+
+    /// <summary>Returns the limiter of an endpoint's quota. Without a rule, it reports that and returns null.</summary>
+    public QuotaRateLimiter? Require(string name)
     {
         lock (_gate)
         {
-            if (_limiters.TryGetValue(name, out var found))
+            var limiter = TryFind(name);
+            if (limiter is null && _required.Add(name))
             {
-                return found.Limiter;
+                Log.NoRule(_logger, DescribeMissing(name));
             }
-        }
 
-        var path = (_section as IConfigurationSection)?.Path ?? "the configuration";
-        throw new InvalidOperationException(
-            $"The quota \"{name}\" has no rule in {path}. Set PerSecond, or Permits and Window.");
+            return limiter;
+        }
+    }
+
+    /// <summary>The other endpoints still work, so a missing rule is not Unhealthy.</summary>
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        lock (_gate)
+        {
+            return Task.FromResult(_required.FirstOrDefault(name => !_limiters.ContainsKey(name)) is { } missing
+                ? HealthCheckResult.Degraded(DescribeMissing(missing))
+                : HealthCheckResult.Healthy());
+        }
     }
 
     /// <summary>Reads the rules. Returns the limiters that are new.</summary>
@@ -108,6 +125,18 @@ internal sealed class QuotaSet : IAsyncDisposable
     public ValueTask DisposeAsync() => _session.DisposeAsync();
 
     private static KeyValuePair<string, object?> Tag(QuotaRateLimiter limiter) => new("sampan.quota", limiter.Name);
+
+    private QuotaRateLimiter? TryFind(string name)
+    {
+        lock (_gate)
+        {
+            return _limiters.GetValueOrDefault(name).Limiter;
+        }
+    }
+
+    private string DescribeMissing(string name) =>
+        $"The quota \"{name}\" has no rule in {(_section as IConfigurationSection)?.Path ?? "the configuration"}. "
+        + "Set PerSecond, or Permits and Window.";
 
     private IEnumerable<QuotaRateLimiter> Update(IConfigurationSection section)
     {

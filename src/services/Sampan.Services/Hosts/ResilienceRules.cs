@@ -12,8 +12,8 @@ internal static class ResilienceRules
     {
         var (isTransient, delayOf) = (options.Retry.ShouldHandle, options.Retry.DelayGenerator);
         options.Retry.ShouldHandle = async attempt => await isTransient(attempt).ConfigureAwait(false)
-            && (attempt.AttemptNumber == 0 || !OwnRetries.AreUsedBy(attempt.Context.GetRequestMessage()))
-            && (IsSafe(attempt.Context.GetRequestMessage()?.Method) || HadNoConnection(attempt.Outcome.Exception));
+            && (attempt.AttemptNumber == 0 || !OwnRetries.AreUsedBy(attempt.Context.GetRequestMessage()));
+        RetrySafely(options);
 
         // The next attempt goes to another instance, so it need not wait. If that one fails too, the others do.
         options.Retry.DelayGenerator = async attempt =>
@@ -33,6 +33,14 @@ internal static class ResilienceRules
         options.CircuitBreaker.ShouldHandle = async attempt =>
             !IsRefused(attempt.Outcome.Exception) && !OwnRetries.AreUsedBy(attempt.Context.GetRequestMessage())
             && await isFailure(attempt).ConfigureAwait(false);
+    }
+
+    /// <summary>Keeps a handler from retrying a request that could then be processed twice.</summary>
+    public static void RetrySafely(HttpStandardResilienceOptions options)
+    {
+        var retries = options.Retry.ShouldHandle;
+        options.Retry.ShouldHandle = async attempt => await retries(attempt).ConfigureAwait(false)
+            && (IsSafe(attempt.Context.GetRequestMessage()?.Method) || HadNoConnection(attempt.Outcome.Exception));
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Sampan.Base;
 using Sampan.Following;
@@ -26,7 +27,8 @@ internal sealed class ServiceSettings
             nameof(SampanDiscoveryOptions.Zone), nameof(SampanDiscoveryOptions.DrainTime),
             nameof(SampanConfigurationOptions.StartTimeout), nameof(SampanConfigurationOptions.LastGoodFile),
             nameof(SampanConfigurationOptions.SecretKeyFile), nameof(EtcdClientOptions.LearnsMembers),
-            nameof(SampanConfigurationOptions.FailsOnTlsError),
+            nameof(SampanConfigurationOptions.FailsOnTlsError), nameof(SampanDiscoveryOptions.WarmUp),
+            nameof(SampanDiscoveryOptions.Connections), nameof(SafeRetriesOnly),
             "Kafka", "TopicPrefix", // Sampan.Messages reads them.
         ];
         if (section.GetChildren().FirstOrDefault(
@@ -36,6 +38,9 @@ internal sealed class ServiceSettings
                 $"{unknown.Path} is unknown; the settings are {string.Join(", ", names)}.", unknown.Key);
         }
     }
+
+    /// <summary>Whether the application's own standard resilience handlers must not repeat unsafe requests.</summary>
+    public bool SafeRetriesOnly => ReadSwitch(nameof(SafeRetriesOnly), otherwise: false);
 
     /// <summary>Changes the settings of the connection to the cluster.</summary>
     public void Apply(EtcdClientOptions options)
@@ -60,6 +65,8 @@ internal sealed class ServiceSettings
         options.Advertise = _section[nameof(options.Advertise)];
         options.Zone = _section[nameof(options.Zone)];
         options.DrainTime = ReadTime(nameof(options.DrainTime), options.DrainTime);
+        options.WarmUp = ReadTime(nameof(options.WarmUp), options.WarmUp);
+        options.Connections = ReadNumber(nameof(options.Connections), options.Connections);
         options.LastGoodFile = RegistryFileOf(_section[nameof(options.LastGoodFile)]);
     }
 
@@ -90,6 +97,13 @@ internal sealed class ServiceSettings
         null => otherwise,
         var text when bool.TryParse(text, out var isOn) => isOn,
         var text => throw new ArgumentException($"{Section}:{name} is \"{text}\"; it must be true or false.", name),
+    };
+
+    private int ReadNumber(string name, int otherwise) => _section[name] switch
+    {
+        null => otherwise,
+        var text when int.TryParse(text, CultureInfo.InvariantCulture, out var number) => number,
+        var text => throw new ArgumentException($"{Section}:{name} is \"{text}\"; it must be a whole number.", name),
     };
 
     private TimeSpan ReadTime(string name, TimeSpan otherwise)

@@ -42,7 +42,8 @@ internal sealed class TelemetryExport(
         _traces = Sdk.CreateTracerProviderBuilder()
             .ConfigureServices(services => services.AddSingleton(configuration))
             .ConfigureResource(Describe)
-            .AddSource(TelemetryExtensions.Name, Store, "System.Net.Http", "Quartz", "Npgsql")
+            .AddSource(TelemetryExtensions.Name, Store, SampanClient.TelemetryName)
+            .AddSource("System.Net.Http", "Quartz", "Npgsql")
             .AddAspNetCoreInstrumentation(options => options.Filter =
                 context => !context.Request.Path.StartsWithSegments(HealthPath, StringComparison.OrdinalIgnoreCase))
             .AddOtlpExporter()

@@ -22,7 +22,7 @@ internal static class TelemetryExtensions
     /// as the variables of OpenTelemetry say.
     /// </summary>
     public static IServiceCollection AddTelemetry(this IServiceCollection services, string service) => services
-        .ConfigureOpenTelemetryTracerProvider(tracing => tracing.AddSource(Name))
+        .ConfigureOpenTelemetryTracerProvider(tracing => tracing.AddSource(Name, SampanClient.TelemetryName))
         .ConfigureOpenTelemetryMeterProvider(metrics => metrics.AddMeter(Name))
         .AddSingleton<ILoggerProvider>(provider => new LogExport(
             service,
