@@ -92,6 +92,36 @@ public sealed class TenantJobTests(SharedStores stores)
     }
 
     [Fact]
+    public async Task Jobs_with_an_input_and_jobs_that_replace_their_data_keep_their_tenant()
+    {
+        await using var program = await CreateAsync();
+        await program.StartAsync();
+        foreach (var name in (string?[])["acme", null, "bolt"])
+        {
+            _world.Request.Value = name;
+            await program.Scheduler.ScheduleJob<Reminder, string>("call ann", TimeSpan.Zero);
+            Assert.Equal(name, (await NextAsync()).Tenant);
+        }
+
+        program.Probe.Work = (context, _) =>
+        {
+            context.JobDetail.JobDataMap.Clear();
+            context.JobDetail.JobDataMap["ran"] = true;
+            return Task.CompletedTask;
+        };
+        await program.Scheduler.AddJob(JobBuilder.Create<Report>().WithIdentity(_job).StoreDurably()
+            .DisallowConcurrentExecution().PersistJobDataAfterExecution().Build());
+        _world.Request.Value = null;
+        for (var run = 0; run < 2; run++)
+        {
+            await program.Scheduler.TriggerJob(_job);
+            Assert.Equal("bolt", (await NextAsync()).Tenant);
+        }
+
+        Assert.Equal(true, (await program.Scheduler.GetJobDetail(_job))?.JobDataMap["ran"]);
+    }
+
+    [Fact]
     public async Task A_suspended_tenant_waits_and_a_removed_tenant_never_reaches_its_successor()
     {
         await using var program = await CreateAsync(misfireThreshold: TimeSpan.FromSeconds(1));
@@ -210,6 +240,13 @@ public sealed class TenantJobTests(SharedStores stores)
                 world.Request.Value));
             return probe.RunAsync(context, cancellationToken);
         }
+    }
+
+    private sealed class Reminder(World world, CurrentTenant tenant) : IJob<string>
+    {
+        public ValueTask Execute(
+            IJobExecutionContext context, string input, CancellationToken cancellationToken = default) =>
+            new Report(world, tenant, new Probe()).Execute(context, cancellationToken);
     }
 
     private sealed class World : ITenantMap
