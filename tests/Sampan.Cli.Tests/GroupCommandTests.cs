@@ -49,6 +49,27 @@ public sealed class GroupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_priority_is_set_and_shown_with_the_contact_and_the_lag()
+    {
+        await using var host = await StoreHost.StartAsync(
+            _folder, options => options.RequestTimeout = TimeSpan.FromMinutes(2));
+        using var client = new SampanClient(host.Address);
+        await client.Group(1, Counter.NewCommands()).ProposeAsync(new Counter.Add(5));
+        Assert.Equal("Store 1 has priority 7 in the elections of group 1.", await RunAsync("priority", "1", "7"));
+        Assert.Equal("Store 1 has priority 7 in the elections of group 1.", await RunAsync("priority", "1", "7"));
+        Assert.Equal("sampan: Store 2 is not a member of the group.", await RunAsync("priority", "2", "7"));
+        Assert.Equal("sampan: One voter must keep a priority above 0.", await RunAsync("priority", "1", "0"));
+        Assert.Contains("PRIORITY is 'x'", await RunAsync("priority", "1", "x"), StringComparison.Ordinal);
+        Assert.Matches("│ 7 +│ now +│ [0-9]+ +│", await RunAsync("status"));
+
+        async Task<string> RunAsync(params string[] command)
+        {
+            var run = await CommandRun.OfAsync(["group", "1", .. command, "--endpoint", host.Address]);
+            return (run.Code == 0 ? run.Output : run.Error).TrimEnd();
+        }
+    }
+
+    [Fact]
     public async Task A_group_is_saved_and_restored()
     {
         var path = Path.Combine(_folder, "counter.backup");

@@ -61,6 +61,7 @@ internal static class GroupCommand
                 store => (MembershipChange.Remove(store), $"Store {store} is no longer a member")),
             Replace(target),
             Transfer(target),
+            Priority(target),
             Save(target),
         };
         target.Connection.AddTo(command);
@@ -81,7 +82,7 @@ internal static class GroupCommand
             parsed,
             async group =>
             {
-                var status = await group.ReadStatusAsync(cancellation).ConfigureAwait(false);
+                var status = await group.InspectAsync(cancellation).ConfigureAwait(false);
                 return await GroupView.ShowAsync(status, parsed.InvocationConfiguration).ConfigureAwait(false);
             }));
         return command;
@@ -152,6 +153,57 @@ internal static class GroupCommand
                 return store.Value == 0 ? "Another store is the leader" : $"Store {store} is the leader";
             }));
         return command;
+    }
+
+    private static Command Priority(GroupTarget target)
+    {
+        var store = Ids.Argument("STORE", "The store ID.");
+        var priority = new Argument<int>("PRIORITY")
+        {
+            Description = "Higher numbers are elected first. With 0, the store leads only while no other store can.",
+            CustomParser = parsed =>
+            {
+                var text = parsed.Tokens[^1].Value;
+                if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+                {
+                    parsed.AddError($"PRIORITY is '{text}'; it must be a number from 0 on.");
+                }
+
+                return number;
+            },
+        };
+        var command = new Command("priority", "Sets the priority of a store in elections.") { store, priority };
+        command.SetAction((parsed, cancellation) => RunAsync(
+            target,
+            parsed,
+            group => SetPriorityAsync(
+                group, new StoreId(parsed.GetValue(store)), parsed.GetValue(priority), cancellation)));
+        return command;
+    }
+
+    private static async Task<string> SetPriorityAsync(
+        RemoteGroup group, StoreId store, int priority, CancellationToken cancellation)
+    {
+        try
+        {
+            await group.ChangeMembershipAsync(MembershipChange.SetPriority(store, priority), cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (RaftException refusal) when (refusal.Code == RaftErrorCode.InvalidChange)
+        {
+            // The group also refuses a change that changes nothing.
+            var status = await group.ReadStatusAsync(cancellation).ConfigureAwait(false);
+            var members = Array.FindAll(status.Configuration.Members.ToArray(), member => member.Store == store);
+            if (!Array.Exists(members, member => member.Priority == priority))
+            {
+                var reason = members.Length == 0 ? $"Store {store} is not a member of the group."
+                    : priority == 0 ? "One voter must keep a priority above 0."
+                    : refusal.Message;
+                throw new RaftException(refusal.Code, refusal.Outcome, reason, refusal);
+            }
+        }
+
+        return $"Store {store} has priority {priority} in the elections";
     }
 
     private static Command Save(GroupTarget target)

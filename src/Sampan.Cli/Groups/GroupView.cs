@@ -13,12 +13,19 @@ internal static class GroupView
     /// </summary>
     public static async Task<int> ShowAsync(GroupStatus status, InvocationConfiguration console)
     {
-        var table = Printing.Table("store", "replica", "role", "address");
+        var table = Printing.Table("store", "replica", "role", "address", "priority", "contact", "lag");
         var members = status.Configuration;
         foreach (var member in members.Members)
         {
+            var seen = status.Members.FirstOrDefault(one => one.Store == member.Store);
             table.AddTexts(
-                $"{member.Store}", $"{member.Replica}", RoleOf(member.Replica, status), member.Address ?? string.Empty);
+                $"{member.Store}",
+                $"{member.Replica}",
+                RoleOf(member.Replica, status),
+                member.Address ?? string.Empty,
+                $"{member.Priority}",
+                ContactOf(seen),
+                seen?.Lag is { } lag ? $"{lag}" : "?");
         }
 
         Printing.Console(console.Output).Write(table);
@@ -33,6 +40,13 @@ internal static class GroupView
             : null;
         return problem is null ? 0 : await Running.FailAsync(console, $"{problem}.").ConfigureAwait(false);
     }
+
+    private static string ContactOf(MemberStatus? member) => member switch
+    {
+        null => "?",
+        { SinceContact: { } since } => since == TimeSpan.Zero ? "now" : $"{(long)since.TotalSeconds} s ago",
+        _ => "never",
+    };
 
     private static string RoleOf(ReplicaId replica, GroupStatus status) =>
         replica == status.Leader ? "leader"

@@ -107,6 +107,13 @@ public sealed class Group<TState>
         _store.SaveAsync(_group.Value, path, cancellation);
 
     /// <summary>
+    /// Asks all members, and returns the status of the group with <see cref="GroupStatus.Members"/>. It needs no
+    /// leader, and waits up to two seconds for a silent member.
+    /// </summary>
+    public async Task<GroupStatus> InspectAsync(CancellationToken cancellation = default) =>
+        await _store.Host.Replicas.InspectAsync(Raft.Status, cancellation).ConfigureAwait(false);
+
+    /// <summary>
     /// Returns the status of the group on this store, and then each change of leader, term, members or failure. It ends
     /// when the store stops.
     /// </summary>

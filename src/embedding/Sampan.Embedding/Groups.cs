@@ -1,6 +1,7 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan;
 
@@ -47,13 +48,37 @@ public sealed class Groups<TState>
     }
 
     /// <summary>
-    /// Deletes this store's replica of a group for good. Remove the store from the group first. Does nothing if the
-    /// replica was deleted before.
+    /// Deletes a group with its data on all stores, for good: its number cannot be used again. Call it on any one
+    /// store. If a member is down, it throws a <see cref="RaftException"/> and deletes nothing. If the outcome of a
+    /// failure is unknown, call it again. Does nothing if no store has the group.
+    /// </summary>
+    public async Task DeleteAsync(ulong group, CancellationToken cancellation = default)
+    {
+        Check(group);
+        var retries = new RequestRetries(_store.Options.RequestTimeout, _store.Time);
+        await _store.Host.Replicas.DeleteAsync(new GroupId(group), retries, cancellation).ConfigureAwait(false);
+        _store.Forget(group);
+    }
+
+    /// <summary>
+    /// Deletes this store's replica of a group for good. Remove the store from the group first, unless it is the only
+    /// member. Does nothing if the replica was deleted before.
     /// </summary>
     public async Task RemoveAsync(ulong group, CancellationToken cancellation = default)
     {
         Check(group);
-        await _store.Raft.RemoveAsync(new GroupId(group), cancellation).ConfigureAwait(false);
+        var id = new GroupId(group);
+        try
+        {
+            await _store.Raft.RemoveAsync(id, cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException refusal) when (refusal.Code == RaftErrorCode.InvalidChange
+            && _store.Raft.TryGet(id, out var own)
+            && own.Status is { IsLeader: true, Configuration.Members: [var only] }
+            && only.Store.Value == _store.Options.Store)
+        {
+            await _store.Raft.AbandonAsync(id, cancellation).ConfigureAwait(false);
+        }
     }
 
     private void Check(ulong group)

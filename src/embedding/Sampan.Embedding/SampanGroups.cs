@@ -39,7 +39,7 @@ public sealed class SampanGroups
     /// </summary>
     public SampanGroups AddGroup(ulong group, IStateMachineFactory machines)
     {
-        Add(new BytesRange(group, group, machines));
+        Add(new BytesRange(group, group, machines) { IsOfApplication = true });
         return this;
     }
 
@@ -116,7 +116,7 @@ public sealed class SampanGroups
         ulong first, ulong last, CommandSet<TState> commands, bool isDynamic)
         where TState : class, new()
     {
-        Add(new TypedRange<TState>(first, last, commands, isDynamic, application: this));
+        Add(new TypedRange<TState>(first, last, commands, isDynamic, application: this) { IsOfApplication = true });
         Registry?.Add<TState>(first, isDynamic);
         return new GroupBuilder<TState>(this, commands);
     }

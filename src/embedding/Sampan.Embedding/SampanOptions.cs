@@ -61,6 +61,21 @@ public sealed record SampanOptions
     public bool LeaseReads { get; set; }
 
     /// <summary>
+    /// The priorities of stores in the elections of the application's groups, by store ID; by default 1. Each store
+    /// applies its own entry when it starts or joins a group, and the store with the highest entry then takes over.
+    /// A store with 0 leads only while no other store can.
+    /// </summary>
+    public IDictionary<ulong, int> Priorities { get; set; } = new Dictionary<ulong, int>();
+
+    /// <summary>
+    /// Whether this store, after a restart, spreads the leaders of the groups in <see cref="Groups{TState}"/> evenly.
+    /// </summary>
+    public bool SpreadLeaders { get; set; } = true;
+
+    /// <summary>The bandwidth of all snapshots that this store sends, at least 65,536; 0: no limit.</summary>
+    public long SnapshotBytesPerSecond { get; set; }
+
+    /// <summary>
     /// Whether the store refuses likely mistakes that it otherwise only logs: empty <see cref="Stores"/>, a restore
     /// that lacks a group, <c>MapSampan</c> without a decision about access, and a renamed property in a snapshot of
     /// an earlier release. Set it in code for production, so that it also works if the settings are missing.

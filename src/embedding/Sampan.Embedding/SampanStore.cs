@@ -9,6 +9,7 @@ using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Guarding;
 using Sampan.Io;
+using Sampan.Members;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Store;
@@ -193,7 +194,11 @@ public sealed class SampanStore : IAsyncDisposable
     /// Transfers the leadership of each group that this store leads to another store, so that none waits for an
     /// election. Returns when this succeeded, or after an election timeout. Call it before the store stops.
     /// </summary>
-    public Task HandOverAsync(CancellationToken cancellation = default) => Host.HandOverAsync(cancellation);
+    public Task HandOverAsync(CancellationToken cancellation = default)
+    {
+        Host.IsLeaving = true;
+        return Host.HandOverAsync(cancellation);
+    }
 
     /// <summary>
     /// Hands over the leadership and stops. Waiting requests are answered; their outcome says whether they may have
@@ -260,6 +265,17 @@ public sealed class SampanStore : IAsyncDisposable
 
         Host.StartJobs();
         Guards.Start();
+        if (Options.SpreadLeaders)
+        {
+            _ = Host.Jobs.Start(
+                "spread the leaders", stopping => LeaderSpread.RunAsync(Host, Options.ElectionTimeout, stopping));
+        }
+
+        if (Options.Priorities.TryGetValue(Options.Store, out var priority))
+        {
+            var own = new OwnPriority(Host, priority, isHighest: priority == Options.Priorities.Values.Max());
+            Host.Jobs.StartPeriodic("set the priority", Options.ElectionTimeout, own.RunAsync);
+        }
     }
 
     /// <summary>Ends the jobs, then stops the store without a transfer of leadership. Can be called again.</summary>
@@ -283,6 +299,9 @@ public sealed class SampanStore : IAsyncDisposable
         Meter.Dispose();
         _log.Stopped(Options.Store);
     }
+
+    /// <summary>Releases the handle of a deleted group.</summary>
+    internal void Forget(ulong group) => _handles.TryRemove(group, out _);
 
     /// <summary>Finds how the program declared a group; null if it did not.</summary>
     internal GroupRange? Find(GroupId group) => _groups.Find(group);

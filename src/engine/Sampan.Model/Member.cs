@@ -2,7 +2,7 @@ namespace Sampan.Model;
 
 /// <summary>
 /// A member of a configuration: the replica, its store, the store's incarnation if it is recorded, and its priority in
-/// elections (0: never elected). A change of the priority alone is also a membership change.
+/// elections (0: leads only while no other voter can). A change of the priority alone is also a membership change.
 /// </summary>
 public readonly record struct Member(ReplicaId Replica, StoreId Store, Incarnation Incarnation, int Priority)
 {

@@ -65,7 +65,7 @@ public sealed class MembershipChange
 
     /// <summary>
     /// Replaces the member on one store by a new voter on another, in one change. With the same store twice, the store
-    /// gets a new replica, for example after it lost its disk.
+    /// gets a new replica with the same priority, for example after it lost its disk.
     /// </summary>
     public static MembershipChange Replace(StoreId old, StoreId next) => new(
     [
@@ -75,6 +75,13 @@ public sealed class MembershipChange
 
     /// <summary>Changes the description of a member, but not its role.</summary>
     public static MembershipChange Update(Member member) => new([new MemberChange(MemberChangeKind.Update, member)]);
+
+    /// <summary>Sets the <see cref="Member.Priority"/> of the member on a store.</summary>
+    public static MembershipChange SetPriority(StoreId store, int priority)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(priority);
+        return Update(new Member(ReplicaId.None, store) { Priority = priority });
+    }
 
     private static MemberChange RemoveStep(StoreId store) =>
         new(MemberChangeKind.Remove, new Member(ReplicaId.None, store));

@@ -35,6 +35,9 @@ public sealed record GroupStatus
     /// <summary>The newest configuration, committed or not.</summary>
     public required Configuration Configuration { get; init; }
 
+    /// <summary>The last contact and the lag of each member. Only <c>InspectAsync</c> asks for them.</summary>
+    public IReadOnlyList<MemberStatus> Members { get; init; } = [];
+
     /// <summary>Whether this replica knows that <see cref="Configuration"/> is committed.</summary>
     public bool IsConfigurationCommitted { get; init; }
 

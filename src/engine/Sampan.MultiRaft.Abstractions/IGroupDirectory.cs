@@ -51,7 +51,7 @@ public interface IGroupDirectory
 
     /// <summary>
     /// Deletes this store's replica permanently, although it is a member. Only for a group that has lost its majority
-    /// for good: any other one would wait for the replica.
+    /// for good, or whose replicas are all deleted: any other one would wait for the replica.
     /// </summary>
     ValueTask AbandonAsync(GroupId group, CancellationToken cancellation) =>
         throw new NotSupportedException("this implementation of IGroupDirectory cannot delete members");

@@ -144,6 +144,9 @@ public sealed record StoreOptions
     /// </summary>
     public int SnapshotWindowBytes { get; init; } = 1024 * 1024;
 
+    /// <summary>The bandwidth of all snapshots that this store sends, at least 65,536; 0: no limit.</summary>
+    public long SnapshotBytesPerSecond { get; init; }
+
     /// <summary>
     /// Maximum number of simultaneous transfers from one store to another. They share the window; others wait.
     /// </summary>
@@ -218,6 +221,11 @@ public sealed record StoreOptions
             nameof(SnapshotSendsPerStoreMax),
             $"{SnapshotSendsPerStoreMax}",
             "from 1 to 64");
+        Require(
+            SnapshotBytesPerSecond is 0 or >= 64 * 1024,
+            nameof(SnapshotBytesPerSecond),
+            $"{SnapshotBytesPerSecond}",
+            "at least 65536, or 0 for no limit");
         Require(SnapshotSendsMax > 0, nameof(SnapshotSendsMax), $"{SnapshotSendsMax}", "above 0");
         Require(SnapshotReceivesMax > 0, nameof(SnapshotReceivesMax), $"{SnapshotReceivesMax}", "above 0");
         Require(

@@ -286,12 +286,10 @@ public sealed partial class RaftReplica
 
     private void HandleTimeoutNow()
     {
-        if (!IsPromotable() || _history.PriorityOf(_options.Replica) == 0 || (_options.LeaseReads && IsSilent()))
+        if (IsPromotable() && _history.PriorityOf(_options.Replica) != 0 && !(_options.LeaseReads && IsSilent()))
         {
-            return;
+            StartVote(isTransfer: true);
         }
-
-        StartVote(isTransfer: true);
     }
 
     private void BecomeFollower(ulong term, ReplicaId leader)

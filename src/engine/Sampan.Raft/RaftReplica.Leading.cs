@@ -180,6 +180,7 @@ public sealed partial class RaftReplica
 
         if (_state.IsLeader && _replication.HeartbeatDue <= _state.Now)
         {
+            _transfer.MaybeYield(_log.Commit);
             _replication.Heartbeat(_reads.Round, Hibernation.IsAsking);
             _replication.Dismiss(_history.Newest);
             MaybeHandOver();

@@ -104,7 +104,7 @@ internal sealed class GroupRequests(
     }
 
     /// <summary>Describes this store's replica.</summary>
-    public StatusResponse Describe(StatusRequest request)
+    public async Task<StatusResponse> DescribeAsync(StatusRequest request, CancellationToken cancellation)
     {
         var status = Find(request.Group).Status;
         var response = new StatusResponse
@@ -124,7 +124,29 @@ internal sealed class GroupRequests(
             response.Failure = failure;
         }
 
+        if (request.AsksMembers)
+        {
+            var inspected = await host.Replicas.InspectAsync(status, cancellation).ConfigureAwait(false);
+            response.Members.AddRange(inspected.Members.Select(Encode));
+        }
+
         return response;
+
+        static MemberContact Encode(MemberStatus member)
+        {
+            var contact = new MemberContact { Store = member.Store.Value };
+            if (member.SinceContact is { } since)
+            {
+                contact.SinceContactMilliseconds = (long)Math.Ceiling(since.TotalMilliseconds);
+            }
+
+            if (member.Lag is { } lag)
+            {
+                contact.Lag = lag;
+            }
+
+            return contact;
+        }
     }
 
     /// <summary>Changes the members or the leader.</summary>

@@ -31,7 +31,14 @@ public sealed class RemoteGroup
     /// store is.
     /// </summary>
     public Task<GroupStatus> ReadStatusAsync(CancellationToken cancellation = default) =>
-        _channel.ReadStatusAsync(cancellation);
+        _channel.ReadStatusAsync(asksMembers: false, cancellation);
+
+    /// <summary>
+    /// Returns the status with <see cref="GroupStatus.Members"/>, for which the store asks all members. The list is
+    /// empty if that store runs an earlier release.
+    /// </summary>
+    public Task<GroupStatus> InspectAsync(CancellationToken cancellation = default) =>
+        _channel.ReadStatusAsync(asksMembers: true, cancellation);
 
     /// <summary>
     /// Changes the members, for example with <c>MembershipChange.AddVoter(new StoreId(4))</c>. Returns when the change
@@ -151,6 +158,10 @@ public sealed class RemoteGroup<TState>
     /// <inheritdoc cref="RemoteGroup.ReadStatusAsync"/>
     public Task<GroupStatus> ReadStatusAsync(CancellationToken cancellation = default) =>
         _group.ReadStatusAsync(cancellation);
+
+    /// <inheritdoc cref="RemoteGroup.InspectAsync"/>
+    public Task<GroupStatus> InspectAsync(CancellationToken cancellation = default) =>
+        _group.InspectAsync(cancellation);
 
     /// <inheritdoc cref="RemoteGroup.ChangeMembershipAsync"/>
     public Task ChangeMembershipAsync(MembershipChange change, CancellationToken cancellation = default) =>

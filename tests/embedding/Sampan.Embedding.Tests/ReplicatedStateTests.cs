@@ -22,9 +22,9 @@ public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
     {
         await On(1).ProposeAsync(new Put("a b c"));
         var original = await On(3).ReadAsync(state => new WeakReference(state));
-        for (var i = 0; i < 1000 && await On(3).ReadAsync(state => state == original.Target); i++)
+        for (var i = 0; i < 20_000 && await On(3).ReadAsync(state => state == original.Target); i++)
         {
-            await On(1).ProposeAsync(new Put(new string(' ', 100_000)));
+            await On(1).ProposeAsync(new Put(new string(' ', 20_000)));
         }
 
         Assert.False(await On(3).ReadAsync(state => state == original.Target));

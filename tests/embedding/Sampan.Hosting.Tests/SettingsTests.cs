@@ -39,6 +39,18 @@ public sealed class SettingsTests
     }
 
     [Fact]
+    public void The_settings_for_many_groups_are_read_and_checked()
+    {
+        var options = Read(
+            """{ "Priorities": { "1": 9 }, "SpreadLeaders": false, "SnapshotBytesPerSecond": "1MiB" }""");
+        Assert.Equal((9, false), (options.Priorities[1], options.SpreadLeaders));
+        Assert.Equal(1 << 20, options.SnapshotBytesPerSecond);
+        Assert.Throws<ArgumentException>("Priorities:1", (options with { Store = 2 }).Validate);
+        options.SnapshotBytesPerSecond = 20;
+        Assert.Throws<ArgumentException>("SnapshotBytesPerSecond", options.Validate);
+    }
+
+    [Fact]
     public void Null_and_empty_parts_are_defaults()
     {
         var options = Read("""{ "Cluster": null, "Stores": {}, "Founders": [], "Certificates": null }""");
@@ -60,6 +72,8 @@ public sealed class SettingsTests
     [InlineData("""{ "Stores": ["a:1", "b:1", "x"], "LeaseReads": "maybe" }""", "Sampan:LeaseReads is \"maybe\"")]
     [InlineData("""{ "Cluster": { "Name": "x" } }""", "Sampan:Cluster is \"a group of settings\"; it must be one")]
     [InlineData("""{ "Certificates": { "Cert": "x" } }""", "Sampan:Certificates:Cert is not a setting;")]
+    [InlineData("""{ "Priorities": 5 }""", "Sampan:Priorities is \"5\"; it must be a priority for each store")]
+    [InlineData("""{ "Priorities": { "1": -1 } }""", "Sampan:Priorities:1 is \"-1\"; it must be a number from 0")]
     public void A_mistake_is_named(string json, string message) =>
         Assert.StartsWith(message, Assert.Throws<ArgumentException>(() => Read(json)).Message);
 

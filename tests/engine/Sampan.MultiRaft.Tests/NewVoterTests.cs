@@ -296,6 +296,32 @@ public sealed class NewVoterTests
         Assert.Equal(7, leader.Group(1).Status.Configuration.Members[^1].Priority);
     }
 
+    [Fact]
+    public void A_readmitted_store_keeps_its_priority()
+    {
+        var (cluster, leader) = Cluster(3);
+        var store = new StoreId(leader.Store.Value == 3 ? 2UL : 3UL);
+        cluster.Change(leader, MembershipChange.SetPriority(store, 100));
+        cluster.Change(leader, MembershipChange.Replace(store, store));
+        Assert.True(leader.Group(1).Status.Configuration.Members[^1] is { Replica.Value: > 3, Priority: 100 });
+    }
+
+    [Fact]
+    public void A_leader_with_priority_zero_hands_over_when_another_voter_returns_to_the_idle_group()
+    {
+        var (cluster, first) = Cluster(3);
+        foreach (var store in new StoreId[] { new(1), new(2), new(3) }.Except([first.Store]))
+        {
+            cluster.Change(first, MembershipChange.SetPriority(store, 0));
+        }
+
+        first.Stop();
+        cluster.Run(TimeSpan.FromSeconds(10));
+        Assert.NotNull(cluster.Leader(1));
+        first.Start();
+        cluster.RunUntil(() => cluster.Leader(1) == first);
+    }
+
     private static (HostCluster Cluster, HostUnderTest Leader) Cluster(
         int stores, Func<StoreOptions, StoreOptions>? configure = null)
     {

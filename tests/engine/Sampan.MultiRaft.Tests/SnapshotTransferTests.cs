@@ -68,6 +68,24 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
+    public void A_bandwidth_limit_slows_a_transfer_beyond_its_time_limit_without_ending_it()
+    {
+        const int Limit = 65_536;
+        var (cluster, away) = Lagging(new string('x', 64_000), Limit);
+        var frames = new List<SnapshotFrame>();
+        cluster.Network.Tap = (_, message) =>
+        {
+            frames.AddRange(message.Snapshot is { } frame ? [frame] : []);
+            return message;
+        };
+        cluster.Run(TimeSpan.FromSeconds(35));
+        Assert.InRange(frames.Sum(frame => frame.Bytes.Length), 32 * Limit, 36 * Limit);
+        cluster.Run(TimeSpan.FromSeconds(60));
+        CatchUp(cluster, away);
+        Assert.Single(frames, frame => frame.Kind == SnapshotFrameKind.Offer);
+    }
+
+    [Fact]
     public void A_snapshot_without_files_completes()
     {
         var (cluster, away) = Lagging(command: "clear");
@@ -215,9 +233,14 @@ public sealed class SnapshotTransferTests
     }
 
     // Creates a cluster in which one store was stopped, has just restarted, and needs a snapshot.
-    private static (HostCluster Cluster, HostUnderTest Away) Lagging(string command = "x")
+    private static (HostCluster Cluster, HostUnderTest Away) Lagging(string command = "x", long bytesPerSecond = 0)
     {
-        var cluster = new HostCluster(3, options => options with { SnapshotEntries = 20, CompactionMarginEntries = 5 });
+        var cluster = new HostCluster(3, options => options with
+        {
+            SnapshotEntries = 20,
+            CompactionMarginEntries = 5,
+            SnapshotBytesPerSecond = bytesPerSecond,
+        });
         cluster.Create(1);
         var leader = cluster.Leader(1)!; // Create waits for it.
         var away = cluster[leader.Store.Value == 3 ? 2 : 3];

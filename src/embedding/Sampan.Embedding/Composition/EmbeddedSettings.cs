@@ -28,6 +28,7 @@ internal static class EmbeddedSettings
                 HeartbeatInterval = interval,
                 ElectionRoundTrip = interval / 10,
                 LeaseReads = options.LeaseReads,
+                SnapshotBytesPerSecond = options.SnapshotBytesPerSecond,
                 SnapshotLogBytes = 4L * SegmentBytes,
 
                 // Each snapshot delays the syncs of the log. This is the factor of the Raft thesis, section 5.1.2.

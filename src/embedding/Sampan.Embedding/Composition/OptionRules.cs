@@ -45,6 +45,20 @@ internal static class OptionRules
             nameof(options.RequestTimeout),
             $"{options.RequestTimeout}",
             $"above 0 and at most {longest}");
+        Require(
+            options.SnapshotBytesPerSecond is 0 or >= 64 * 1024,
+            nameof(options.SnapshotBytesPerSecond),
+            $"{options.SnapshotBytesPerSecond}",
+            "at least 64KiB, or 0 for no limit");
+        foreach (var (store, priority) in options.Priorities)
+        {
+            Require(
+                priority >= 0 && (store == options.Store || options.Stores.ContainsKey(store)),
+                $"{nameof(options.Priorities)}:{store}",
+                $"{priority}",
+                "0 or more, and belong to one of Stores");
+        }
+
         if (options.Certificates is { } files)
         {
             CheckFile(files.Certificate, nameof(files.Certificate));

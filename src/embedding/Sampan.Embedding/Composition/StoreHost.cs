@@ -3,6 +3,7 @@ using Sampan.Base;
 using Sampan.GroupAccess;
 using Sampan.Health;
 using Sampan.Io;
+using Sampan.Members;
 using Sampan.Model;
 using Sampan.MultiRaft;
 using Sampan.MultiRaft.Abstractions;
@@ -42,6 +43,7 @@ internal sealed class StoreHost : IDisposable
         Disk = new DiskHealth(this, options.Store.ElectionTimeout);
         Questions = new StoreQuestions(this);
         Questions.Answer(Question.Disk, Disk.Answer);
+        Replicas = new ReplicaQuestions(this, options.Store.Store);
         Features = new FeatureTable(this);
         Questions.Answer(Question.Features, _ => FeatureTable.Answer());
         if (time is StoreClock clock)
@@ -59,6 +61,12 @@ internal sealed class StoreHost : IDisposable
 
     /// <summary>Asks other stores about themselves, and answers them.</summary>
     public StoreQuestions Questions { get; }
+
+    /// <summary>Inspects and deletes the replicas of a group on all stores.</summary>
+    public ReplicaQuestions Replicas { get; }
+
+    /// <summary>Whether the store has handed over its groups in order to stop, and must not take any back.</summary>
+    public bool IsLeaving { get; set; }
 
     /// <summary>The clock.</summary>
     public TimeProvider Time => _time;
@@ -201,6 +209,7 @@ internal sealed class StoreHost : IDisposable
     public void StartJobs()
     {
         Jobs.StartPeriodic("watch the disk", Disk.Interval, Disk.CheckAsync);
+        Jobs.StartPeriodic("note the contacts", Disk.Interval, Replicas.NoteContactsAsync);
         if (_clocks is not null)
         {
             Jobs.StartPeriodic("compare the clocks", Disk.Interval, _clocks.CheckAsync);

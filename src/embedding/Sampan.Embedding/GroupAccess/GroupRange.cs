@@ -26,6 +26,9 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     /// <summary>Whether the cluster moves these groups between stores, so that a store may have none of them.</summary>
     public bool IsMovable { get; init; }
 
+    /// <summary>Whether the application has declared these groups, and not a part of Sampan.</summary>
+    public bool IsOfApplication { get; init; }
+
     /// <summary>Creates and deletes the state machines.</summary>
     public IStateMachineFactory Machines { get; } = machines;
 

@@ -61,10 +61,9 @@ internal sealed class StateWatch<TState, TValue>(
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
-            IRaftGroup? group = null;
             try
             {
-                group = channel.Group;
+                var group = channel.Group;
                 _statusChange = _statusChange.IsCompleted ? WaitForStatusAsync(group, cancellation) : _statusChange;
                 var reader = new StateReader<TState, TValue>(select) { IsWatching = true };
                 await group.ReadAsync(reader, ReadConsistency.Local, cancellation).ConfigureAwait(false);
@@ -72,7 +71,7 @@ internal sealed class StateWatch<TState, TValue>(
                 return reader;
             }
             catch (RaftException exception) when (exception.Code == RaftErrorCode.Stopped || channel.IsClosed
-                || (_hasRead && (exception.Code == RaftErrorCode.UnknownGroup || group?.Status.IsRemoved == true)))
+                || (_hasRead && exception.Code == RaftErrorCode.UnknownGroup))
             {
                 return null;
             }

@@ -26,4 +26,10 @@ internal enum Question : byte
 
     /// <summary>The receiver sends the hash and a part of the JSON of an application's state.</summary>
     State = 30,
+
+    /// <summary>The receiver describes its replica of one group.</summary>
+    Replica = 31,
+
+    /// <summary>The receiver deletes its replica of an application's dynamic group.</summary>
+    Deletion = 32,
 }

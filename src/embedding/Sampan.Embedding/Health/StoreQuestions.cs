@@ -10,10 +10,14 @@ namespace Sampan.Health;
 /// </summary>
 internal sealed class StoreQuestions(StoreHost host)
 {
-    private readonly Dictionary<Question, Func<BinaryReader, byte[]>> _handlers = [];
+    private readonly Dictionary<Question, Func<BinaryReader, Task<byte[]>>> _handlers = [];
 
     /// <summary>Sets the function that answers a question, before the store starts.</summary>
-    public void Answer(Question question, Func<BinaryReader, byte[]> answer) => _handlers[question] = answer;
+    public void Answer(Question question, Func<BinaryReader, byte[]> answer) =>
+        AnswerLater(question, reader => Task.FromResult(answer(reader)));
+
+    /// <summary>The same for an answer that takes time. The function reads the question before it returns.</summary>
+    public void AnswerLater(Question question, Func<BinaryReader, Task<byte[]>> answer) => _handlers[question] = answer;
 
     /// <summary>Returns the bytes that a function writes.</summary>
     public static byte[] Encode(Action<BinaryWriter> write)
@@ -43,10 +47,15 @@ internal sealed class StoreQuestions(StoreHost host)
     /// Asks these stores at once; this store may be one of them. Returns the answers that arrived in time. The answer
     /// of a release that does not know the question is empty.
     /// </summary>
+    public Task<Dictionary<ulong, byte[]>> AskAsync(
+        IEnumerable<ulong> stores, Question question, byte[] body, CancellationToken cancellation) =>
+        AskAsync(stores, question, body, 4 * host.Disk.Interval, cancellation);
+
+    /// <summary>The same with another time limit.</summary>
     public async Task<Dictionary<ulong, byte[]>> AskAsync(
-        IEnumerable<ulong> stores, Question question, byte[] body, CancellationToken cancellation)
+        IEnumerable<ulong> stores, Question question, byte[] body, TimeSpan timeLimit, CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(4 * host.Disk.Interval, host.Time);
+        using var limit = new CancellationTokenSource(timeLimit, host.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         byte[] message = [(byte)question, .. body];
         var answers = new Dictionary<ulong, byte[]>();
@@ -67,8 +76,9 @@ internal sealed class StoreQuestions(StoreHost host)
     {
         // The caller's thread reads the messages of a peer.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        return Decode(message, reader => _handlers.GetValueOrDefault((Question)reader.ReadByte())?.Invoke(reader) ?? [])
-            ?? [];
+        var answer = Decode(message, reader => _handlers.GetValueOrDefault((Question)reader.ReadByte())?.Invoke(reader)
+            ?? Task.FromResult<byte[]>([]));
+        return answer is null ? [] : await answer.ConfigureAwait(false);
     }
 
     private async Task<byte[]?> AskAsync(ulong store, byte[] message, CancellationToken limit)

@@ -15,7 +15,8 @@ internal static class SettingsReader
         nameof(SampanOptions.Cluster), nameof(SampanOptions.Store), nameof(SampanOptions.Stores),
         nameof(SampanOptions.Founders), nameof(SampanOptions.DataPath), nameof(SampanOptions.ElectionTimeout),
         nameof(SampanOptions.GroupsMax), nameof(SampanOptions.RequestTimeout), nameof(SampanOptions.LeaseReads),
-        nameof(SampanOptions.Certificates), nameof(SampanOptions.Strict),
+        nameof(SampanOptions.Certificates), nameof(SampanOptions.Strict), nameof(SampanOptions.Priorities),
+        nameof(SampanOptions.SpreadLeaders), nameof(SampanOptions.SnapshotBytesPerSecond),
     ];
 
     private static readonly string[] _certificateNames =
@@ -72,10 +73,7 @@ internal static class SettingsReader
                 options.ElectionTimeout = DurationOf(setting);
                 break;
             case nameof(SampanOptions.GroupsMax):
-                options.GroupsMax = int.TryParse(
-                    TextOf(setting), NumberStyles.None, CultureInfo.InvariantCulture, out var groups)
-                    ? groups
-                    : throw Wrong(setting, setting.Value, "a number of groups");
+                options.GroupsMax = CountOf(setting, "a number of groups");
                 break;
             case nameof(SampanOptions.RequestTimeout):
                 options.RequestTimeout = DurationOf(setting);
@@ -85,6 +83,19 @@ internal static class SettingsReader
                 break;
             case nameof(SampanOptions.Strict):
                 options.Strict = FlagOf(setting);
+                break;
+            case nameof(SampanOptions.Priorities):
+                options.Priorities = string.IsNullOrEmpty(setting.Value)
+                    ? setting.GetChildren().ToDictionary(
+                        store => NumberOf(store, store.Key), store => CountOf(store, "a number from 0 on"))
+                    : throw Wrong(setting, setting.Value, "a priority for each store, as in Priorities:1 = 100");
+                break;
+            case nameof(SampanOptions.SpreadLeaders):
+                options.SpreadLeaders = FlagOf(setting);
+                break;
+            case nameof(SampanOptions.SnapshotBytesPerSecond):
+                options.SnapshotBytesPerSecond = Quantities.ParseBytes(TextOf(setting))
+                    ?? throw Wrong(setting, setting.Value, "a size like 20MiB");
                 break;
             default:
                 options.Certificates = CertificatesOf(setting);
@@ -140,6 +151,11 @@ internal static class SettingsReader
         ulong.TryParse(text?.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : throw Wrong(setting, text, "the number of a store");
+
+    private static int CountOf(IConfigurationSection setting, string allowed) =>
+        int.TryParse(TextOf(setting), NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+            ? count
+            : throw Wrong(setting, setting.Value, allowed);
 
     private static bool FlagOf(IConfigurationSection setting) =>
         bool.TryParse(TextOf(setting), out var isOn) ? isOn : throw Wrong(setting, setting.Value, "true or false");

@@ -25,7 +25,9 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
             return HealthCheckResult.Unhealthy("the store has not started or is stopped");
         }
 
-        var groups = store.Raft.List().Select(group => group.Status).ToArray();
+        // The deletion of a tenant's group is no failure.
+        var groups = store.Raft.List().Select(group => group.Status)
+            .Where(group => !group.IsRemoved || store.Find(group.Group)?.IsDynamic != true).ToArray();
         var added = await AddedGroups.FindAsync(store, groups, cancellationToken).ConfigureAwait(false);
         var waiting = added.Count == 0 ? string.Empty : $"; {added.Count} new ones wait until more stores are upgraded";
         // Most problems of a state affect all stores. If these became unready, a working application would be down.

@@ -103,7 +103,7 @@ internal sealed partial class ReplicaHost
             Configuration = status.Configuration.Configuration,
             IsConfigurationCommitted = status.Configuration.Index <= status.HardState.Commit,
             IsOutOfSpace = _store.IsOutOfSpace,
-            IsRemoved = IsRemoved,
+            IsRemoved = IsRemoved || _isDestroyed,
             Failure = _failure,
         };
     }

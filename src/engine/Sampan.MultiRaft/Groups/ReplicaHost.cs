@@ -51,6 +51,9 @@ internal sealed partial class ReplicaHost
 
     // It never became active, and a leader has given its store a later replica.
     private bool _isSuperseded;
+
+    // It is being deleted, perhaps on request, although it is still a member.
+    private bool _isDestroyed;
     private string? _failure;
     private bool _isFailed;
     private Configuration? _committedConfiguration;
@@ -412,7 +415,7 @@ internal sealed partial class ReplicaHost
         if (_failure is not null)
         {
             // Other stores have replicas of a group that has removed this one.
-            var code = IsRemoved ? RaftErrorCode.UnknownGroup : RaftErrorCode.Poisoned;
+            var code = IsRemoved || _isDestroyed ? RaftErrorCode.UnknownGroup : RaftErrorCode.Poisoned;
             request.Fail(code, RequestOutcome.NotApplied, _failure, _store.Completions);
             return;
         }
@@ -529,6 +532,7 @@ internal sealed partial class ReplicaHost
             _share.Contacts.LeaderStopped();
         }
 
+        _isDestroyed |= code == RaftErrorCode.UnknownGroup;
         _failure ??= reason;
         CountUndurable();
         _proposals.FailAll(code, reason);

@@ -94,6 +94,18 @@ internal sealed class MemberSteps
     public static bool HasLostDisk(in Member member, PeerView view) =>
         view.HasConnected(member.Store) && IsOfLostDisk(member, view.NewcomerAt(member.Store).Incarnation);
 
+    /// <summary>
+    /// Gives a new voter the priority of the member that its store has now. This must happen before the first step,
+    /// which may remove that member.
+    /// </summary>
+    public static MembershipChange KeepPriorities(MembershipChange change, Configuration newest) => new(
+        change.Steps.Select(step =>
+            step is { Kind: MemberChangeKind.AddVoter, Member: { Replica.Value: 0, Priority: Member.DefaultPriority } }
+            && Array.FindAll(newest.Members.ToArray(), known => known.Store == step.Member.Store) is [.., var former]
+                ? step with { Member = step.Member with { Priority = former.Priority } }
+                : step),
+        change.Transition);
+
     private static bool IsOfLostDisk(in Member member, Incarnation present) =>
         member.Incarnation.IsBound && present.IsBound && member.Incarnation != present;
 

@@ -39,7 +39,8 @@ internal sealed class MembershipChanges
     /// <summary>Starts a change, or refuses it.</summary>
     public void Add(ControlCall call, MembershipChange wanted, PeerView view, Instant now)
     {
-        var change = new OpenChange(call, wanted) { TimeLimit = now.After(ConnectLimit) };
+        var whole = MemberSteps.KeepPriorities(wanted, _core.ConfigurationAt(ulong.MaxValue).Configuration);
+        var change = new OpenChange(call, whole) { TimeLimit = now.After(ConnectLimit) };
         if (_core.Role != Role.Leader || _open.Count >= Configuration.MembersMax)
         {
             Refuse(change, _core.Role == Role.Leader ? ProposeStatus.ChangeInProgress : ProposeStatus.NotLeader);

@@ -36,6 +36,9 @@ internal sealed class SnapshotSender
     private readonly List<OutgoingTransfer> _refused = [];
     private ulong _lastNumber;
 
+    // When the bandwidth limit allows the next round of chunks.
+    private Instant _sendAt = Instant.Zero;
+
     /// <summary>Creates a sender.</summary>
     public SnapshotSender(
         StoreOptions options,
@@ -149,6 +152,11 @@ internal sealed class SnapshotSender
 
         OfferNext();
         _waiting.ForEach(ReportProgress);
+        if (now < _sendAt)
+        {
+            return false;
+        }
+
         var more = false;
         var unreadable = false;
         foreach (var transfer in _running.Values)
@@ -170,7 +178,7 @@ internal sealed class SnapshotSender
         return more;
     }
 
-    /// <summary>When the next transfer times out.</summary>
+    /// <summary>When the next transfer times out, or may continue.</summary>
     public Instant NextDue
     {
         get
@@ -181,6 +189,7 @@ internal sealed class SnapshotSender
                 due = Instant.Min(due, transfer.Due);
             }
 
+            due = _running.Values.Any(transfer => transfer.MaySend) ? Instant.Min(due, _sendAt) : due;
             return due;
         }
     }
@@ -252,12 +261,12 @@ internal sealed class SnapshotSender
         }
 
         var file = transfer.Source.Files[transfer.File];
-        var capacity = Math.Min(ChunkBytesMax, transfer.WindowBytes);
+        var capacity = CapacityOf(transfer);
         var bytes = new byte[Math.Min(capacity, file.LengthBytes - transfer.OffsetBytes)];
         var count = transfer.Source.Read(file.Name, transfer.OffsetBytes, bytes);
         _frames.Chunk(transfer, bytes.AsMemory(0, count));
         transfer.OffsetBytes += count;
-        transfer.WindowBytes -= count;
+        Spend(transfer, count);
         if (transfer.OffsetBytes >= file.LengthBytes)
         {
             transfer.File++;
@@ -269,7 +278,7 @@ internal sealed class SnapshotSender
     {
         Invariant.Holds(transfer.Attached is not null);
         var range = transfer.Requested;
-        var bytes = new byte[Math.Min(Math.Min(ChunkBytesMax, transfer.WindowBytes), range.LengthBytes)];
+        var bytes = new byte[Math.Min(CapacityOf(transfer), range.LengthBytes)];
         try
         {
             transfer.Attached.Read(range.File, range.OffsetBytes, bytes);
@@ -282,8 +291,29 @@ internal sealed class SnapshotSender
 
         _frames.Chunk(transfer, bytes);
         transfer.OffsetBytes += bytes.Length;
-        transfer.WindowBytes -= bytes.Length;
+        Spend(transfer, bytes.Length);
         transfer.Requested = new AttachedRange(range.File, transfer.OffsetBytes, range.LengthBytes - bytes.Length);
+    }
+
+    // With a bandwidth limit, each transfer still gets a chunk in each heartbeat interval, so that none times out.
+    private long CapacityOf(OutgoingTransfer transfer)
+    {
+        var share = _options.SnapshotBytesPerSecond * _options.HeartbeatInterval.TotalSeconds / _running.Count;
+        return Math.Min(share > 0 ? (long)Math.Clamp(share, 1, ChunkBytesMax) : ChunkBytesMax, transfer.WindowBytes);
+    }
+
+    private void Spend(OutgoingTransfer transfer, int bytes)
+    {
+        transfer.WindowBytes -= bytes;
+        if (_options.SnapshotBytesPerSecond > 0)
+        {
+            // Timers fire late. A short delay is made up for, or the transfers would stay far below the limit.
+            var now = _clock.Now;
+            _sendAt = (_sendAt.After(_options.HeartbeatInterval) < now ? now : _sendAt)
+                .After(TimeSpan.FromSeconds((double)bytes / _options.SnapshotBytesPerSecond));
+            transfer.Due = now.After(_timeLimit);
+            ReportProgress(transfer);
+        }
     }
 
     // A receiver requests one range at a time, after it has the snapshot's own files.

@@ -10,6 +10,9 @@ namespace Sampan.Raft.Elections;
 /// </summary>
 internal sealed class ElectionTimer
 {
+    // About three election timeouts, in which any other voter that can win does so.
+    private const int LastResortRounds = 8;
+
     private readonly Prng _prng;
     private readonly TimeSpan _timeout;
     private readonly TimeSpan _firstSpread;
@@ -114,15 +117,16 @@ internal sealed class ElectionTimer
     }
 
     /// <summary>
-    /// Whether a voter of this priority campaigns now (priority election, as in SOFAJRaft). Priority 0 never campaigns.
-    /// A voter below the target skips its first round; after every second one the target decreases by a fifth, by 10 at
-    /// least, down to 1.
+    /// Whether a voter of this priority campaigns now (priority election, as in SOFAJRaft). A voter below the target
+    /// skips its first round; after every second one the target decreases by a fifth, by 10 at least, down to 1.
+    /// Priority 0 campaigns some rounds after that, because no other voter may have a log that is long enough.
     /// </summary>
     public bool MayCampaign(int priority)
     {
-        if (priority <= 0)
+        if (priority <= 0 && _targetPriority <= 1)
         {
-            return false;
+            _missedRounds = Math.Min(_missedRounds + 1, LastResortRounds);
+            return _missedRounds == LastResortRounds;
         }
 
         if (priority >= _targetPriority)

@@ -10,10 +10,14 @@ namespace Sampan.Raft.Membership;
 /// </summary>
 internal sealed class LeadershipTransfer
 {
+    // A transfer blocks proposals, so a target that fails to take over is not asked again at once.
+    private const int YieldElectionTimeouts = 10;
+
     private readonly ReplicaOptions _options;
     private readonly RoleState _state;
     private readonly ConfigurationHistory _history;
     private readonly ProgressTracker _tracker;
+    private Instant _yieldDue;
 
     /// <summary>No transfer is under way.</summary>
     public LeadershipTransfer(
@@ -64,6 +68,20 @@ internal sealed class LeadershipTransfer
     {
         End();
         EndsLease = false;
+        _yieldDue = Instant.Zero;
+    }
+
+    /// <summary>Begins a transfer if the leader has priority 0, and an electable voter has caught up.</summary>
+    public void MaybeYield(ulong commit)
+    {
+        if (!IsActive && _yieldDue <= _state.Now && _history.PriorityOf(_options.Replica) == 0
+            && commit >= Math.Max(_state.TermStartIndex, _history.Newest.Index)
+            && _tracker.Find(BestTransferTarget()) is { State: ProgressState.Replicate } best
+            && best.Match + _options.CatchUpEntriesMax >= commit)
+        {
+            _yieldDue = _state.Now.After(_options.ElectionTimeout * YieldElectionTimeouts);
+            Begin(best.Replica);
+        }
     }
 
     /// <summary>

@@ -37,7 +37,7 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
 
     /// <inheritdoc/>
     public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context) =>
-        AnswerAsync(request.Group, context, _ => Task.FromResult(_requests.Describe(request)));
+        AnswerAsync(request.Group, context, ended => _requests.DescribeAsync(request, ended));
 
     /// <inheritdoc/>
     public override Task<ChangeResponse> Change(ChangeRequest request, ServerCallContext context) =>

@@ -100,13 +100,13 @@ internal sealed class GroupChannel : IGroupChannel
     /// Returns the status of the group on the first store that knows its leader. If none does, as during an election,
     /// that of any store.
     /// </summary>
-    public async Task<GroupStatus> ReadStatusAsync(CancellationToken cancellation)
+    public async Task<GroupStatus> ReadStatusAsync(bool asksMembers, CancellationToken cancellation)
     {
         // A store that was removed from the group knows no leader.
         var status = await SendAsync(
-            new StatusRequest { Group = _group },
+            new StatusRequest { Group = _group, AsksMembers = asksMembers },
             static (endpoint, request, options) => endpoint.Client.StatusAsync(request, options),
-            _attemptTimeout,
+            asksMembers ? 2 * _attemptTimeout : _attemptTimeout,
             hasEffect: false,
             cancellation,
             isSufficient: static status => status.Leader != 0).ConfigureAwait(false);
@@ -125,6 +125,13 @@ internal sealed class GroupChannel : IGroupChannel
                 ? configuration
                 : throw new InvalidDataException(
                     "The store describes its members in an unknown format. Update this application."),
+            Members =
+            [
+                .. status.Members.Select(one => new MemberStatus(
+                    new StoreId(one.Store),
+                    one.HasSinceContactMilliseconds ? TimeSpan.FromMilliseconds(one.SinceContactMilliseconds) : null,
+                    one.HasLag ? one.Lag : null)),
+            ],
             IsOutOfSpace = status.IsOutOfSpace,
             Failure = status.HasFailure ? status.Failure : null,
         };

@@ -35,7 +35,7 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
             async _ =>
             {
                 await rights.RequireRootAsync(call).ConfigureAwait(false);
-                return requests.Describe(request);
+                return await requests.DescribeAsync(request, call.Cancellation).ConfigureAwait(false);
             }))
         .Unary<ChangeRequest, ChangeResponse>("Change", (request, call) => AnswerAsync(
             request.Group,

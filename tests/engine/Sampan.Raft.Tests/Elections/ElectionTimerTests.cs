@@ -79,12 +79,12 @@ public sealed class ElectionTimerTests
     }
 
     [Fact]
-    public void Priority_zero_never_campaigns()
+    public void Priority_zero_campaigns_last()
     {
         var timer = TimerOf(0, 0, 5);
         for (var round = 0; round < 100; round++)
         {
-            Assert.False(timer.MayCampaign(0));
+            Assert.Equal(round >= 9, timer.MayCampaign(0));
         }
     }
 

@@ -231,12 +231,35 @@ public sealed class ElectionTests
         Assert.Equal(new ReplicaId(2), lone.Core.Leader);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_replica_of_priority_zero_leads_until_another_voter_can(int second)
+    {
+        var cluster = new Cluster(3, new ClusterOptions
+        {
+            Bootstrap = _ => ReplicaState.Bootstrap(Configuration.Of(
+                [Cluster.MemberOf(1), Cluster.MemberOf(2, second), Cluster.MemberOf(3, 0)], [])),
+        });
+        cluster.Elect(1);
+        cluster.Crash(2);
+        cluster.Propose(1, "x");
+        cluster.Stabilize();
+        cluster.Crash(1);
+        cluster.Restart(2);
+        cluster.Run(TimeSpan.FromSeconds(10));
+        Assert.Equal(second == 0 ? 3UL : 2UL, cluster.Leader()?.Id.Value);
+        cluster.Restart(1);
+        cluster.Run(TimeSpan.FromSeconds(5));
+        Assert.Equal(second == 0 ? 1UL : 2UL, cluster.Leader()?.Id.Value);
+    }
+
     [Fact]
-    public void A_replica_of_priority_zero_is_never_elected()
+    public void A_replica_of_priority_zero_waits_for_the_other_voters()
     {
         var voters = new[] { Cluster.MemberOf(1, priority: 0), Cluster.MemberOf(2), Cluster.MemberOf(3) };
         var lone = new Lone(state: ReplicaState.Bootstrap(Configuration.Of(voters, [])));
-        for (var round = 0; round < 50; round++)
+        for (var round = 0; round < 7; round++)
         {
             lone.TickAtDeadline();
             lone.Settle();

@@ -1,0 +1,157 @@
+using System.Collections.Concurrent;
+using Sampan.Composition;
+using Sampan.Health;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+
+namespace Sampan.Members;
+
+/// <summary>
+/// Inspects and deletes the replicas of a group on all stores. It needs no leader, so it also works for a group that
+/// has failed, and it wakes no group. Any thread.
+/// </summary>
+internal sealed class ReplicaQuestions
+{
+    // A silent member must not use up the time limit of the caller.
+    private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(2);
+
+    private readonly StoreHost _host;
+    private readonly ulong _self;
+    private readonly ConcurrentDictionary<StoreId, (long Bytes, long Timestamp)> _received = new();
+
+    /// <summary>Creates it for a store that has not started.</summary>
+    public ReplicaQuestions(StoreHost host, StoreId self)
+    {
+        _host = host;
+        _self = self.Value;
+        host.Questions.Answer(Question.Replica, Describe);
+        host.Questions.AnswerLater(Question.Deletion, reader => DeleteOwnAsync(new GroupId(reader.ReadUInt64())));
+    }
+
+    /// <summary>Notes which stores have sent something since the last call. Idle stores send heartbeats.</summary>
+    public Task NoteContactsAsync(CancellationToken stopping)
+    {
+        foreach (var peer in _host.Transport?.GetTraffic() ?? [])
+        {
+            if (peer.ReceivedBytes > _received.GetValueOrDefault(peer.Store).Bytes)
+            {
+                _received[peer.Store] = (peer.ReceivedBytes, _host.Time.GetTimestamp());
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Asks the members, and returns the status with <see cref="GroupStatus.Members"/>.</summary>
+    public async Task<GroupStatus> InspectAsync(GroupStatus status, CancellationToken cancellation)
+    {
+        var stores = StoresOf(status);
+        var replicas = await ReadAsync(stores, status.Group, cancellation).ConfigureAwait(false);
+        var committed = replicas.Values.Select(one => one?.CommitIndex ?? 0).Append(status.CommitIndex).Max();
+        var members = stores.Select(store => new StoreId(store)).Select(store => new MemberStatus(
+            store,
+            replicas.TryGetValue(store.Value, out var replica) ? TimeSpan.Zero
+            : _received.TryGetValue(store, out var last) ? _host.Time.GetElapsedTime(last.Timestamp)
+            : null,
+            replica is { IsRunning: true } ? committed - Math.Min(replica.AppliedIndex, committed) : null));
+        return status with { Members = [.. members] };
+    }
+
+    /// <summary>Deletes all replicas of a group. It begins only when all members have answered.</summary>
+    public async Task DeleteAsync(GroupId group, RequestRetries retries, CancellationToken cancellation)
+    {
+        var stores = await retries.SendAsync(group, RepeatedRequest.Read, FindStoresAsync, cancellation)
+            .ConfigureAwait(false);
+        try
+        {
+            // This store goes last, so that it still knows the members if the caller must try again.
+            foreach (var some in new[] { [.. stores.Except([_self])], new[] { _self } })
+            {
+                await retries.SendAsync((group, some), RepeatedRequest.Read, DeleteOnAsync, cancellation)
+                    .ConfigureAwait(false);
+            }
+        }
+        catch (RaftException exception)
+        {
+            throw new RaftException(
+                exception.Code,
+                RequestOutcome.Unknown,
+                $"Group {group} may be partly deleted, so delete it again: {exception.Message}",
+                exception);
+        }
+    }
+
+    private static ulong[] StoresOf(GroupStatus? status) =>
+        [.. (status?.Configuration.Members.ToArray() ?? []).Select(member => member.Store.Value).Distinct()];
+
+    private static RaftException Retry(string reason) =>
+        new(RaftErrorCode.Unavailable, RequestOutcome.NotApplied, reason);
+
+    // All stores are asked, because this store may have no replica, or may have missed a change of the members.
+    private async ValueTask<ulong[]> FindStoresAsync(GroupId group, CancellationToken cancellation)
+    {
+        ulong[] all = [.. (_host.Transport?.GetTraffic() ?? []).Select(peer => peer.Store.Value).Union([_self])];
+        var replicas = await ReadAsync(all, group, cancellation).ConfigureAwait(false);
+        ulong[] stores = [.. replicas.Values.SelectMany(replica => replica?.Stores ?? []).Distinct()];
+        var silent = Array.Find(stores.Length > 0 ? stores : all, store => replicas.GetValueOrDefault(store) is null);
+        return silent == 0 ? stores : throw Retry($"group {group} is not deleted, because store {silent} "
+            + (replicas.ContainsKey(silent)
+                ? "runs an earlier release: upgrade it"
+                : "does not answer: start it, or remove it from the group"));
+    }
+
+    private async ValueTask<bool> DeleteOnAsync((GroupId Group, ulong[] Stores) on, CancellationToken cancellation)
+    {
+        var answers = await AskAsync(on.Stores, Question.Deletion, on.Group, cancellation).WaitAsync(cancellation)
+            .ConfigureAwait(false);
+        var open = Array.Find(on.Stores, store => answers.GetValueOrDefault(store) is not [1]);
+        return open == 0 ? true : throw Retry($"store {open} has not confirmed the deletion");
+    }
+
+    private async Task<byte[]> DeleteOwnAsync(GroupId group)
+    {
+        if (_host.Find(group) is not { IsDynamic: true, IsOfApplication: true } || _host.Groups is not { } groups)
+        {
+            return [0];
+        }
+
+        try
+        {
+            await groups.AbandonAsync(group, CancellationToken.None).ConfigureAwait(false);
+            return [1];
+        }
+        catch (RaftException exception)
+        {
+            return exception.Code == RaftErrorCode.UnknownGroup ? [1] : [0];
+        }
+    }
+
+    private byte[] Describe(BinaryReader question) => StoreQuestions.Encode(writer =>
+    {
+        var status = _host.Groups?.TryGet(new GroupId(question.ReadUInt64()), out var own) == true ? own.Status : null;
+        ulong[] stores = status is null ? [] : [.. StoresOf(status).Union([_self])];
+        writer.Write(status is { Failure: null });
+        writer.Write(status?.CommitIndex ?? 0);
+        writer.Write(status?.AppliedIndex ?? 0);
+        writer.Write((byte)stores.Length);
+        Array.ForEach(stores, writer.Write);
+    });
+
+    // The value is null for a store of an earlier release.
+    private async Task<Dictionary<ulong, Replica?>> ReadAsync(
+        ulong[] stores, GroupId group, CancellationToken cancellation)
+    {
+        var answers = await AskAsync(stores, Question.Replica, group, cancellation).ConfigureAwait(false);
+        return answers.ToDictionary(one => one.Key, one => StoreQuestions.Decode(one.Value, reader => new Replica(
+            reader.ReadBoolean(),
+            reader.ReadUInt64(),
+            reader.ReadUInt64(),
+            [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => reader.ReadUInt64())])));
+    }
+
+    private Task<Dictionary<ulong, byte[]>> AskAsync(
+        ulong[] stores, Question question, GroupId group, CancellationToken cancellation) => _host.Questions.AskAsync(
+            stores, question, StoreQuestions.Encode(writer => writer.Write(group.Value)), _timeLimit, cancellation);
+
+    private sealed record Replica(bool IsRunning, ulong CommitIndex, ulong AppliedIndex, IReadOnlyList<ulong> Stores);
+}
