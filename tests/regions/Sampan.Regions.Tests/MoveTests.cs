@@ -55,7 +55,8 @@ public sealed class MoveTests
     [InlineData(2, false)]
     [InlineData(3, false)]
     [InlineData(3, true)]
-    public async Task A_move_ends_although_its_leader_cannot_reach_the_other_leaders(ulong placementLeader, bool hasGoal)
+    public async Task A_move_ends_although_its_leader_cannot_reach_the_other_leaders(
+        ulong placementLeader, bool hasGoal)
     {
         await using var cluster = await TestCluster.StartAsync(
             3, groups => groups.AddKeyValues(), options => options.RequestTimeout = TimeSpan.FromMinutes(2));

@@ -24,6 +24,7 @@ internal sealed class QueueClient : IDisposable
     private readonly EtcdConnection _cluster;
     private readonly Action<ProducerConfig>[] _changes;
     private readonly string[] _addresses;
+    private readonly ClientLog _log;
     private readonly SharedProducer _producer;
 
     // Sends each message in a batch of its own.
@@ -41,6 +42,7 @@ internal sealed class QueueClient : IDisposable
         (Tenants, Stalls) = (provider.GetRequiredService<CurrentTenant>(), provider.GetRequiredService<Stalls>());
         (Time, Activities) = (cluster.Time, cluster.Activities);
         Logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Messages");
+        _log = new ClientLog(Logger, Time);
         if (cluster.Root is not "/sampan" && Prefix.Length == 0)
         {
             Log.SharedTopics(Logger, cluster.Root, PrefixSetting);
@@ -93,12 +95,7 @@ internal sealed class QueueClient : IDisposable
     public ClientRenewal CreateRenewal() => new(_cluster.Tls as RenewedTls, Time, Logger);
 
     /// <summary>Logs a line of a Kafka client, which would otherwise write it to the console.</summary>
-    public void Write(LogMessage line)
-    {
-        var level = line.Level <= SyslogLevel.Warning ? LogLevel.Warning : LogLevel.Debug;
-        var text = PlainText.Line(line.Message);
-        Log.Client(Logger, level, text);
-    }
+    public void Write(LogMessage line) => _log.Write(line);
 
     /// <summary>Sends a message, and waits for its acknowledgment. With a delay, this adds headers to it.</summary>
     public async Task SendAsync(
