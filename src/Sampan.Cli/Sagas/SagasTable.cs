@@ -49,6 +49,7 @@ internal static class SagasTable
             return;
         }
 
+        string[] columns = sagas.Any(saga => saga.Tenant is not null) ? [.. _columns, "tenant"] : _columns;
         var rows = sagas.Take(RowsMax).Select(saga => new[]
         {
             saga.Name,
@@ -58,10 +59,11 @@ internal static class SagasTable
             PlainText.Line(saga.Problem, ProblemLengthMax),
             saga.Open is null ? string.Empty : saga.Owner ?? "(none)",
             saga.At is { } at ? Amounts.Age(now - at) : string.Empty,
-        }.Select(PlainText.Name).ToArray()).ToList();
-        Printing.WriteFitting(output, _columns, rows, _dispensable);
+            saga.Tenant ?? string.Empty,
+        }.Take(columns.Length).Select(PlainText.Name).ToArray()).ToList();
+        Printing.WriteFitting(output, columns, rows, _dispensable);
         var shown = Printing.Fitting(
-            [_columns, .. rows], _dispensable.Select(ColumnOf), Printing.Console(output).Profile.Width);
+            [columns, .. rows], _dispensable.Select(ColumnOf), Printing.Console(output).Profile.Width);
         var problem = ColumnOf("problem");
         foreach (var row in rows.Where(row => row[problem].Length > 0 && !shown.Contains(problem)))
         {
@@ -92,6 +94,7 @@ internal static class SagasTable
     {
         writer.WriteString("name", saga.Name);
         writer.WriteString("id", saga.Id);
+        writer.WriteString("tenant", saga.Tenant);
         writer.WriteString("state", saga.State);
         writer.WriteString("step", saga.Open?.Call);
         writer.WriteString("error", saga.Open?.Error);

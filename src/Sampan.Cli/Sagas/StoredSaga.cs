@@ -35,6 +35,9 @@ internal sealed record StoredSaga
     /// <summary>The name and the ID, as commands take them.</summary>
     public string Path => $"{Name} {PlainText.Name(Id)}";
 
+    /// <summary>The name of the saga's tenant; null if it has none.</summary>
+    public string? Tenant => Tenants.Tenant.Parse(Open?.Tenant ?? Ended?.Tenant)?.Name;
+
     /// <summary>The state as a word.</summary>
     public string State => Open?.WaitingFor is not null
         ? "waiting"

@@ -40,6 +40,12 @@ public sealed partial class SagaBuilder<T>
     public TimeSpan KeepResults { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>
+    /// Whether a start throws an <see cref="ArgumentException"/> if the input's JSON would lack a property of a derived
+    /// class. By default, the application logs a warning, and the steps get the properties of the declared type.
+    /// </summary>
+    public bool RefusesPartialInput { get; set; }
+
+    /// <summary>
     /// A step that posts the input as JSON. The answer 200 means that it is done, and 422 that it is refused.
     /// Everything else is an error, after which the call is repeated.
     /// </summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -148,9 +149,29 @@ public static class SampanSagaExtensions
         provider.GetService<EtcdSharedSession>() ?? throw new InvalidOperationException(
             "Sagas need the connection to a cluster: call AddSampanServices or AddEtcdClient too.");
 
+    // Steps can be right with only the properties of a base class, but not with an empty object.
+    private static JsonTypeInfo<T> InputTypeOf<T>(string saga, SagaBuilder<T> builder, IServiceProvider provider)
+    {
+        var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
+        var reported = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
+        return DerivedValues.Watch(TypeOf<T>(provider), (input, loss) =>
+        {
+            if (builder.RefusesPartialInput || input.Properties.Count == 0)
+            {
+                throw new ArgumentException($"The input of the saga \"{saga}\" would lack {loss}", nameof(input));
+            }
+
+            if (reported.TryAdd(loss, value: true))
+            {
+                Running.Log.PartialInput(logger, saga, loss);
+            }
+        });
+    }
+
     private static Saga<T> Create<T>(SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider)
     {
-        var input = new SagaInput<T>(definition.Name, TypeOf<T>(provider), definition.HasCode);
+        var json = InputTypeOf(definition.Name, builder, provider);
+        var input = new SagaInput<T>(definition.Name, json, definition.HasCode);
         var tenants = provider.GetRequiredService<CurrentTenant>();
         var (context, host) = CreateHost(
             definition.Name,

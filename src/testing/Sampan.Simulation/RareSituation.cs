@@ -23,4 +23,7 @@ internal enum RareSituation
 
     /// <summary>A running replica repaired a file of the queue.</summary>
     RepairedQueueFile = 5,
+
+    /// <summary>A backup was restored in which a saga was running that had been undone since.</summary>
+    RestoredUndoneSaga = 6,
 }

@@ -74,6 +74,10 @@ public sealed class SeedTests
         RareSituation.LateSagaStart, new() { Seed = 10, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
 
     [Fact]
+    public void A_saga_that_was_undone_after_the_backup_creates_no_money() => RunUntil(
+        RareSituation.RestoredUndoneSaga, new() { Seed = 1, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
+
+    [Fact]
     [Trait("Level", "Slow")]
     public void Each_key_has_one_owner_while_keys_move_between_regions()
     {

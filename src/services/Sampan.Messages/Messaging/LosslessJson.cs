@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using static Sampan.Steps.DerivedValues;
 
 namespace Sampan.Messaging;
 
@@ -21,10 +22,6 @@ internal sealed class LosslessJson(JsonSerializerOptions json)
         return JsonSerializer.SerializeToUtf8Bytes(
             value, isOpen && value is not null && _json.TryGetTypeInfo(ClassOf(value), out var own) ? own : declared);
     }
-
-    // The proxies of Entity Framework Core add members that belong to no message.
-    private static Type ClassOf<T>(T value) => (value?.GetType() ?? typeof(T)) is var type
-        && type is { Assembly.IsDynamic: true, BaseType: { } proxied } ? proxied : type;
 
     private static void RefuseLoss(JsonTypeInfo type)
     {
@@ -58,13 +55,4 @@ internal sealed class LosslessJson(JsonSerializerOptions json)
         ? $"the field {lost.DeclaringType?.Name}.{lost.Name}. Use a record with properties instead of a tuple or "
             + "fields, or mark the field with [JsonInclude] or [JsonIgnore]."
         : null;
-
-    private static string? FindLostProperty(JsonTypeInfo declared, Type actual) =>
-        actual != declared.Type && declared.PolymorphismOptions is null
-        && declared.Options.TryGetTypeInfo(actual, out var own)
-        && own.Properties.FirstOrDefault(member => member.Get is not null && !declared.Properties
-            .Any(known => string.Equals(known.Name, member.Name, StringComparison.Ordinal))) is { } lost
-            ? $"the property {lost.Name} of {actual.Name}, because the value is declared as {declared.Type.Name}. "
-                + $"Add [JsonDerivedType] to {declared.Type.Name}, or declare the value as {actual.Name}."
-            : null;
 }

@@ -29,6 +29,9 @@ internal static partial class Log
     [LoggerMessage(20008, LogLevel.Warning, "no saga {Saga} runs here, because the cluster does not answer: {Reason}")]
     public static partial void ClusterMissing(ILogger logger, string saga, string reason);
 
+    [LoggerMessage(20009, LogLevel.Warning, "an input of the saga {Saga} is stored without {Loss}")]
+    public static partial void PartialInput(ILogger logger, string saga, string loss);
+
     [LoggerMessage(20007, LogLevel.Warning, "the instances of the saga {Saga} are not known: {Reason}")]
     public static partial void TakeoverFailed(ILogger logger, string saga, string reason);
 }

@@ -45,6 +45,12 @@ internal static class SagaAlarms
         + $"have run. If they have not: `sampan sagas undo {ArgumentsOf(keys, id)} --reason TEXT`. If they have: "
         + $"`sampan sagas resolve {ArgumentsOf(keys, id)} --reason TEXT`";
 
+    /// <summary>The text for a restored saga that cannot find out whether it was undone.</summary>
+    public static string DoubtText(SagaKeys keys, string id, string reason) =>
+        $"{reason} (saga {id}). Look at the data of its services. If the saga was undone: "
+        + $"`sampan sagas refuse {ArgumentsOf(keys, id)} --reason TEXT`. If it was not: "
+        + $"`sampan sagas retry {ArgumentsOf(keys, id)}`";
+
     /// <summary>The text for a saga of a restored backup.</summary>
     public static string RestoredTextOf(SagaKeys keys, string id) =>
         $"The cluster was restored from a backup (saga {id}). Compare the saga with its services, then retry or "

@@ -160,23 +160,20 @@ internal sealed class SagaOwner
     private async Task<SagaProgress> VerifyAsync(CancellationToken ending, CancellationToken lost)
     {
         var record = Saga.Record;
-        var step = RestoredPlan.FindStepToVerify(record);
-        if (step is not null && RestoredPlan.IsTooOld(record, _context.Time.GetUtcNow()))
+        if (FindDoubt(record) is { } doubt)
         {
-            const string Reason = "the saga is too old for the inbox, so a second `retry` continues without a check";
-            return await HoldAsync(record, Reason, ending, lost).ConfigureAwait(false);
+            return await HoldAsync(record, doubt, ending, lost).ConfigureAwait(false);
         }
 
-        var called = step is { } earlier
-            ? await CallWithinLimitAsync(Saga with { Record = record with { Position = earlier } }, lost)
-                .ConfigureAwait(false)
-            : new CallOutcome(CallResult.Done, string.Empty);
+        var step = RestoredPlan.FindStepToVerify(record).GetValueOrDefault();
+        var called = await CallWithinLimitAsync(Saga with { Record = record with { Position = step } }, lost)
+            .ConfigureAwait(false);
         if (called is not { } outcome)
         {
             return SagaProgress.Continues;
         }
 
-        var reason = $"{record.Steps[step ?? 0].Name}: {PlainText.Line(outcome.Reason)}";
+        var reason = $"{record.Steps[step].Name}: {PlainText.Line(outcome.Reason)}";
         if (outcome.Result is not (CallResult.Done or CallResult.Refused))
         {
             return await RetryLaterAsync(record, reason, outcome.Result, ending, lost).ConfigureAwait(false);
@@ -187,6 +184,8 @@ internal sealed class SagaOwner
         return await MoveAsync(record with { Unverified = false }, next, isDone ? null : reason, used: null, lost)
             .ConfigureAwait(false);
     }
+
+    private string? FindDoubt(SagaRecord record) => RestoredPlan.FindDoubt(record, _context.Time.GetUtcNow());
 
     // Raises an alarm, and waits for an operator or a signal.
     private async Task<SagaProgress> HoldAsync(
@@ -343,9 +342,13 @@ internal sealed class SagaOwner
     private async Task<bool> BeginAlarmAsync(SagaRecord record, string reason, CancellationToken lost)
     {
         var alarm = SagaAlarms.Of(_context.Keys, record);
-        var text = record.Behind && record.Steps[record.Position].Check
-            ? SagaAlarms.BehindText(_context.Keys, Saga.Id, reason)
-            : SagaAlarms.FailureText(_context.Keys, Saga, reason);
+        var text = record switch
+        {
+            _ when FindDoubt(record) is not null => SagaAlarms.DoubtText(_context.Keys, Saga.Id, reason),
+            { Behind: true } when record.Steps[record.Position].Check =>
+                SagaAlarms.BehindText(_context.Keys, Saga.Id, reason),
+            _ => SagaAlarms.FailureText(_context.Keys, Saga, reason),
+        };
         var written = await _store.WriteAsync(
             Saga, record with { Error = reason }, [new SagaAlarm(alarm, text)], used: null, lost)
             .ConfigureAwait(false);
@@ -372,7 +375,7 @@ internal sealed class SagaOwner
         {
             record = RestoredPlan.Settle(RestoredPlan.Continue(record, request.Action));
         }
-        else if (request.Action != SagaAction.Retry || RestoredPlan.IsTooOld(record, _context.Time.GetUtcNow()))
+        else if (request.Action != SagaAction.Retry || (FindDoubt(record) is not null && record.Error is not null))
         {
             record = record with { Unverified = false };
         }

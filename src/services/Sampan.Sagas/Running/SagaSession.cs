@@ -128,7 +128,7 @@ internal sealed class SagaSession : IAsyncDisposable
     public async Task<SagaStart> StartAsync(string id, SagaRecord record, UsedKey[] required, CancellationToken stop)
     {
         var mine = record with { Owner = Id, Restored = Restored() };
-        Reserve(id);
+        Reserve(id, record.Tenant);
         try
         {
             var result = await _fence.CreateAsync(id, mine, required, stop).ConfigureAwait(false);
@@ -294,16 +294,26 @@ internal sealed class SagaSession : IAsyncDisposable
 
     // Keeps a takeover from executing a saga whose first write has no answer yet. Several requests can have the same
     // ID, and the write of any of them can win.
-    private void Reserve(string id)
+    private void Reserve(string id, string? tenant)
     {
         lock (_gate)
         {
-            _starting[id] = _sagas.Count + _starting.Count < OpenMax
+            _starting[id] = HasRoomFor(tenant)
                 ? _starting.GetValueOrDefault(id) + 1
                 : throw new InvalidOperationException(
                     $"{OpenMax:N0} sagas \"{_context.Keys.Name}\" are open on this instance; no more can start now.");
         }
     }
+
+    // The sagas of a tenant whose database is down pile up. Tenants with few open sagas can therefore exceed the limit.
+    private bool HasRoomFor(string? tenant) => (_sagas.Count + _starting.Count) switch
+    {
+        < OpenMax => true,
+        < 2 * OpenMax when tenant is not null => !_sagas.Values
+            .Where(saga => string.Equals(saga.Owner.Saga.Record.Tenant, tenant, StringComparison.Ordinal))
+            .Skip((OpenMax / 10) - 1).Any(),
+        _ => false,
+    };
 
     // If a takeover has skipped the saga because of the reservation, another takeover must follow.
     private void Release(string id)

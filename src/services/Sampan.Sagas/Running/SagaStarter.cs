@@ -118,7 +118,8 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
         var tenant = Tenants?.Find();
         var record = new SagaRecord
         {
-            Format = SagaRecord.FormatOf(steps),
+            // Earlier releases would call the steps without the tenant, and store a result that all tenants share.
+            Format = tenant is null ? SagaRecord.FormatOf(steps) : 3,
             Uuid = uuid,
             Steps = steps,
             Input = input,

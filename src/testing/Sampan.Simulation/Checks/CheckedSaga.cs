@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Sampan.Plan;
 using Sampan.Records;
 
 namespace Sampan.Simulation.Checks;
@@ -11,7 +12,7 @@ internal sealed class CheckedSaga(SagaRecord record)
     private readonly HashSet<string> _reversed = new(StringComparer.Ordinal);
 
     /// <summary>The signals that the cluster has stored, by their steps.</summary>
-    public Dictionary<string, SagaSignal> Signals { get; } = new(StringComparer.Ordinal);
+    public Dictionary<string, SagaSignal> Signals { get; set; } = new(StringComparer.Ordinal);
 
     /// <summary>The outcome that the step at the end was told; null until it has taken effect.</summary>
     public SagaState? Told { get; set; }
@@ -24,6 +25,9 @@ internal sealed class CheckedSaga(SagaRecord record)
 
     /// <summary>The last state of its record.</summary>
     public SagaState State { get; set; }
+
+    /// <summary>Whether it has ever succeeded. A restore does not take that back.</summary>
+    public bool HasSucceeded { get; set; }
 
     /// <summary>The JSON with which a service answers a step.</summary>
     public static string ResultOf(string uuid, string step) => $"\"{step} of {uuid}\"";
@@ -53,6 +57,19 @@ internal sealed class CheckedSaga(SagaRecord record)
 
     /// <summary>Whether a step has an effect now.</summary>
     public bool HasEffect(string step) => _effects.Contains(step) && !_reversed.Contains(step);
+
+    /// <summary>Whether the data of the services shows that the saga must succeed.</summary>
+    public bool HasPassedPivot() => Steps[Math.Min(SagaPlan.PivotOf(Steps), Steps.Count - 1)] is { Finally: false } step
+        ? HasEffect(step.Name)
+        : Told == SagaState.Succeeded;
+
+    /// <summary>Returns the money that the saga has added to all accounts. Its last step pays out what the others
+    /// withdraw.</summary>
+    public int SumMoney()
+    {
+        var steps = Steps.Where(step => !step.Check && !step.Finally).ToList();
+        return 30 * ((HasEffect(steps[^1].Name) ? steps.Count : 0) - steps.Count(step => HasEffect(step.Name)));
+    }
 
     private static string KeyOf(string step, bool isUndo) => isUndo ? $"{step}/undo" : step;
 }

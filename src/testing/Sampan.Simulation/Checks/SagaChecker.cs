@@ -42,6 +42,12 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
     /// <summary>The open sagas.</summary>
     public IReadOnlyDictionary<string, SagaRecord> Open => _open;
 
+    /// <summary>The value of the key that announces a restore; null before the first one.</summary>
+    public string? Restored { get; private set; }
+
+    /// <summary>Whether a restore has made a saga run again that was undone.</summary>
+    public bool HasRestoredUndoneSaga { get; private set; }
+
     /// <inheritdoc/>
     public void OnReset(long revision)
     {
@@ -57,6 +63,11 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
         }
 
         _revision = revision;
+        if (MaybeRestore(changes.ToArray()))
+        {
+            return;
+        }
+
         var ended = new SortedDictionary<string, EndedSaga>(StringComparer.Ordinal);
         var touched = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var change in changes.Span)
@@ -116,6 +127,22 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
     public void AfterExpiry(string id, Action action) =>
         _afterExpiry[$"{Keys.Ended}{id}"] = _afterExpiry.GetValueOrDefault($"{Keys.Ended}{id}") + action;
 
+    /// <summary>Returns what a saga and its services have done.</summary>
+    public CheckedSaga Find(SagaRecord record) => _sagas[record.Uuid];
+
+    /// <summary>
+    /// Checks the sum of all money when no saga is open. A saga that began after a backup, and was open when that
+    /// backup was restored, is lost with its input. Its money does not count.
+    /// </summary>
+    public void CheckMoney()
+    {
+        var ended = _sagas.Values.Where(saga => saga.State is SagaState.Succeeded or SagaState.Undone);
+        if (ended.Sum(saga => saga.SumMoney()) is var sum and not 0)
+        {
+            history.Fail("I-80", $"the sum of all money has changed by {sum}");
+        }
+    }
+
     /// <summary>Whether a saga was stored.</summary>
     public bool IsKnown(string uuid) => _sagas.ContainsKey(uuid);
 
@@ -138,11 +165,12 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
         }
     }
 
-    /// <summary>The sender of a signal has got its answer.</summary>
-    public void Answered(string step, SagaSignal signal, SignalOutcome outcome)
+    /// <summary>The sender of a signal has got its answer. A restore may have lost the signal since.</summary>
+    public void Answered(string step, SagaSignal signal, SignalOutcome outcome, string? restored)
     {
         var first = _sagas.GetValueOrDefault(signal.Uuid)?.Signals.GetValueOrDefault(step);
         if (outcome is SignalOutcome.Accepted or SignalOutcome.Conflict
+            && string.Equals(restored, Restored, StringComparison.Ordinal)
             && (first is null || (first == signal) != (outcome == SignalOutcome.Accepted)))
         {
             history.Fail("I-82", $"{signal} for {step} got {outcome}, but the cluster has stored {first}");
@@ -191,6 +219,45 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
 
     private static SimulationFailedException Unreadable(string key) => new($"{key} has a value that is not of a saga");
 
+    // One write of a restore deletes all keys of sagas, and the next one stores those of the backup.
+    private bool MaybeRestore(KeyChange[] changes)
+    {
+        var keys = changes.Select(change => (Key: TextOf(change.Version.Key), change.Version)).ToList();
+        if (keys.FindIndex(one => IdOf(one.Key, Keys.Restored) is "") is var marker && marker < 0)
+        {
+            return false;
+        }
+
+        Restored = TextOf(keys[marker].Version.Value);
+        _open.Clear();
+        _alarms.Clear();
+        foreach (var (key, version) in keys.OrderBy(one => one.Key, StringComparer.Ordinal))
+        {
+            if (Alarms.Split(key) is var (name, item))
+            {
+                reports.Changed(name, item, version.IsTombstone);
+            }
+            else if (IdOf(key, Keys.Instances) is { } instance)
+            {
+                _instances.Remove(instance);
+            }
+            else if (!version.IsTombstone && IdOf(key, Keys.Open) is { } id)
+            {
+                var record = _open[id] = SagaJson.ParseOpen(Read(version)) ?? throw Unreadable(id);
+                var saga = Find(record);
+                HasRestoredUndoneSaga |= saga.State == SagaState.Undone && record.ShownState == SagaState.Running;
+                (saga.State, saga.Signals) = (record.State, new(record.Signals ?? [], StringComparer.Ordinal));
+            }
+            else if (!version.IsTombstone && IdOf(key, Keys.Signals)?.Split('/') is [var owner, var step]
+                && _open.TryGetValue(owner, out var open) && SagaJson.ParseSignal(Read(version), open) is { } signal)
+            {
+                Find(open).Signals[step] = signal;
+            }
+        }
+
+        return true;
+    }
+
     private void Signaled(string id, string step, EtcdKeyValue key)
     {
         if (_open.GetValueOrDefault(id) is not { State: SagaState.Running } record
@@ -202,10 +269,12 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
         }
     }
 
-    // The saga has left its position. If that was a wait, the stored signal has decided it.
+    // The saga has left its position. If that was a wait, the stored signal has decided it. After a restore, the
+    // services or an operator can decide instead.
     private void CheckWait(string id, SagaRecord before, Dictionary<string, SagaSignal>? used, bool continues)
     {
         if (before.WaitingFor is { } step && _sagas[before.Uuid].Signals.GetValueOrDefault(step) is var signal
+            && before is not ({ Unverified: true } or { Behind: true, Error: not null })
             && (signal != used?.GetValueOrDefault(step) || continues != signal is { Refusal: null }))
         {
             history.Fail("I-82", $"the saga {id} has left {step} against its signal: {signal?.ToString() ?? "none"}");
@@ -262,7 +331,12 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
         }
 
         var saga = _sagas[before.Uuid];
-        saga.State = ended.State;
+        if (saga.HasSucceeded && ended.State != SagaState.Succeeded)
+        {
+            history.Fail("I-80", $"the saga {id} had succeeded, and was undone after a restore");
+        }
+
+        (saga.State, saga.HasSucceeded) = (ended.State, ended.State == SagaState.Succeeded);
         CheckWait(id, before, ended.Signals, ended.State == SagaState.Succeeded);
         if (ended.State == SagaState.Succeeded && saga.FindWrongResult(ended.Results, saga.Steps.Count) is { } wrong)
         {
@@ -276,8 +350,7 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
 
         foreach (var step in saga.Steps.Where(step => !step.Check && !step.Finally))
         {
-            if (ended.Operator?.Action != SagaAction.Resolve
-                && saga.HasEffect(step.Name) != (ended.State == SagaState.Succeeded))
+            if (saga.HasEffect(step.Name) != (ended.State == SagaState.Succeeded))
             {
                 history.Fail(
                     "I-80",
@@ -292,7 +365,10 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
     private void CheckAlarm(string id)
     {
         var record = _open.GetValueOrDefault(id);
-        string[] expected = record?.Error is null ? [] : [SagaAlarms.Of(Keys, record)];
+        var isPaused = record is not null && SagaOwner.IsRestored(record, Restored);
+        string[] expected = record?.Error is null
+            ? []
+            : [isPaused ? SagaAlarms.RestoredOf(Keys) : SagaAlarms.Of(Keys, record)];
         string[] found = [.. _alarms.GetValueOrDefault(id) ?? []];
         if (!expected.SequenceEqual(found, StringComparer.Ordinal))
         {
@@ -302,7 +378,7 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
                 + $"[{string.Join(", ", expected)}]");
         }
 
-        if (record?.Error is not null
+        if (record is { Error: not null, Behind: false } && !isPaused
             && SagaPlan.HasTimeLimit(record.Steps, new SagaPosition(record.State, record.Position), mayHaveRun: true))
         {
             history.Fail("I-83", $"the saga {id} has an alarm, though its time limit applies");

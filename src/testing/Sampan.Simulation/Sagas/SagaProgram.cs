@@ -51,7 +51,7 @@ internal sealed class SagaProgram
             SagaChecker.Keys.Name,
             [
                 .. SagaShapes.Steps.Select(step => new StepDefinition(
-                    step, _ => new ServiceStep(services, Clock, step.Check))),
+                    step, _ => new ServiceStep(services, Clock, step.Check)) { HasConfirm = step.Name is ['t', ..] }),
             ],
             _timeLimit,
             _callLimit,

@@ -9,7 +9,7 @@ namespace Sampan.Simulation.Sagas;
 
 /// <summary>
 /// Programs that start and execute sagas with services whose calls fail in all ways. Programs are killed, paused and
-/// stopped, and lose their sessions. At the end all services work, and each saga ends.
+/// stopped, and lose their sessions, and old backups are restored. At the end all services work, and each saga ends.
 /// </summary>
 internal sealed class SagaPrograms : ILeaseClients
 {
@@ -27,6 +27,7 @@ internal sealed class SagaPrograms : ILeaseClients
     private readonly AlarmLeaders _alarms;
     private readonly ProgramClock _clock;
     private readonly ProgramCluster _administrator;
+    private readonly SagaRestores _restores;
     private readonly Prng _prng;
     private readonly Dictionary<LeaseHolder, SagaProgram> _programs = [];
     private readonly List<Task> _tasks = [];
@@ -43,6 +44,7 @@ internal sealed class SagaPrograms : ILeaseClients
         _alarms = new AlarmLeaders(world, clients, checker.Reports, prng.Fork());
         _clock = new ProgramClock(world, speed: 1);
         _administrator = new ProgramCluster(world, clients, SagaChecker.Group, _clock, prng.Fork());
+        _restores = new SagaRestores(_administrator, _clock, _services, checker, prng.Fork());
     }
 
     /// <inheritdoc/>
@@ -51,6 +53,7 @@ internal sealed class SagaPrograms : ILeaseClients
         if (_alarms.TryStart())
         {
             PlanAlarm();
+            Begin(_restores.RunAsync());
         }
 
         PlanNext(holder);
@@ -77,6 +80,14 @@ internal sealed class SagaPrograms : ILeaseClients
     private void Next(LeaseHolder holder)
     {
         Sweep();
+        if (_restores.IsRestoring)
+        {
+            _programs.Remove(holder, out var lost);
+            lost?.Clock.End();
+            PlanNext(holder);
+            return;
+        }
+
         if (_count >= _countMax && !_services.AreRepaired)
         {
             _services.AreRepaired = true;
@@ -85,6 +96,12 @@ internal sealed class SagaPrograms : ILeaseClients
 
         if (_services.AreRepaired && _last is null && _checker.Open.Count == 0)
         {
+            _checker.CheckMoney();
+            if (_checker.HasRestoredUndoneSaga)
+            {
+                _world.Situations.Add(RareSituation.RestoredUndoneSaga);
+            }
+
             Begin(_last = FinishAsync());
         }
 
@@ -184,9 +201,10 @@ internal sealed class SagaPrograms : ILeaseClients
 
     private async Task SignalAsync(string id, string step, SagaSignal signal)
     {
+        var restored = _checker.Restored;
         var outcome = await new SignalSender(_administrator, SagaChecker.Keys)
             .SendAsync(id, step, signal, CancellationToken.None).ConfigureAwait(false);
-        _world.PlanAfter(TimeSpan.Zero, () => _checker.Answered(step, signal, outcome));
+        _world.PlanAfter(TimeSpan.Zero, () => _checker.Answered(step, signal, outcome, restored));
     }
 
     // An alarm that a person raises and ends.

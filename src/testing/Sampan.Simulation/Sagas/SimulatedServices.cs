@@ -20,6 +20,9 @@ internal sealed class SimulatedServices(SimulationWorld world, SagaChecker check
     private readonly Dictionary<string, (Outage Kind, Instant Until)> _outages = new(StringComparer.Ordinal);
     private readonly HashSet<string> _running = new(StringComparer.Ordinal);
 
+    // When the last call that was sent until now has ended.
+    private Instant _idleAt;
+
     private enum Outage
     {
         None = 0,
@@ -31,12 +34,16 @@ internal sealed class SimulatedServices(SimulationWorld world, SagaChecker check
     /// <summary>Whether all services work.</summary>
     public bool AreRepaired { get; set; }
 
+    /// <summary>Whether no call is in the network or in a transaction.</summary>
+    public bool AreIdle => _idleAt < world.Timeline.Now;
+
     /// <summary>Sends a call. The first answer counts.</summary>
     /// <param name="call">The call.</param>
     /// <param name="isCheck">Whether the step changes nothing.</param>
     /// <param name="answer">Gets the answers.</param>
     public void Send(SagaCall call, bool isCheck, Action<CallOutcome> answer)
     {
+        _idleAt = world.Timeline.Now.After(_longestDelay + (_timeout * 2));
         world.PlanAfter(TimeSpan.Zero, () => checker.Called(call));
         world.PlanAfter(_timeout, () => answer(new CallOutcome(CallResult.Unknown, "no answer in time")));
         var outage = OutageOf(call);

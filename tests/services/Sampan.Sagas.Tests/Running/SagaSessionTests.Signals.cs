@@ -28,6 +28,20 @@ public sealed partial class SagaSessionTests
     }
 
     [Fact]
+    public async Task A_tenant_at_the_limit_of_open_sagas_leaves_room_for_the_others()
+    {
+        await using var session = await BeginInlineAsync("a");
+        for (var i = 0; i < 10_000; i++)
+        {
+            await StartWaitingAsync(session, $"{i}", "acme");
+        }
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => StartWaitingAsync(session, "more", "acme"));
+        await StartWaitingAsync(session, "other", "globex");
+        Assert.Equal(10_001, session.Count().Open);
+    }
+
+    [Fact]
     public async Task The_timeout_continues_after_a_takeover_and_undoes_the_saga()
     {
         await using (var first = await BeginInlineAsync("a"))
@@ -171,9 +185,9 @@ public sealed partial class SagaSessionTests
         return Task.CompletedTask;
     });
 
-    private Task StartWaitingAsync(SagaSession session, string id = "1")
+    private Task StartWaitingAsync(SagaSession session, string id = "1", string? tenant = null)
     {
-        var record = NewRecord(id, isUndoable: true);
+        var record = NewRecord(id, isUndoable: true) with { Tenant = tenant };
         SagaStepRecord[] steps =
         [
             record.Steps[0], new() { Name = "approval", Check = true, Wait = 3 * _day },
