@@ -173,8 +173,8 @@ public sealed class MemberProcess : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _process?.Dispose();
 
-    // The environment variables of the tests are not settings of the server, which `backup restore` reads too.
-    private static ProcessStartInfo StartOf(string program, string[] arguments)
+    /// <summary>Leaves out the environment variables of the tests, which the server would take as settings.</summary>
+    public static ProcessStartInfo StartOf(string program, string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments);
         foreach (var name in start.Environment.Keys.Where(

@@ -23,6 +23,7 @@ public sealed class SamplePackages : IAsyncLifetime
         "Sagas", "Sagas.EntityFrameworkCore", "Server", "Services", "Simulation", "Storage", "Store", "Templates",
         "Testing", "Transport", "Npgsql", "Cli", "Quartz", "RateLimiting", "Answers", "Wire",
         "Messages", "Queue", "Queue.Catalog", "Queue.Machine", "Npgsql.EntityFrameworkCore",
+        "Messages.EntityFrameworkCore",
     ];
 
     private static readonly string[] _samples =
@@ -30,7 +31,7 @@ public sealed class SamplePackages : IAsyncLifetime
         "Trips/Trips", "Trips/Trips.Tests",
         "Bank/Bank", "Bank/Transfers", "Counter", "EmbeddedKv", "Elector", "Grains", "Invoices", "KeyValues",
         "Orders/Orders", "Orders/Payments", "Orders/AppHost", "Cells/Gateway", "Cells/Shop", "EveryPart", "Reminders",
-        "Tenants",
+        "Wallet",
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-samples-").FullName;

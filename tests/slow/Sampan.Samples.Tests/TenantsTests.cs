@@ -1,5 +1,6 @@
 using System.Net;
-using Sampan.TestClusters;
+using System.Text.Json;
+using Sampan.Server;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
 using Sampan.TestSupport.Processes;
@@ -7,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace Sampan.Samples.Tests;
 
-/// <summary>Purpose: two instances of the sample answer every request while their tenants change.</summary>
+/// <summary>Purpose: two instances of the packaged Wallet answer every request while their tenants change.</summary>
 [Collection(nameof(SamplePackages))]
 [Trait("Level", "Nightly"), Trait("Part", "packages")]
 public sealed class TenantsTests(SamplePackages packages, ITestOutputHelper output) : IDisposable
@@ -24,7 +25,7 @@ public sealed class TenantsTests(SamplePackages packages, ITestOutputHelper outp
     [PostgresFact]
     public async Task Tenants_sign_up_and_are_migrated_and_moved_under_load_without_a_failed_request()
     {
-        await using var cluster = await Cluster.StartAsync(ServerKind.Sampan);
+        await using var cluster = await LocalServer.StartAsync();
         string[] settings = ["wal_level = logical", "wal_retrieve_retry_interval = 100ms"];
         using var a = new PostgresServer(_ports[2], isDurable: false, settings);
         using var b = new PostgresServer(_ports[3], isDurable: false, settings);
@@ -33,7 +34,7 @@ public sealed class TenantsTests(SamplePackages packages, ITestOutputHelper outp
             "create",
             $"--server=a={a.ConnectionString.Split(";Database=")[0]}",
             $"--server=b={b.ConnectionString.Split(";Database=")[0]}");
-        var (older, newer) = (Start(cluster, "--Migration=Invoices"), Start(cluster));
+        var (older, newer) = (Start(cluster, "--Version=1"), Start(cluster));
         await Task.WhenAll(older.Started, newer.Started);
 
         await SignUpAsync(older, "acme");
@@ -44,8 +45,8 @@ public sealed class TenantsTests(SamplePackages packages, ITestOutputHelper outp
             await newer.SendAsync(HttpMethod.Post, "/migrate"));
         var draining = ShardsAsync(cluster, "drain", "a", "--online");
         await SignUpAsync(newer, "initech");
-        Assert.Contains("Shard acme of crm is on b", await draining);
-        Assert.Contains("Shard globex of crm is on b", await draining);
+        Assert.Contains("Shard acme of wallet is on b", await draining);
+        Assert.Contains("Shard globex of wallet is on b", await draining);
         a.Kill();
         await SignUpAsync(newer, "umbrella");
         _end.SetResult();
@@ -53,18 +54,18 @@ public sealed class TenantsTests(SamplePackages packages, ITestOutputHelper outp
         Assert.Equal(5, (await older.SendAsync(HttpMethod.Post, "/migrate")).AsSpan().Count(": 0 applied"));
 
         await newer.SendAsync(HttpMethod.Post, "/tenants/acme/suspend");
-        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(HttpMethod.Get, "acme/total"));
-        Assert.Equal(HttpStatusCode.NotFound, await StatusAsync(HttpMethod.Put, "other/invoices/1?amount=1"));
+        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(HttpMethod.Get, "acme/accounts"));
+        Assert.Equal(HttpStatusCode.NotFound, await StatusAsync(HttpMethod.Put, "other/accounts/1?balance=1"));
         Assert.Equal(HttpStatusCode.Conflict, await StatusAsync(HttpMethod.Post, "acme"));
     }
 
     public void Dispose() => _running.ForEach(process => process.Dispose());
 
-    private static async Task<string> ShardsAsync(Cluster cluster, string command, params string[] arguments)
+    private static async Task<string> ShardsAsync(LocalServer cluster, string command, params string[] arguments)
     {
         using var process = new ChildProcess(
             Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net10.0/sampan"),
-            ["shards", command, "crm", $"--endpoints={cluster.Addresses[0]}", .. arguments]);
+            ["shards", command, "wallet", $"--endpoints={cluster.Endpoint}", .. arguments]);
         Assert.True(await process.EndAsync() == 0, process.Output);
         return process.Output;
     }
@@ -75,15 +76,16 @@ public sealed class TenantsTests(SamplePackages packages, ITestOutputHelper outp
         _loads.Add(LoadAsync(tenant, amount: _loads.Count + 1));
     }
 
-    // Each tenant has its own amount, so a lost invoice or one of another tenant changes the total.
+    // Each tenant has its own amount, so a lost account or one of another tenant changes the total.
     private async Task LoadAsync(string tenant, int amount)
     {
         var count = 0;
         do
         {
             await Task.WhenAll(_running.Select(instance =>
-                instance.SendAsync(HttpMethod.Put, $"/tenants/{tenant}/invoices/{++count}?amount={amount}")));
-            Assert.Equal($"{count * amount}", await _running[count / 2 % 2].GetAsync($"/tenants/{tenant}/total"));
+                instance.SendAsync(HttpMethod.Put, $"/tenants/{tenant}/accounts/{++count}?balance={amount}")));
+            var accounts = JsonElement.Parse(await _running[count / 2 % 2].GetAsync($"/tenants/{tenant}/accounts"));
+            Assert.Equal(count * amount, accounts.EnumerateObject().Sum(account => account.Value.GetInt32()));
         }
         while (count < RequestsMax && !_end.Task.IsCompleted);
         output.WriteLine($"{tenant}: {count} writes and {count / 2} reads");
@@ -97,14 +99,14 @@ public sealed class TenantsTests(SamplePackages packages, ITestOutputHelper outp
         return answer.StatusCode;
     }
 
-    private SampleProcess Start(Cluster cluster, params string[] settings)
+    private SampleProcess Start(LocalServer cluster, params string[] settings)
     {
         _running.Add(new SampleProcess(
-            packages.ProgramOf("Tenants"),
+            packages.ProgramOf("Wallet"),
             _folder,
             _ports[_running.Count],
             [
-                $"--SampanServices:Endpoints:0={cluster.Addresses[0]}",
+                $"--SampanServices:Endpoints={cluster.Endpoint}", $"--SampanServices:Kafka={cluster.KafkaAddress}",
                 "--Logging:LogLevel:Default=Warning", "--Logging:LogLevel:Microsoft.Hosting=Information",
                 $"--SampanServices:LastGoodFile={Path.Combine(_folder, $"last-good-{_running.Count}.json")}",
                 .. settings,
