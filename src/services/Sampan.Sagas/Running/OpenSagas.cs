@@ -6,7 +6,9 @@ namespace Sampan.Running;
 internal sealed class OpenSagas(SagaContext context, SagaStore store)
 {
     /// <summary>Returns the open sagas. Skips other values, because any client can write the keys.</summary>
-    public async Task<IReadOnlyList<OpenSaga>> ReadAsync(CancellationToken stop)
+    /// <param name="restored">The key that announces a restore; null if there was none.</param>
+    /// <param name="stop">The end of the session.</param>
+    public async Task<IReadOnlyList<OpenSaga>> ReadAsync(EtcdKeyValue? restored, CancellationToken stop)
     {
         var prefix = context.Keys.Open;
         var found = await context.Cluster.ReadAsync(EtcdRange.Prefix(prefix), stop).ConfigureAwait(false);
@@ -20,6 +22,8 @@ internal sealed class OpenSagas(SagaContext context, SagaStore store)
             }
             else if (SagaJson.ParseOpen(key) is { } record)
             {
+                // An instance can start a saga after a restore that it has not noticed yet.
+                record = key.CreateRevision > restored?.ModRevision ? record with { Restored = restored.Text } : record;
                 sagas.Add(new OpenSaga(id, record, key.ModRevision));
             }
         }

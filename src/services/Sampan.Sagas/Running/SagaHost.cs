@@ -164,7 +164,7 @@ internal sealed class SagaHost : IHostedService, IAsyncDisposable
             var changed = cache.ReadNextAsync(ended);
             var orphaned = session.Orphaned.WaitAsync(ended);
             var later = Task.CompletedTask;
-            while (true)
+            while (!session.IsOutdated)
             {
                 await (later.IsCompleted ? Task.WhenAny(changed, orphaned) : Task.WhenAny(changed, orphaned, later))
                     .ConfigureAwait(false);

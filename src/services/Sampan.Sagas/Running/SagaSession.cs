@@ -14,6 +14,7 @@ internal sealed class SagaSession : IAsyncDisposable
 
     private readonly SagaContext _context;
     private readonly long _revision;
+    private readonly string? _restoredAtBegin;
     private readonly SagaStore _store;
     private readonly StartFence _fence;
     private readonly OpenSagas _open;
@@ -50,7 +51,7 @@ internal sealed class SagaSession : IAsyncDisposable
         string? restored,
         CancellationToken lost)
     {
-        (_context, Id, _revision, _restored) = (context, id, revision, restored);
+        (_context, Id, _revision, _restored, _restoredAtBegin) = (context, id, revision, restored, restored);
         _store = new SagaStore(context, alarms, $"{context.Keys.Instances}{id}", revision);
         _fence = new StartFence(context, id, revision, lease);
         _open = new OpenSagas(context, _store);
@@ -101,6 +102,9 @@ internal sealed class SagaSession : IAsyncDisposable
 
     /// <summary>Is set when a saga may have no instance that executes it.</summary>
     public Signal Orphaned { get; }
+
+    /// <summary>Whether the cluster was restored during this session, so its sagas differ from the records.</summary>
+    public bool IsOutdated => !string.Equals(Restored(), _restoredAtBegin, StringComparison.Ordinal);
 
     /// <summary>
     /// Whether the key of this instance is unchanged, which all writes require. It is not enough that the key exists:
@@ -216,7 +220,7 @@ internal sealed class SagaSession : IAsyncDisposable
         var restored = await _context.Cluster.ReadAsync(EtcdRange.Key(keys.Restored), _lostToken)
             .ConfigureAwait(false);
         SetRestored(restored.Find(keys.Restored)?.Text);
-        var orphans = (await _open.ReadAsync(_lostToken).ConfigureAwait(false))
+        var orphans = (await _open.ReadAsync(restored.Find(keys.Restored), _lostToken).ConfigureAwait(false))
             .Where(saga => !IsExecuted(saga, instances))
             .Select(saga => (Saga: saga, Obstacle: _open.FindObstacle(saga.Record))).ToList();
         var mine = orphans.FindAll(open => open.Obstacle is null && (isLast || IsMine(open.Saga, instances)));

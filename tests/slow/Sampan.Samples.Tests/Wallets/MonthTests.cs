@@ -75,6 +75,9 @@ public sealed class MonthTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _wallet.Dispose();
 
+    // The sessions of version 2 outlast the restore. Version 1 is killed, and its sagas wait until its session ends.
+    private static string SessionOf(int version) => $"--SampanServices:SessionTtl={(version == 1 ? 15 : 150)}s";
+
     private Task HappenAsync(int day) => day switch
     {
         2 => ForBothAsync(one => Task.WhenAll(one.PayMuchAsync("car"), one.PayMuchAsync("boat"))),
@@ -96,7 +99,7 @@ public sealed class MonthTests : IAsyncLifetime, IDisposable
     private Task ForBothAsync(Func<Customer, Task> action) => Task.WhenAll(action(_acme), action(_globex));
 
     private Task StartAsync(int instance, int version) =>
-        _wallet.StartAsync(instance, _program, [.. _site.Settings, $"--Version={version}"]);
+        _wallet.StartAsync(instance, _program, [.. _site.Settings, $"--Version={version}", SessionOf(version)]);
 
     private async Task KillAsync()
     {
