@@ -44,7 +44,7 @@ internal sealed class AddToStatement(Books books) : IMessageHandler<Line>
 
 internal sealed class PayLater(Saga<Order> saga) : IJob<Order>
 {
-    public async ValueTask Execute(IJobExecutionContext context, Order order, CancellationToken stop) =>
+    public async ValueTask Execute(IJobExecutionContext context, Order order, CancellationToken stop = default) =>
         await saga.StartAsync(order, order.Id, stop);
 }
 
@@ -52,7 +52,7 @@ internal sealed class PayLater(Saga<Order> saga) : IJob<Order>
 // that is still open changes nothing.
 internal sealed class CloseDay(ShardedDbContextFactory<Books> all, Saga<Order> saga) : IJob
 {
-    public async ValueTask Execute(IJobExecutionContext context, CancellationToken stop)
+    public async ValueTask Execute(IJobExecutionContext context, CancellationToken stop = default)
     {
         var outcomes = await all.ForEachAsync((_, books, end) => CloseAsync(books, end), stop);
         if (outcomes.FirstOrDefault(outcome => outcome.Error is not null) is { } failed)
