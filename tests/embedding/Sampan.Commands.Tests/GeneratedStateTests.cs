@@ -61,7 +61,7 @@ public sealed class GeneratedStateTests
         }
 
         Assert.Equal(steady.Json, restarted.Json);
-        Assert.Empty(restarted.Warnings);
+        Assert.Equal(steady.Warnings, restarted.Warnings);
     }
 
     // The last two keys are cut inside an emoji, so JSON makes them equal.

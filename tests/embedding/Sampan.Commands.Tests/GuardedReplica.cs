@@ -18,7 +18,10 @@ internal sealed class GuardedReplica<TState> : IGuardEvents
     {
         _commands = commands;
         TimeTicks = timeTicks;
-        Machine = new(commands) { Guard = new(commands, this, TimeProvider.System) { IsStrict = isStrict } };
+        Machine = new(commands)
+        {
+            Guard = new(commands, this, TimeProvider.System) { IsStrict = isStrict, FreeBytes = () => FreeBytes },
+        };
         Apply(RequestFormat.EncodeOpen());
     }
 
@@ -27,6 +30,8 @@ internal sealed class GuardedReplica<TState> : IGuardEvents
     public string Json => JsonSerializer.Serialize(Machine.State, _commands.StateJson);
 
     public long TimeTicks { get; set; }
+
+    public long FreeBytes { get; set; } = long.MaxValue;
 
     public ReloadNeed Need { get; private set; }
 

@@ -46,14 +46,26 @@ public sealed class StateGuardTests
     }
 
     [Fact]
-    public void A_loss_postpones_the_reload_and_the_history_has_a_limit()
+    public void A_loss_postpones_the_reload_until_memory_is_short()
     {
         _shop.Run(new Edit("shared"));
         _shop.Machine.CheckIfSmall();
         var large = new Edit(new string('x', 6_000_000));
         var needs = Enumerable.Range(0, 12).Select(_ => (_shop.Run(large), _shop.Need).Need);
-        Assert.Equal(
-            [ReloadNeed.None, ReloadNeed.None, .. Enumerable.Repeat(ReloadNeed.Overdue, 9), ReloadNeed.None], needs);
+        Assert.Equal(Enumerable.Repeat(ReloadNeed.None, 12), needs);
+        Assert.Equal(ReloadNeed.Overdue, NeedWith(freeBytes: 400_000_000));
+
+        // If no reload comes, the history is dropped.
+        Assert.Equal(ReloadNeed.None, NeedWith(freeBytes: 200_000_000));
+        _shop.Reload(ReloadNeed.Overdue);
+        Assert.Contains("A reload has changed the state", Assert.Single(_shop.Warnings));
+
+        ReloadNeed NeedWith(long freeBytes)
+        {
+            _shop.FreeBytes = freeBytes;
+            _shop.Run(new Edit("nothing"));
+            return _shop.Need;
+        }
     }
 
     [Fact]

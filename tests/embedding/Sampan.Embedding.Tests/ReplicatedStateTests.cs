@@ -99,6 +99,24 @@ public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_watch_skips_an_unchanged_dictionary_of_lists()
+    {
+        using var reads = new SemaphoreSlim(0);
+        var values = On(1).WatchAsync(state =>
+        {
+            reads.Release();
+            return new Dictionary<int, List<string>> { [1] = [.. state.Waiting.Keys] };
+        }).Take(2).ToListAsync().AsTask();
+        foreach (var names in new[] { string.Empty, "a" })
+        {
+            await reads.WaitAsync();
+            await On(1).ProposeAsync(new Put(names));
+        }
+
+        Assert.Equal(["", "a"], (await values).Select(value => string.Concat(value[1])));
+    }
+
+    [Fact]
     public async Task A_watch_reports_a_mistake_its_cancellation_and_a_failed_group()
     {
         await Assert.ThrowsAsync<InvalidOperationException>(

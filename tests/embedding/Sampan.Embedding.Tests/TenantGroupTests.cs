@@ -31,7 +31,9 @@ public sealed class TenantGroupTests : IAsyncLifetime
         Assert.Equal([1, 2], _stores[2].Groups<Counter>().List());
 
         await StartAsync(3);
+        var deleted = _stores[2].Group<Counter>(1);
         await _stores[2].Groups<Counter>().DeleteAsync(1);
+        Assert.Contains("The group was deleted", Assert.Throws<RaftException>(() => deleted.Raft).Message);
         Assert.All(_stores.Values, store => Assert.Equal([2], store.Groups<Counter>().List()));
         await _stores[3].StopAsync();
         await StartAsync(3);

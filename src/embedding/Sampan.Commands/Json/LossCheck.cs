@@ -1,5 +1,7 @@
 using System.Collections;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -9,14 +11,22 @@ namespace Sampan.Json;
 /// Compares a state with the copy that was read from its JSON. It finds the losses that depend on the values, which
 /// <see cref="ContractCheck"/> cannot see in the types.
 /// </summary>
+/// <remarks>
+/// Each replica decides by itself whether it reloads. Whether there is a loss must therefore not depend on hash codes,
+/// the time zone, or static fields that can change.
+/// </remarks>
 internal sealed class LossCheck
 {
-    private const string Changed = " changes, as text does that was cut inside a character. Cut text only between "
-        + "characters";
+    private const string Changed = " changes. Look for a setter or constructor that changes values, an initializer of "
+        + "a property that JSON omits, or text that was cut inside a character";
+
+    private const string OtherComparer = " loses its comparer. Create the collection in the initializer of a property";
 
     private readonly JsonSerializerOptions _options;
-    private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<Type, bool> _isMutable = [];
+    private readonly Dictionary<Type, Traits> _traits = [];
+
+    // For each visited object: whether the application would notice a copy through the first reference.
+    private readonly Dictionary<object, bool> _seen = new(ReferenceEqualityComparer.Instance);
 
     private LossCheck(JsonSerializerOptions options) => _options = options;
 
@@ -24,35 +34,42 @@ internal sealed class LossCheck
     public static string? Find<TState>(TState state, TState? copy, JsonTypeInfo<TState> type) =>
         new LossCheck(type.Options).Compare((state, copy), type.Type) is { } loss ? $"${loss}" : null;
 
-    // Hash tables compare strings ordinally by default.
-    private static IEnumerable<Type?> ComparersOf(IEnumerable collection) => TypeRules.ComparersOf(collection)
-        .Select(type => type == DefaultOf<string>() ? StringComparer.Ordinal.GetType() : type);
+    // The application decides what a converter or a type with its own JSON form preserves. Only plain values count.
+    private static string? CompareValues((object? Original, object? Copy) pair) => pair switch
+    {
+        (DateTime { Kind: DateTimeKind.Local }, not null) => null,
+        (byte[] bytes, byte[] copied) => bytes.AsSpan().SequenceEqual(copied) ? null : Changed,
+        (null or IConvertible or Guid or TimeSpan or DateTimeOffset or DateOnly or TimeOnly, _) or (_, null) =>
+            Equals(pair.Original, pair.Copy) ? null : Changed,
+        _ => JsonContract.IsUnset(pair.Original) == JsonContract.IsUnset(pair.Copy) ? null : Changed,
+    };
 
-    private static Type DefaultOf<TKey>() => EqualityComparer<TKey>.Default.GetType();
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A removed field is not used.")]
+    private static IEnumerable<object?> StaticInstancesOf(Type owner, Type type) =>
+        owner.BaseType is not { } parent || TypeRules.IsOfNet(owner)
+            ? []
+            : owner.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
+                .Where(field => field.IsInitOnly && field.FieldType.IsAssignableFrom(type))
+                .Select(field => field.GetValue(null))
+                .Concat(StaticInstancesOf(parent, type));
 
     private string? Compare((object? Original, object? Copy) pair, Type declared)
     {
-        if (pair is not ({ } original, { } copy))
+        if (pair is not ({ } original, { } copy) || original is string || declared.IsPrimitive
+            || JsonContract.IsUnset(original) || JsonContract.IsUnset(copy))
         {
-            return null;
-        }
-
-        if (original is string or char)
-        {
-            return original.Equals(copy) ? null : Changed;
+            return CompareValues(pair);
         }
 
         var info = _options.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
-        if (info.Kind == JsonTypeInfoKind.None || JsonContract.IsUnset(original))
+        if (info.Kind == JsonTypeInfoKind.None)
         {
-            return null;
+            return CompareValues(pair);
         }
 
-        var type = original.GetType();
-        if ((original is Array { Length: > 0 } || IsMutable(type)) && !_seen.Add(original))
+        if (original is not ValueType && original != copy && FindSharing(original, info) is { } sharing)
         {
-            return " is also referenced from another place, and becomes a separate copy. Keep the object in one "
-                + "place, and store its key elsewhere";
+            return sharing;
         }
 
         if (info.ElementType is { } element)
@@ -60,6 +77,7 @@ internal sealed class LossCheck
             return pair is (IEnumerable items, IEnumerable copies) ? CompareElements(items, copies, element) : null;
         }
 
+        var type = original.GetType();
         if (type != copy.GetType())
         {
             return $" loses its type {TypeRules.NameOf(type)}. Name that type in a [JsonDerivedType] attribute of "
@@ -68,8 +86,9 @@ internal sealed class LossCheck
 
         foreach (var property in _options.GetTypeInfo(type).Properties)
         {
-            if (property is { Get: { } get, CustomConverter: null, PropertyType.IsPrimitive: false }
-                && Compare((get(original), get(copy)), property.PropertyType) is { } loss)
+            var values = (property.Get?.Invoke(original), property.Get?.Invoke(copy));
+            if ((property.CustomConverter is null ? Compare(values, property.PropertyType) : CompareValues(values))
+                is { } loss)
             {
                 return $".{property.Name}{loss}";
             }
@@ -78,47 +97,86 @@ internal sealed class LossCheck
         return null;
     }
 
+    private string? FindSharing<TValue>(TValue original, JsonTypeInfo declared)
+        where TValue : class
+    {
+        var traits = TraitsOf(original.GetType());
+        var hasIdentity = declared.Kind == JsonTypeInfoKind.Object
+            && (traits.HasIdentity ??= new Func<object, bool>(original.Equals).Method.DeclaringType == typeof(object));
+        if (hasIdentity && traits.StaticInstances.Contains(original))
+        {
+            return " is a static instance, and becomes a copy that does not equal it. Use a record or an enum";
+        }
+
+        if (!hasIdentity && (!traits.IsMutable || original is Array { Length: 0 }))
+        {
+            return null;
+        }
+
+        // A collection may be shared as long as all references to it are read-only.
+        var isNoticed = declared.Kind == JsonTypeInfoKind.Object || TraitsOf(declared.Type).IsMutable;
+        return !_seen.TryAdd(original, isNoticed) && (isNoticed || _seen[original])
+            ? " is also referenced from another place, and becomes a separate copy. Keep the object in one place, and "
+                + "store its key elsewhere"
+            : null;
+    }
+
     private string? CompareElements(IEnumerable items, IEnumerable copies, Type element)
     {
-        if (items is not IList && !ComparersOf(items).SequenceEqual(ComparersOf(copies)))
+        if ((items, copies) is not (IList and not IDictionary, IList) && !ComparerCheck.AreAlike(items, copies))
         {
-            return " loses its comparer. Create the collection in the initializer of a property";
+            return OtherComparer;
         }
 
         if (items is IDictionary entries && copies is IDictionary copied)
         {
-            foreach (DictionaryEntry entry in entries)
-            {
-                if ((copied.Contains(entry.Key) ? Compare((entry.Value, copied[entry.Key]), element) : Changed)
-                    is { } loss)
-                {
-                    return $"[{StoredJson.Clean($"{entry.Key}")}]{loss}";
-                }
-            }
+            return CompareEntries(entries, copied, element);
+        }
 
-            return null;
+        if (items.Cast<object?>().Count() != copies.Cast<object?>().Count())
+        {
+            return Changed;
         }
 
         // The order of an immutable set depends on hash codes, so its elements cannot be paired.
-        var type = items.GetType();
-        return element.IsPrimitive
-            || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableHashSet<>))
+        var type = copies.GetType();
+        return type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableHashSet<>)
             ? null
             : items.Cast<object?>().Zip(copies.Cast<object?>())
-                .Select((pair, i) => element.IsInstanceOfType(pair.First) && Compare(pair, element) is { } loss
+                .Select((pair, i) => element.IsInstanceOfType(pair.First ?? pair.Second)
+                    && Compare(pair, element) is { } loss
                     ? $"[{i}]{loss}"
                     : null)
                 .FirstOrDefault(loss => loss is not null);
     }
 
-    private bool IsMutable(Type type)
+    private string? CompareEntries(IDictionary entries, IDictionary copied, Type element)
     {
-        if (!_isMutable.TryGetValue(type, out var isMutable))
+        foreach (DictionaryEntry entry in entries)
         {
-            isMutable = _isMutable[type] = !type.IsValueType
-                && (MemberFilling.IsFillable(type) || MemberFilling.FieldsOf(type).Any(field => !field.IsInitOnly));
+            if ((copied.Contains(entry.Key) ? Compare((entry.Value, copied[entry.Key]), element) : Changed) is { } loss)
+            {
+                return $"[{StoredJson.Clean($"{entry.Key}")}]{loss}";
+            }
         }
 
-        return isMutable;
+        // The order of concurrent and immutable dictionaries can depend on hash codes.
+        var isReordered = copied.GetType().Namespace is "System.Collections.Generic"
+            && entries.Keys.Cast<object>().Zip(copied.Keys.Cast<object>()).Any(keys => CompareValues(keys) is not null);
+        return entries.Count != copied.Count ? Changed : isReordered ? OtherComparer : null;
+    }
+
+    private Traits TraitsOf(Type type) => _traits.GetValueOrDefault(type) ?? (_traits[type] = new Traits(type));
+
+    private sealed class Traits(Type type)
+    {
+        public bool IsMutable { get; } = type.IsArray || MemberFilling.IsFillable(type)
+            || MemberFilling.FieldsOf(type).Any(one => !one.IsInitOnly);
+
+        // Whether an instance equals only itself; null until one was seen.
+        public bool? HasIdentity { get; set; }
+
+        public HashSet<object?> StaticInstances =>
+            field ??= new(StaticInstancesOf(type, type), ReferenceEqualityComparer.Instance);
     }
 }

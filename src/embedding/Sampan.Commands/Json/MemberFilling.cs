@@ -42,30 +42,52 @@ internal static class MemberFilling
 
     /// <summary>
     /// Removes the elements that the constructor adds from a collection that is filled: they are in the JSON too,
-    /// unless a command has removed them. If the JSON is older than the member, they stay.
+    /// unless a command has removed them. If the JSON is older than the member, they stay. An instance that the
+    /// initializer shares, such as a static collection, is first replaced with an empty one.
     /// </summary>
     public static void ClearFirst(JsonTypeInfo info)
     {
         var sample = SampleOf(info);
         foreach (var property in info.Properties)
         {
-            if (sample is not null && property.ObjectCreationHandling == JsonObjectCreationHandling.Populate
-                && property.Get is { } get && get(sample) is IEnumerable first && first.GetEnumerator().MoveNext())
+            var handling = property.ObjectCreationHandling ?? info.PreferredPropertyObjectCreationHandling;
+            if (sample is null || handling != JsonObjectCreationHandling.Populate || property.Get is not { } get
+                || !TypeRules.IsRead(property) || get(sample) is not { } first || first is string)
             {
-                // The reader asks for the collection when it finds the member in the JSON.
-                var reading = new ConditionalWeakTable<object, object>();
-                info.OnDeserializing += owner => reading.Add(owner, owner);
-                info.OnDeserialized += owner => reading.Remove(owner);
-                property.Get = owner =>
+                continue;
+            }
+
+            if (SampleOf(info) is { } other && get(other) == first)
+            {
+                var name = (property.AttributeProvider as MemberInfo)?.Name;
+                var holder = FieldsOf(info.Type).Where(field => field.GetValue(sample) == first)
+                    .MaxBy(field => string.Equals(PropertyOf(field) ?? field.Name, name, StringComparison.Ordinal));
+                var set = property.Set ??= (owner, value) => holder?.SetValue(owner, value);
+                BeforeFilling(info, property, get, owner =>
+                {
+                    // For null, the reader creates the instance, and calls the setter.
+                    var own = first is IEnumerable shared ? EmptyLike(shared) : null;
+                    if (own is not null)
+                    {
+                        set(owner, own);
+                    }
+
+                    return own;
+                });
+            }
+            else if (property.ObjectCreationHandling is not null && first is IEnumerable elements
+                && elements.GetEnumerator().MoveNext())
+            {
+                BeforeFilling(info, property, get, owner =>
                 {
                     var value = get(owner);
-                    if (value is IEnumerable filled && reading.TryGetValue(owner, out _))
+                    if (value is IEnumerable filled)
                     {
                         Clear(filled);
                     }
 
                     return value;
-                };
+                });
             }
         }
     }
@@ -123,6 +145,27 @@ internal static class MemberFilling
             || type.GetInterfaces().Append(type).Any(one =>
                 one.IsGenericType && one.GetGenericTypeDefinition() == typeof(ICollection<>))
             || IsQueue(type));
+
+    // The reader calls the getter when it finds the member in the JSON.
+    private static void BeforeFilling(
+        JsonTypeInfo info, JsonPropertyInfo property, Func<object, object?> get, Func<object, object?> prepare)
+    {
+        var reading = new ConditionalWeakTable<object, object>();
+        info.OnDeserializing += owner => reading.Add(owner, owner);
+        info.OnDeserialized += owner => reading.Remove(owner);
+        property.Get = owner => reading.TryGetValue(owner, out _) ? prepare(owner) : get(owner);
+    }
+
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2075",
+        Justification = "Without the constructor, JSON creates the collection, and a lost comparer is reported.")]
+    private static object? EmptyLike(IEnumerable collection)
+    {
+        var comparers = TypeRules.ComparersOf(collection).OfType<object>().ToArray();
+        var withComparer = collection.GetType().GetConstructor([.. comparers.Select(comparer => comparer.GetType())]);
+        return withComparer?.Invoke(comparers) ?? collection.GetType().GetConstructor(Type.EmptyTypes)?.Invoke([]);
+    }
 
     private static bool IsQueue(Type type) => type.IsGenericType
         && (type.GetGenericTypeDefinition() == typeof(Queue<>)

@@ -87,7 +87,7 @@ internal static class TypeRules
     public static string? OfReplaced(JsonTypeInfo info, IEnumerable first) =>
         !IsCollection(info) || !CanRead(info, EmptyOf(info))
         || JsonSerializer.Deserialize(EmptyOf(info), info) is not IEnumerable other
-        || ComparersOf(first).SequenceEqual(ComparersOf(other))
+        || ComparersOf(first).Zip(ComparersOf(other)).All(pair => pair.First?.GetType() == pair.Second?.GetType())
             ? null
             : "JSON replaces its comparer, so use a Dictionary, HashSet or sorted collection, and in a trimmed program "
                 + "mark it with [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]";
@@ -159,12 +159,11 @@ internal static class TypeRules
         type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .All(field => field.IsPublic);
 
-    /// <summary>The types of the comparers of a collection.</summary>
+    /// <summary>The comparers of a collection.</summary>
     [UnconditionalSuppressMessage(
         "Trimming",
         "IL2075",
         Justification = "A program that removed the property from one collection removed it from the other.")]
-    public static IEnumerable<Type?> ComparersOf(IEnumerable collection) =>
-        _comparers.Select(
-            name => collection.GetType().GetProperty(name)?.GetValue(collection)?.GetType());
+    public static IEnumerable<object?> ComparersOf(IEnumerable collection) =>
+        _comparers.Select(name => collection.GetType().GetProperty(name)?.GetValue(collection));
 }

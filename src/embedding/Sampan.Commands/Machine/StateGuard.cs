@@ -34,6 +34,10 @@ internal sealed class StateGuard<TState>(CommandSet<TState> commands, IGuardEven
     /// <summary>Whether a renamed property is also refused in a snapshot that an earlier release wrote.</summary>
     public bool IsStrict { get; init; }
 
+    /// <summary>Returns how much more memory the process may use.</summary>
+    public Func<long> FreeBytes { get; init; } =
+        () => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - GC.GetTotalMemory(forceFullCollection: false);
+
     /// <summary>Whether the state was small when it was last written or read.</summary>
     public bool IsSmall => Math.Max(_check?.Json.Length ?? 0, _history.Origin.Length) <= SmallBytes;
 
@@ -41,6 +45,15 @@ internal sealed class StateGuard<TState>(CommandSet<TState> commands, IGuardEven
     private long DueBytes => Math.Max(SmallBytes, 2L * _history.Origin.Length);
 
     private bool IsUnsavable => _check is { Json.IsEmpty: true };
+
+    // The buffer of the history doubles when it grows, and a snapshot copies it.
+    private long AffordableBytes => Math.Min(FreeBytes() / 4, HistoryBytesMax);
+
+    private bool KeepsHistory => _check?.Problem is not null && _history.CommandBytes <= AffordableBytes;
+
+    // A loss is accepted before the history must be dropped. The leader decides, so free memory may differ.
+    private bool IsOverdue => _history.CommandBytes >= DueBytes + OverdueBytes
+        && (_check?.Problem is null || _history.CommandBytes >= AffordableBytes / 2);
 
     /// <summary>Records a command that has run on the state.</summary>
     public void Record(in Command entry, ReadOnlySpan<byte> part, TState state)
@@ -56,7 +69,7 @@ internal sealed class StateGuard<TState>(CommandSet<TState> commands, IGuardEven
         }
 
         var limitBytes = IsUnsavable ? HistoryBytesMax : Math.Min(DueBytes + (4L * OverdueBytes), HistoryBytesMax);
-        if (_history.CommandBytes > limitBytes)
+        if (_history.CommandBytes > limitBytes && !KeepsHistory)
         {
             DropHistory(state);
         }
@@ -76,7 +89,7 @@ internal sealed class StateGuard<TState>(CommandSet<TState> commands, IGuardEven
     /// <summary>Reports the end of a batch of commands.</summary>
     public void EndBatch() => events.OnChanged(
         IsUnsavable || _history.CommandBytes < DueBytes ? ReloadNeed.None
-        : _history.CommandBytes >= DueBytes + OverdueBytes ? ReloadNeed.Overdue
+        : IsOverdue ? ReloadNeed.Overdue
         : _check?.Problem is null ? ReloadNeed.Due
         : ReloadNeed.None);
 
@@ -90,6 +103,11 @@ internal sealed class StateGuard<TState>(CommandSet<TState> commands, IGuardEven
         if (copy is null || (check.Problem is not null && need != ReloadNeed.Overdue))
         {
             return state;
+        }
+
+        if (check.Problem is not null)
+        {
+            events.OnMismatch($"A reload has changed the state, because memory was short. {check.Problem}");
         }
 
         _history = new CommandHistory(json);
@@ -220,7 +238,7 @@ internal sealed class StateGuard<TState>(CommandSet<TState> commands, IGuardEven
     private void DropHistory(TState state)
     {
         var (check, json, copy) = Copy(state);
-        if (copy is not null)
+        if (copy is not null && !KeepsHistory)
         {
             _history = new CommandHistory(json);
         }

@@ -19,7 +19,8 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
             RequestOutcome.NotApplied,
             host.Groups is null
                 ? "The store has not started."
-                : $"Group {group} has no replica on this store. Add the store to the group.");
+                : $"Group {group} has no replica on this store. The group was deleted or has not been created, or "
+                    + "this store is not a member.");
 
     /// <summary>Whether the store has stopped, so that it will get no replica.</summary>
     public bool IsClosed => host.Jobs.AreEnded;

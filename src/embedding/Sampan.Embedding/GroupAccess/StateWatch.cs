@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Runtime.CompilerServices;
+using Sampan.Json;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.GroupAccess;
@@ -12,6 +13,8 @@ internal sealed class StateWatch<TState, TValue>(
     LocalChannel channel, RequestRetries retries, Func<TState, TValue> select)
     where TState : class, new()
 {
+    private const int DepthMax = 16;
+
     // Completes when the group may have stopped, after which its state machine would never report a change.
     private Task _statusChange = Task.CompletedTask;
     private bool _hasRead;
@@ -46,8 +49,23 @@ internal sealed class StateWatch<TState, TValue>(
     }
 
     private static bool AreEqual(TValue one, TValue other) => EqualityComparer<TValue>.Default.Equals(one, other)
-        || (one is IEnumerable first and not string && other is IEnumerable second
-            && first.Cast<object>().SequenceEqual(second.Cast<object>()));
+        || HaveEqualElements((one, other), depth: 0);
+
+    private static bool HaveEqualElements((object? One, object? Other) pair, int depth) => pair switch
+    {
+        _ when depth > DepthMax || JsonContract.IsUnset(pair.One) || JsonContract.IsUnset(pair.Other) => false,
+        (IDictionary one, IDictionary other) =>
+            HaveEqualElements((one.Keys, other.Keys), depth) && HaveEqualElements((one.Values, other.Values), depth),
+        (IEnumerable one and not string, IEnumerable other) => one.Cast<object>().SequenceEqual(
+            other.Cast<object>(),
+            EqualityComparer<object>.Create((first, second) => Equals(first, second)
+                || (HasOnlyElements(first?.GetType()) && HaveEqualElements((first, second), depth + 1)))),
+        _ => false,
+    };
+
+    // Other sequences may have more than their elements, such as the key of a grouping.
+    private static bool HasOnlyElements(Type? type) =>
+        type is { IsArray: true } or { Namespace: "System.Collections.Generic" or "System.Collections.Immutable" };
 
     // The next read reports why the wait has ended.
     private static async Task WaitForStatusAsync(IRaftGroup group, CancellationToken cancellation)

@@ -68,6 +68,8 @@ internal sealed class GuardedGroup(GroupId id, StateGuards guards) : IGuardEvent
         lock (_gate)
         {
             isNew = _check?.Problem is null || _check.Json.IsEmpty != check.Json.IsEmpty;
+            // A reload that was overdue before the loss was known must not force that loss.
+            _need = isNew && check.Problem is not null ? ReloadNeed.None : _need;
             (_check, _comparisonsLeft) = (check, check.Index == 0 || check.Json.IsEmpty ? 0 : ComparisonsMax);
         }
 
