@@ -96,23 +96,7 @@ embedded.SetAction(async (parsed, _) =>
 });
 root.Add(embedded);
 Array.ForEach(Idle.Commands(), root.Add);
-var system = new Option<string?>("--only") { Description = "Measures only this library: sampan or dotnext." };
-var replicated = new Command(
-    "replicated",
-    "Measures three members of Sampan and of DotNext.Net.Cluster that are embedded in a program, alternately. The\n"
-    + "callers are in the leader's process; a pair has 108 bytes.")
-{
-    runs, seconds, clients, system,
-};
-replicated.SetAction(async (parsed, _) =>
-{
-    var replication = new Replication(
-        parsed.GetValue(runs), parsed.GetValue(seconds), (parsed.GetValue(clients) ?? string.Empty).Split(','));
-    var text = await replication.RunAsync(parsed.GetValue(system)).ConfigureAwait(false);
-    await Console.Out.WriteLineAsync(text).ConfigureAwait(false);
-    return 0;
-});
-root.Add(replicated);
+root.Add(Replication.Command(runs, seconds, clients));
 root.Add(Failover.Command());
 root.Add(ChurnCommand.Command());
 root.Add(Streams.Command(runs, seconds));

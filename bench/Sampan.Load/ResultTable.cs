@@ -53,7 +53,7 @@ internal static class ResultTable
     private static string Show(Medians? cells) => cells is null
         ? "| - | - | - | -"
         : string.Create(
-            CultureInfo.InvariantCulture, $"| {cells.Rate:N0} | {cells.P50:F2} | {cells.P99:F1} | {cells.Cpu:F0}");
+            CultureInfo.InvariantCulture, $"| {cells.Rate:N0} | {cells.P50:F2} | {cells.P99:F1} | {cells.Cpu:F1}");
 
     private sealed record Medians(double Rate, double P50, double P99, double Cpu);
 }

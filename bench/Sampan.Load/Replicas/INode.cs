@@ -6,6 +6,9 @@ internal interface INode : IAsyncDisposable
     /// <summary>Whether this member leads.</summary>
     bool IsLeader { get; }
 
+    /// <summary>The size of the values that callers write.</summary>
+    int ValueBytes => 100;
+
     /// <summary>Replicates a pair: 8 bytes of a key and the value.</summary>
     ValueTask WriteAsync(ReadOnlyMemory<byte> pair);
 

@@ -9,15 +9,28 @@ internal sealed class NodeCluster : IDisposable
     private const int Members = 3;
     private const int AttemptsMax = 300;
 
+    private const string DefaultSettings =
+        """{ "runtimeOptions": { "framework": { "name": "Microsoft.AspNetCore.App", "version": "10.0.0" } } }""";
+
     private readonly List<Process> _processes = [];
     private readonly string _path = Directory.CreateTempSubdirectory("sampan-load-").FullName;
+    private readonly TimeProvider _time;
 
-    private NodeCluster(string system)
+    /// <summary>Starts the members.</summary>
+    public NodeCluster(Contender contender, TimeProvider time)
     {
+        (Name, _time) = (contender.Name, time);
+        var settings = Path.ChangeExtension(contender.Assembly, "runtimeconfig.json");
+        if (contender.HasDefaults)
+        {
+            settings = Path.Combine(_path, "default.runtimeconfig.json");
+            File.WriteAllText(settings, DefaultSettings);
+        }
+
         var ports = FreePorts.Take(Members);
         for (var member = 0; member < Members; member++)
         {
-            var start = new ProcessStartInfo(Environment.ProcessPath ?? throw new InvalidOperationException("no path"))
+            var start = new ProcessStartInfo("dotnet")
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
@@ -25,7 +38,7 @@ internal sealed class NodeCluster : IDisposable
             };
             string[] arguments =
             [
-                "node", system,
+                "exec", "--runtimeconfig", settings, contender.Assembly, "node", contender.System,
                 member.ToString(CultureInfo.InvariantCulture),
                 string.Join(',', ports),
                 Path.Combine(_path, member.ToString(CultureInfo.InvariantCulture)),
@@ -39,6 +52,9 @@ internal sealed class NodeCluster : IDisposable
         }
     }
 
+    /// <summary>The name in the results.</summary>
+    public string Name { get; }
+
     /// <summary>The CPU time that all members have used, in seconds.</summary>
     public double CpuSeconds
     {
@@ -49,29 +65,26 @@ internal sealed class NodeCluster : IDisposable
         }
     }
 
-    /// <summary>Starts a cluster and waits for its leader.</summary>
-    public static async Task<(NodeCluster Cluster, Process Leader)> StartAsync(string system, TimeProvider time)
+    /// <summary>Waits for a leader, sends it an order, and returns its answer.</summary>
+    public async Task<string> AskLeaderAsync(string order)
     {
-        var cluster = new NodeCluster(system);
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
-            foreach (var process in cluster._processes)
+            foreach (var process in _processes)
             {
                 if (await AskAsync(process, "leads").ConfigureAwait(false) is "yes")
                 {
-                    return (cluster, process);
+                    return await AskAsync(process, order).ConfigureAwait(false);
                 }
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(100), time).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(100), _time).ConfigureAwait(false);
         }
 
-        cluster.Dispose();
-        throw new InvalidOperationException($"{system} has no leader");
+        throw new InvalidOperationException($"{Name} has no leader");
     }
 
-    /// <summary>Sends an order to a member and returns its answer.</summary>
-    public static async Task<string> AskAsync(Process process, string order)
+    private static async Task<string> AskAsync(Process process, string order)
     {
         await process.StandardInput.WriteLineAsync(order).ConfigureAwait(false);
         await process.StandardInput.FlushAsync().ConfigureAwait(false);

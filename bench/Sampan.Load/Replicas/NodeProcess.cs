@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using Sampan.Cli.Bench;
 using Sampan.Io;
+using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Load.Replicas;
 
@@ -14,7 +15,6 @@ internal sealed class NodeProcess
 {
     private const int Keys = 100_000;
     private const int KeyBytes = 8;
-    private const int ValueBytes = 100;
 
     private readonly BootTimeProvider _time = new();
     private readonly INode _node;
@@ -27,6 +27,7 @@ internal sealed class NodeProcess
         var node = system switch
         {
             "sampan" => await SampanNode.StartAsync(member, ports, path).ConfigureAwait(false),
+            "keys" => await KeyValueNode.StartAsync(member, ports, path).ConfigureAwait(false),
             "dotnext" => await DotNextNode.StartAsync(member, ports, path).ConfigureAwait(false),
             _ => throw new ArgumentException($"unknown system {system}", nameof(system)),
         };
@@ -34,7 +35,17 @@ internal sealed class NodeProcess
         var process = new NodeProcess(node);
         while (await Console.In.ReadLineAsync().ConfigureAwait(false) is { } order)
         {
-            var answer = await process.ObeyAsync(order.Split(' ')).ConfigureAwait(false);
+            string answer;
+            try
+            {
+                answer = await process.ObeyAsync(order.Split(' ')).ConfigureAwait(false);
+            }
+            catch (RaftException failure)
+            {
+                await Console.Error.WriteLineAsync($"\"{order}\" failed: {failure.Message}").ConfigureAwait(false);
+                answer = "failed";
+            }
+
             await Console.Out.WriteLineAsync(answer).ConfigureAwait(false);
         }
     }
@@ -67,7 +78,7 @@ internal sealed class NodeProcess
     {
         await Task.Yield();
         var latencies = new LatencyHistogram();
-        var pair = new byte[writes ? KeyBytes + ValueBytes : KeyBytes];
+        var pair = new byte[writes ? KeyBytes + _node.ValueBytes : KeyBytes];
         var key = (ulong)caller * 7919;
         for (var now = begin; _time.GetElapsedTime(begin, now) < duration;)
         {

@@ -1,65 +1,103 @@
+using System.CommandLine;
 using System.Globalization;
 using Sampan.Io;
 
 namespace Sampan.Load.Replicas;
 
 /// <summary>Measures writes and linearizable reads of embedded clusters: Sampan and a peer, alternately.</summary>
-internal sealed class Replication
+internal sealed class Replication(int runs, int seconds, string[] callers)
 {
-    private static readonly string[] _systems = ["sampan", "dotnext"];
+    private const string Own = "Sampan";
 
     private readonly BootTimeProvider _time = new();
-    private readonly int _runs;
-    private readonly int _seconds;
-    private readonly string[] _callers;
 
-    /// <summary>Creates a comparison with these numbers of callers.</summary>
-    public Replication(int runs, int seconds, string[] callers)
+    /// <summary>Returns the command <c>replicated</c>.</summary>
+    public static Command Command(Option<int> runs, Option<int> seconds, Option<string> clients)
     {
-        _runs = runs;
-        _seconds = seconds;
-        _callers = callers;
-    }
-
-    /// <summary>Runs the comparison and returns the table of results.</summary>
-    public async Task<string> RunAsync(string? only)
-    {
-        var results = new List<Measurement>();
-        for (var run = 0; run < _runs; run++)
+        var only = new Option<string?>("--only") { Description = "Measures only this library." };
+        only.AcceptOnlyFromAmong("sampan", "dotnext");
+        var defaults = new Option<bool>("--defaults") { Description = "Runs members with default runtime settings." };
+        var keys = new Option<bool>("--keys") { Description = "Measures the key-value store, with values of 256 B." };
+        var other = new Option<FileInfo>("--other")
         {
-            foreach (var system in _systems)
+            Description = "Compares with this Sampan.Load.dll of another build, instead of DotNext.",
+        }.AcceptExistingOnly();
+        var command = new Command(
+            "replicated",
+            "Measures three members of Sampan and of DotNext.Net.Cluster that are embedded in a program, alternately.\n"
+            + "The callers are in the leader's process; a pair has 108 bytes.")
+        {
+            runs, seconds, clients, only, defaults, keys, other,
+        };
+        command.SetAction(async (parsed, _) =>
+        {
+            var system = parsed.GetValue(keys) ? "keys" : "sampan";
+            var own = new Contender(Own, system, typeof(Replication).Assembly.Location, parsed.GetValue(defaults));
+            var peer = parsed.GetValue(other) is { } build
+                ? own with { Name = "other build", Assembly = build.FullName }
+                : own with { Name = "DotNext", System = "dotnext" };
+            Contender[] all = (parsed.GetValue(only), own.System, peer.System) switch
             {
-                if (only is null || system.Equals(only, StringComparison.Ordinal))
-                {
-                    await MeasureAsync(system, results).ConfigureAwait(false);
-                }
-            }
-        }
-
-        return ResultTable.Of(results, "DotNext");
+                ("dotnext", _, _) => [peer],
+                ("sampan", _, _) or (_, "keys", "dotnext") => [own],
+                _ => [own, peer],
+            };
+            var replication = new Replication(
+                parsed.GetValue(runs), parsed.GetValue(seconds), (parsed.GetValue(clients) ?? string.Empty).Split(','));
+            var results = await replication.RunAsync(all).ConfigureAwait(false);
+            await Console.Out.WriteLineAsync(ResultTable.Of(results, peer.Name)).ConfigureAwait(false);
+        });
+        return command;
     }
 
-    private async Task MeasureAsync(string system, List<Measurement> results)
+    // Each cluster is warmed up once, and is idle while the other one is measured.
+    private async Task<List<Measurement>> RunAsync(Contender[] contenders)
     {
-        var (cluster, leader) = await NodeCluster.StartAsync(system, _time).ConfigureAwait(false);
-        using var ended = cluster;
-        // Compiles the code, and fills the map.
-        await NodeCluster.AskAsync(leader, "write 256 10").ConfigureAwait(false);
-        await NodeCluster.AskAsync(leader, "read 256 3").ConfigureAwait(false);
+        var (clusters, results) = (new List<NodeCluster>(), new List<Measurement>());
+        try
+        {
+            foreach (var contender in contenders)
+            {
+                clusters.Add(new NodeCluster(contender, _time));
+                // Compiles the code, and fills the map.
+                await clusters[^1].AskLeaderAsync("write 256 10").ConfigureAwait(false);
+                await clusters[^1].AskLeaderAsync("read 256 3").ConfigureAwait(false);
+            }
+
+            for (var turn = 0; turn < runs * clusters.Count; turn++)
+            {
+                await MeasureAsync(clusters[turn % clusters.Count], results).ConfigureAwait(false);
+            }
+
+            return results;
+        }
+        finally
+        {
+            clusters.ForEach(cluster => cluster.Dispose());
+        }
+    }
+
+    private async Task MeasureAsync(NodeCluster cluster, List<Measurement> results)
+    {
         foreach (var kind in (string[])["write", "read"])
         {
-            foreach (var callers in _callers)
+            foreach (var count in callers)
             {
                 var before = cluster.CpuSeconds;
-                var answer = await NodeCluster.AskAsync(
-                    leader, string.Create(CultureInfo.InvariantCulture, $"{kind} {callers} {_seconds}"))
+                var answer = await cluster.AskLeaderAsync(FormattableString.Invariant($"{kind} {count} {seconds}"))
                     .ConfigureAwait(false);
                 var cpu = cluster.CpuSeconds - before;
+                if (answer is "failed")
+                {
+                    // The member has printed the reason, such as a change of the leader.
+                    continue;
+                }
+
                 var figures = answer.Split(' ').Select(part => double.Parse(part, CultureInfo.InvariantCulture));
                 var one = new Measurement
                 {
-                    Workload = $"{(kind is "read" ? "linearizable read" : "write")}, {callers} callers",
-                    IsPeer = system is not "sampan",
+                    Workload = $"{(kind is "read" ? "linearizable read" : "write")}, {count} callers",
+                    IsPeer = cluster.Name is not Own,
                     Rate = figures.ElementAt(0) / figures.ElementAt(1),
                     P50 = figures.ElementAt(2),
                     P99 = figures.ElementAt(3),
@@ -69,8 +107,8 @@ internal sealed class Replication
                 results.Add(one);
                 await Console.Error.WriteLineAsync(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{system} {one.Workload}: {one.Rate:F0}/s p50 {one.P50:F2} p99 {one.P99:F1} ms, "
-                    + $"CPU {one.CpuMicroseconds:F1} us")).ConfigureAwait(false);
+                    $"{cluster.Name} {one.Workload}: {one.Rate:F0}/s p50 {one.P50:F2} p99 {one.P99:F1} ms, "
+                    + $"CPU {one.CpuMicroseconds:F2} us")).ConfigureAwait(false);
             }
         }
     }

@@ -20,8 +20,8 @@ internal sealed class SampanNode : INode
     /// <inheritdoc/>
     public bool IsLeader => _group.Status.IsLeader;
 
-    /// <summary>Starts the member with this number, from 0.</summary>
-    public static async Task<INode> StartAsync(int member, int[] ports, string path)
+    /// <summary>Returns the settings of the member with this number, from 0.</summary>
+    public static SampanOptions OptionsOf(int member, int[] ports, string path)
     {
         var options = new SampanOptions { Store = (ulong)member + 1, DataPath = path };
         for (var i = 0; i < ports.Length; i++)
@@ -29,6 +29,14 @@ internal sealed class SampanNode : INode
             options.Stores.Add((ulong)i + 1, string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports[i]}"));
         }
 
+        options.RequestTimeout = TimeSpan.FromSeconds(30);
+        return options;
+    }
+
+    /// <summary>Starts the member with this number, from 0.</summary>
+    public static async Task<INode> StartAsync(int member, int[] ports, string path)
+    {
+        var options = OptionsOf(member, ports, path);
         var store = await SampanStore.StartAsync(options, groups => groups.AddGroup(1, new PairMap.Factory()))
             .ConfigureAwait(false);
         return store.Raft.TryGet(new GroupId(1), out var group)
