@@ -5,15 +5,17 @@ namespace Sampan.Engine;
 
 /// <summary>
 /// Changes that an <see cref="IRegionStorage"/> applies as a whole. A later change sees the effects of earlier ones.
-/// The bytes are copied, so the caller can build keys in the same memory again. Not thread-safe.
+/// The bytes are copied, except by <see cref="PutShared"/>, so the caller can build keys in the same memory again. Not
+/// thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StorageBatch
 {
-    private readonly List<(StorageChangeKind Kind, int Start, int KeyLength, int ValueLength)> _changes = [];
+    private readonly List<StorageChange> _changes = [];
 
-    // The key and the value of each change, without gaps.
+    // The memory for the next copies. Earlier changes keep the memory that it has replaced.
     private byte[] _bytes = [];
+    private int _usedBytes;
 
     /// <summary>The number of changes.</summary>
     public int Count => _changes.Count;
@@ -22,18 +24,14 @@ public sealed class StorageBatch
     public int SizeBytes { get; private set; }
 
     /// <summary>Returns a change by its position.</summary>
-    public StorageChange this[int index]
-    {
-        get
-        {
-            var (kind, start, keyLength, valueLength) = _changes[index];
-            return new StorageChange(
-                kind, _bytes.AsMemory(start, keyLength), _bytes.AsMemory(start + keyLength, valueLength));
-        }
-    }
+    public StorageChange this[int index] => _changes[index];
 
     /// <summary>Sets the value of a key.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Add(StorageChangeKind.Put, key, value);
+
+    /// <summary>Sets the value of a key without a copy. The bytes must not change until <see cref="Clear"/>.</summary>
+    public void PutShared(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) =>
+        Add(new StorageChange(StorageChangeKind.Put, key, value));
 
     /// <summary>Deletes a key, if it exists.</summary>
     public void Delete(ReadOnlySpan<byte> key) => Add(StorageChangeKind.Delete, key, []);
@@ -48,27 +46,35 @@ public sealed class StorageBatch
         }
     }
 
-    /// <summary>Reserves memory for this many more bytes, which saves copies of a batch that grows.</summary>
-    public void Reserve(int bytes) => Array.Resize(ref _bytes, Math.Max(_bytes.Length, checked(SizeBytes + bytes)));
+    /// <summary>Reserves memory for this many more bytes, which saves allocations as the batch grows.</summary>
+    public void Reserve(int bytes)
+    {
+        if (bytes > _bytes.Length - _usedBytes)
+        {
+            (_bytes, _usedBytes) = (new byte[Math.Max(bytes, Math.Min(2L * _bytes.Length, Array.MaxLength))], 0);
+        }
+    }
 
     /// <summary>Removes all changes, and keeps the memory for the next ones.</summary>
     public void Clear()
     {
         _changes.Clear();
-        SizeBytes = 0;
+        (SizeBytes, _usedBytes) = (0, 0);
     }
 
     private void Add(StorageChangeKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var end = checked(SizeBytes + key.Length + value.Length);
-        if (end > _bytes.Length)
-        {
-            Array.Resize(ref _bytes, Math.Max(end, (int)Math.Min(2L * _bytes.Length, Array.MaxLength)));
-        }
+        Reserve(checked(key.Length + value.Length));
+        var copy = _bytes.AsMemory(_usedBytes, key.Length + value.Length);
+        key.CopyTo(copy.Span);
+        value.CopyTo(copy.Span[key.Length..]);
+        _usedBytes += copy.Length;
+        Add(new StorageChange(kind, copy[..key.Length], copy[key.Length..]));
+    }
 
-        key.CopyTo(_bytes.AsSpan(SizeBytes));
-        value.CopyTo(_bytes.AsSpan(SizeBytes + key.Length));
-        _changes.Add((kind, SizeBytes, key.Length, value.Length));
-        SizeBytes = end;
+    private void Add(in StorageChange change)
+    {
+        SizeBytes = checked(SizeBytes + change.Key.Length + change.Value.Length);
+        _changes.Add(change);
     }
 }

@@ -17,10 +17,12 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
     private const int ItemsMax = 256;
     private const int BytesMax = 48 << 10;
 
-    // Guards the batch that takes more requests, and the size of the previous one.
+    // Guards the batch that takes more requests, and the sizes of the two latest ones. A full batch and a short rest
+    // often alternate, so the next one gets the memory of the larger.
     private readonly Lock _gate = new();
     private Batch? _open;
     private int _lastBytes;
+    private int _earlierBytes;
 
     /// <summary>
     /// Sends an operation, or reads its key. Returns null if the request had no effect and must be sent alone, because
@@ -33,7 +35,12 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         Batch? begun = null;
         lock (_gate)
         {
-            var batch = _open ??= begun = new Batch(BatchFormat.Begin(isWrite, _lastBytes));
+            if (_open is not { } batch)
+            {
+                batch = begun = new Batch(BatchFormat.Begin(isWrite, Math.Max(_lastBytes, _earlierBytes)));
+                _earlierBytes = _lastBytes;
+            }
+
             var start = batch.Request.Written.Length;
             batch.Callers.Add(caller);
             if (isWrite)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
@@ -32,6 +33,7 @@ internal sealed class RegionClient
             new(this, directory, shared.Gets, isWrite: false));
 
     /// <summary>Sends an atomic write, which takes effect at most once.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -44,6 +46,7 @@ internal sealed class RegionClient
     }
 
     /// <summary>Reads a key.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RegionResult> GetAsync(
         ReadOnlyMemory<byte> key, ReadConsistency consistency, CancellationToken cancellation)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -51,6 +52,7 @@ internal sealed class RegionRouter
     /// <param name="send">Sends the request to a region. It may be called again after <c>NotHere</c> only.</param>
     /// <param name="consistency">How routes are read. A local read must not need a majority for them.</param>
     /// <param name="cancellation">Ends the wait, not the request.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RegionResult> SendAsync<TRequest>(
         ReadOnlyMemory<byte> key,
         TRequest request,

@@ -6,6 +6,9 @@ namespace Sampan.Regions.Machine.Format;
 /// <summary>Writes fields one after the other, in the format that <see cref="ByteReader"/> reads.</summary>
 internal sealed class ByteWriter(int capacity = 64)
 {
+    // From 85,000 bytes, an array is a large object, which only a full garbage collection frees.
+    private const int SmallBytesMax = 80_000;
+
     private byte[] _bytes = new byte[capacity];
     private int _length;
 
@@ -73,8 +76,9 @@ internal sealed class ByteWriter(int capacity = 64)
         _length += length;
         if (_length > _bytes.Length)
         {
+            var doubled = _length <= SmallBytesMax ? Math.Min(_bytes.Length * 2, SmallBytesMax) : _bytes.Length * 2;
             // Short fields often follow a long one.
-            Array.Resize(ref _bytes, Math.Max(_length + 32, _bytes.Length * 2));
+            Array.Resize(ref _bytes, Math.Max(_length + 32, doubled));
         }
 
         return _bytes.AsSpan(_length - length, length);

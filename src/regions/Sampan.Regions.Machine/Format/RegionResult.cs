@@ -11,6 +11,9 @@ internal sealed class RegionResult
 
     private static readonly FoundKey[] _nothingFound = [default];
 
+    // Each put has a result, and these fields would make it several times as large.
+    private readonly RareParts? _rare;
+
     /// <summary>The outcome.</summary>
     public required RegionStatus Status { get; init; }
 
@@ -24,16 +27,16 @@ internal sealed class RegionResult
     public IReadOnlyList<FoundKey> Found { get; init; } = [];
 
     /// <summary>Where a scan continues, or where the rest of a descending one ends; null after its last page.</summary>
-    public ReadOnlyMemory<byte>? Next { get; init; }
+    public ReadOnlyMemory<byte>? Next { get => _rare?.Next; init => (_rare ??= new()).Next = value; }
 
     /// <summary>The next chunk that should move; null if there is none.</summary>
-    public KeyRange? Chunk { get; init; }
+    public KeyRange? Chunk { get => _rare?.Chunk; init => (_rare ??= new()).Chunk = value; }
 
     /// <summary>The state of the region, after <see cref="RegionStatus.NotHere"/> and entries of a move.</summary>
-    public RegionReport? Region { get; init; }
+    public RegionReport? Region { get => _rare?.Region; init => (_rare ??= new()).Region = value; }
 
     /// <summary>What the target region recorded for the source region.</summary>
-    public MoveOutcome? Outcome { get; init; }
+    public MoveOutcome? Outcome { get => _rare?.Outcome; init => (_rare ??= new()).Outcome = value; }
 
     /// <summary>Whether it comes from <see cref="OfRevision"/>.</summary>
     public bool IsRevision => ReferenceEquals(Found, _nothingFound);
@@ -156,5 +159,16 @@ internal sealed class RegionResult
         }
 
         return times.Finish();
+    }
+
+    private sealed class RareParts
+    {
+        public ReadOnlyMemory<byte>? Next { get; set; }
+
+        public KeyRange? Chunk { get; set; }
+
+        public RegionReport? Region { get; set; }
+
+        public MoveOutcome? Outcome { get; set; }
     }
 }

@@ -111,12 +111,13 @@ internal sealed class PendingChanges
         _changes.Sort(static (one, other) =>
             one.Key.AsSpan().SequenceCompareTo(other.Key) is var order and not 0 ? order
             : one.Position - other.Position);
-        _batch.Reserve((int)SizeBytes);
+        var sharedBytes = 0;
         foreach (var (key, value, _) in _changes)
         {
             if (value is { } some)
             {
-                _batch.Put(key, some.Span);
+                _batch.PutShared(key, some);
+                sharedBytes += key.Length + some.Length;
             }
             else
             {
@@ -127,7 +128,7 @@ internal sealed class PendingChanges
         _storage.Write(_batch);
         Truncate(0);
         SizeBytes = 0;
-        if (_batch.SizeBytes > KeptBytes || _changes.Capacity > KeptChanges)
+        if (_batch.SizeBytes - sharedBytes > KeptBytes || _changes.Capacity > KeptChanges)
         {
             _batch = new StorageBatch();
             _changes.Capacity = 0;
