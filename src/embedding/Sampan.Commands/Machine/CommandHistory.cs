@@ -15,14 +15,16 @@ internal sealed class CommandHistory(byte[] origin)
     private const byte Format = 1;
     private const int HeaderBytes = 5;
     private const int CommandHeaderBytes = 28;
+    private const int ChunkBytesMax = 64 * 1024;
 
-    private readonly ArrayBufferWriter<byte> _commands = new();
+    // Each chunk has whole commands. One growing array would cause full garbage collections after each reload.
+    private readonly List<ArrayBufferWriter<byte>> _chunks = [];
 
     /// <summary>The JSON; empty if the constructor of the class created the state.</summary>
     public byte[] Origin { get; } = origin;
 
     /// <summary>The size of the commands.</summary>
-    public int CommandBytes => _commands.WrittenCount;
+    public int CommandBytes { get; private set; }
 
     /// <summary>Reads a history. Throws an <see cref="InvalidDataException"/> for another format.</summary>
     public static CommandHistory Decode(ReadOnlySpan<byte> bytes)
@@ -35,26 +37,45 @@ internal sealed class CommandHistory(byte[] origin)
 
         var length = BinaryPrimitives.ReadInt32LittleEndian(bytes[1..]);
         var history = new CommandHistory(bytes.Slice(HeaderBytes, length).ToArray());
-        history._commands.Write(bytes[(HeaderBytes + length)..]);
+        var commands = bytes[(HeaderBytes + length)..];
+        commands.CopyTo(commands.IsEmpty ? [] : history.Take(commands.Length));
         return history;
     }
 
     /// <summary>Appends the name and JSON of the command in a log entry.</summary>
     public void Add(in Command entry, ReadOnlySpan<byte> part)
     {
-        var bytes = _commands.GetSpan(CommandHeaderBytes + part.Length);
+        var bytes = Take(CommandHeaderBytes + part.Length);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, entry.Position.Term);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[8..], entry.Position.Index);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[16..], entry.TimeTicks);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[24..], part.Length);
         part.CopyTo(bytes[CommandHeaderBytes..]);
-        _commands.Advance(CommandHeaderBytes + part.Length);
     }
 
     /// <summary>Returns the commands in order. Each payload has only the name and the JSON.</summary>
-    public IEnumerable<Command> ReadCommands()
+    public IEnumerable<Command> ReadCommands() => _chunks.SelectMany(ReadCommands);
+
+    /// <summary>Returns the bytes for a snapshot.</summary>
+    public byte[] Encode()
     {
-        for (var rest = _commands.WrittenMemory; rest.Length > 0;)
+        var bytes = new byte[HeaderBytes + Origin.Length + CommandBytes];
+        bytes[0] = Format;
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(1), Origin.Length);
+        Origin.CopyTo(bytes, HeaderBytes);
+        var rest = bytes.AsSpan(HeaderBytes + Origin.Length);
+        foreach (var chunk in _chunks)
+        {
+            chunk.WrittenSpan.CopyTo(rest);
+            rest = rest[chunk.WrittenCount..];
+        }
+
+        return bytes;
+    }
+
+    private static IEnumerable<Command> ReadCommands(ArrayBufferWriter<byte> chunk)
+    {
+        for (var rest = chunk.WrittenMemory; rest.Length > 0;)
         {
             var bytes = rest.Span;
             var position = new LogId(
@@ -65,11 +86,16 @@ internal sealed class CommandHistory(byte[] origin)
         }
     }
 
-    /// <summary>Returns the bytes for a snapshot.</summary>
-    public byte[] Encode()
+    private Span<byte> Take(int length)
     {
-        byte[] bytes = [Format, 0, 0, 0, 0, .. Origin, .. _commands.WrittenSpan];
-        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(1), Origin.Length);
+        if (_chunks.Count == 0 || _chunks[^1].FreeCapacity < length)
+        {
+            _chunks.Add(new ArrayBufferWriter<byte>(Math.Max(length, Math.Min(CommandBytes, ChunkBytesMax))));
+        }
+
+        var bytes = _chunks[^1].GetSpan(length)[..length];
+        _chunks[^1].Advance(length);
+        CommandBytes += length;
         return bytes;
     }
 }

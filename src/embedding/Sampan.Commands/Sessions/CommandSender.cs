@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Sampan.Json;
 using Sampan.MultiRaft.Abstractions;
 
@@ -35,6 +36,7 @@ internal sealed class CommandSender
     /// Sends an encoded command and returns its encoded result. If there is a term, it is refused as not applied
     /// unless it is appended in this term.
     /// </summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<ReadOnlyMemory<byte>> SendAsync(
         Memory<byte> command, ulong? term, CancellationToken cancellation)
     {
@@ -119,6 +121,7 @@ internal sealed class CommandSender
             : failure;
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private static async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
         IGroupChannel channel, ReadOnlyMemory<byte> command, ulong? term, CancellationToken limit)
     {
@@ -134,7 +137,7 @@ internal sealed class CommandSender
 
     private Task<OpenSession> Current()
     {
-        var opened = new TaskCompletionSource<OpenSession>();
+        TaskCompletionSource<OpenSession> opened;
         lock (_gate)
         {
             if (_session is { } session)
@@ -142,6 +145,7 @@ internal sealed class CommandSender
                 return session;
             }
 
+            opened = new();
             _session = opened.Task;
         }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -26,6 +27,7 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
     public bool IsClosed => host.Jobs.AreEnded;
 
     /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
         ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)
     {
