@@ -33,6 +33,29 @@ public sealed class FailingMachineTests
         cluster.Propose(cluster[1], 1, "fine");
     }
 
+    /// <summary>Reads are settled in batches, which a failed or canceled read must not disturb (I-34).</summary>
+    [Fact]
+    public void Each_of_many_reads_gets_its_own_outcome()
+    {
+        var cluster = TwoGroups();
+        using var stop = new CancellationTokenSource();
+        cluster[1].Machines[new GroupId(1)].OnRead = query =>
+        {
+            if (query == "throw")
+            {
+                stop.Cancel();
+                throw _thrown;
+            }
+        };
+        var reads = Enumerable.Range(0, 500).Select(i => i % 7 == 0
+            ? cluster[1].Group(1).ReadAsync("good"u8.ToArray(), ReadConsistency.Linearizable, stop.Token).AsTask()
+            : Read(cluster, i == 300 ? "throw" : "good")).ToArray();
+        cluster.RunUntil(() => Array.TrueForAll(reads, read => read.IsCompleted));
+        Assert.Same(reads[300], Assert.Single(reads, read => read.IsFaulted));
+        Assert.Contains(reads, read => read.IsCanceled);
+        Assert.DoesNotContain(reads.Where((_, i) => i % 7 != 0), read => read.IsCanceled);
+    }
+
     /// <summary>
     /// Otherwise, the commands after the early return would be missing in the state but count as applied.
     /// </summary>

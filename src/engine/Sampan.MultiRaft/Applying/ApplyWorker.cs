@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -34,6 +35,7 @@ internal sealed class ApplyWorker : IWorker
     private readonly ISnapshotStorage _snapshots;
     private readonly SnapshotWorker _snapshotWorker;
     private readonly SnapshotTaker _taker;
+    private readonly AnsweredReads _answered;
     private readonly TimeSpan _slice;
 
     // Limited by <see cref="ApplyBudget"/> and by the open requests.
@@ -73,6 +75,7 @@ internal sealed class ApplyWorker : IWorker
         _machines = dependencies.Machines;
         _snapshots = dependencies.Snapshots;
         _snapshotWorker = snapshotWorker;
+        _answered = new AnsweredReads(_completions);
         _slice = slice;
     }
 
@@ -357,16 +360,25 @@ internal sealed class ApplyWorker : IWorker
         queue.Applied = last.Id;
         queue.TimeTicks = last.TimeTicks;
         queue.Quiet.Applied(queue, bytes);
-        for (var i = 0; i < _commands.Count; i++)
+        AnswerProposals();
+        Report(queue, end - first, bytes);
+    }
+
+    private void AnswerProposals()
+    {
+        foreach (var proposal in _waiters)
         {
-            if (_waiters[i] is { } proposal)
+            if (proposal is not null)
             {
                 _stages.Applied(proposal);
-                proposal.Settle(new ApplyResult(_commands[i].Position, _context.ResultOf(i)), _completions);
             }
         }
 
-        Report(queue, end - first, bytes);
+        OpenRequests.RemoveAll(CollectionsMarshal.AsSpan(_waiters));
+        for (var i = 0; i < _commands.Count; i++)
+        {
+            _waiters[i]?.Settle(new ApplyResult(_commands[i].Position, _context.ResultOf(i)), _completions);
+        }
     }
 
     /// <summary>
@@ -378,7 +390,7 @@ internal sealed class ApplyWorker : IWorker
         var thrown = MachineCall.Try((queue.Machine, Worker: this), static given =>
             given.Worker._taken = given.Machine.Apply(
                 given.Worker._context,
-                System.Runtime.InteropServices.CollectionsMarshal.AsSpan(given.Worker._commands)));
+                CollectionsMarshal.AsSpan(given.Worker._commands)));
         if (thrown is not null)
         {
             Fail(queue, $"the state machine threw at or above index {queue.Applied.Index + 1}: {thrown.Message}");
@@ -476,18 +488,21 @@ internal sealed class ApplyWorker : IWorker
 
             if (thrown is null)
             {
-                read.Settle(new ReadResult(queue.Applied, _readContext.Answer, _readContext.View), _completions);
+                _answered.Add(read, new ReadResult(queue.Applied, _readContext.Answer, _readContext.View));
             }
             else
             {
+                _answered.Flush();
                 FailRead(read, thrown);
             }
 
             if (_clock.Now >= _readsEnd)
             {
-                return;
+                break;
             }
         }
+
+        _answered.Flush();
     }
 
     /// <summary>A read changes nothing, so only this read fails.</summary>
