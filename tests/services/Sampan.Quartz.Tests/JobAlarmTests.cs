@@ -43,4 +43,31 @@ public sealed class JobAlarmTests(SharedStores stores)
         async Task<Alarm?> FindAsync() => (await alarms.ReadAsync()).SingleOrDefault(
             one => one.Name.Equals("jobs.nightly-reports", StringComparison.Ordinal));
     }
+
+    [Fact]
+    public async Task Each_call_of_a_job_with_an_input_is_a_cause_of_its_own()
+    {
+        var cluster = await stores.GetAsync(ServerKind.Sampan);
+        await using var program = await JobProgram.CreateAsync(
+            cluster.Addresses[0].ToString(), "payments", options: store => store.RaiseAlarms = true);
+        await program.StartAsync();
+        await program.Scheduler.ScheduleJob<Payment, int>(30, TimeSpan.Zero, new() { Name = "order-17" });
+        await using var alarm = new KeyRangeCache(
+            program.Services.GetRequiredService<EtcdConnection>(), EtcdRange.Prefix("/sampan/alarms/jobs.payments/"));
+        EtcdKeys causes;
+        do
+        {
+            causes = (await alarm.ReadNextAsync(default)).Keys;
+        }
+        while (causes.All.Count == 0);
+
+        Assert.EndsWith("order-17", Assert.Single(causes.All.Keys), StringComparison.Ordinal);
+    }
+
+    private sealed class Payment : IJob<int>
+    {
+        public ValueTask Execute(
+            IJobExecutionContext context, int input, CancellationToken cancellationToken = default) =>
+            throw new InvalidOperationException("no money");
+    }
 }

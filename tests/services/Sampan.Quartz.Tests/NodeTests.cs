@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.Extensions.DependencyInjection;
 using Quartz;
 using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
@@ -153,6 +154,34 @@ public sealed class NodeTests(SharedStores stores)
         await cluster.CallAsync<LeaseRevokeRequest, LeaseRevokeResponse>(
             new() { ID = Assert.Single(nodes.All.Values).Lease });
         Assert.True((await program.Probe.NextAsync()).Recovering);
+    }
+
+    // An instance gives up its session before the cluster does.
+    [Fact]
+    public async Task An_interrupted_job_starts_again_although_it_ended_before_the_lease()
+    {
+        var cluster = await stores.GetAsync(ServerKind.Sampan);
+        await using var program = await JobProgram.CreateAsync(
+            cluster.Addresses[0].ToString(), "early", quartz => quartz.UseDefaultThreadPool(1));
+        program.Probe.Work = async (context, cancellation) =>
+            await (context.Trigger.Key.Name is "once" ? Probe.UntilInterruptedAsync(cancellation) : Task.CompletedTask);
+        await program.Scheduler.Start();
+        await program.Scheduler.ScheduleJob(
+            JobBuilder.Create<ProbeJob>().WithIdentity(_job).RequestRecovery().StoreDurably().Build(),
+            TriggerBuilder.Create().WithIdentity("once").StartNow().Build());
+        await program.Probe.NextAsync("once");
+        using var observer = cluster.Connect();
+        var nodes = await observer.ReadAsync(EtcdRange.Prefix("/sampan/jobs/early/nodes/"), default);
+        var node = Assert.Single(nodes.All.Values);
+
+        // Without its lease, the record of the node stays until the only thread has started a later job.
+        await observer.WriteAsync(new EtcdTransaction().Put(node.Key, node.Text), default);
+        (await program.Services.GetRequiredService<EtcdSharedSession>().GetAsync(default)).Lose("test");
+        await program.Scheduler.ScheduleJob(TriggerBuilder.Create().ForJob(_job).StartNow().Build());
+        var next = await program.Probe.NextAsync();
+        await observer.WriteAsync(new EtcdTransaction().Delete(EtcdRange.Key(node.Key)), default);
+
+        Assert.True(next.Recovering || (await program.Probe.NextAsync()).Recovering);
     }
 
     [Theory]

@@ -24,6 +24,13 @@ internal sealed class JobAlarms(ClusterAlarms alarms, ILogger logger) : IJobList
         var job = TenantStamps.Read(context.Trigger, context.JobDetail) is { IsUser: false } tenant
             ? $"{context.JobDetail.Key}{TenantStamps.SuffixOf(tenant)}"
             : context.JobDetail.Key.ToString();
+
+        // Quartz runs all inputs of a class as one job. The success of one input does not repair another.
+        if (context.JobDetail.Key.Group is SchedulerConstants.ScheduledJobGroup)
+        {
+            job += $" {(context.RecoveringTriggerKey ?? context.Trigger.Key).Name}";
+        }
+
         try
         {
             if (jobException is null)

@@ -12,12 +12,12 @@ internal static class RecoveryPlans
         [.. tables.Firings.Where(firing => tables.Find(paths.OfNode(firing.NodeLease)) is null)];
 
     /// <summary>
-    /// Whether a job has to be started again, because its node was lost. If it was interrupted for that reason, its end
-    /// is not that of its work, and must not be stored before the recovery.
+    /// Whether an interrupted job has to be started again, because its node was lost. Its end is then not that of its
+    /// work, and must not be stored. The node's record can still exist, because a node gives up its session early.
     /// </summary>
     public static bool IsDue(JobTransaction jobs, JobKey key, string id) => jobs.Tables.FiringsOf(key).Any(firing =>
         string.Equals(firing.Id, id, StringComparison.Ordinal)
-        && jobs.Find<StoredNode>(jobs.Paths.OfNode(firing.NodeLease)) is null
+        && (firing.InterruptRequested is null || jobs.Find<StoredNode>(jobs.Paths.OfNode(firing.NodeLease)) is null)
         && jobs.Find(key)?.RequestsRecovery == true);
 
     /// <summary>
