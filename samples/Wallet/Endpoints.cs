@@ -7,11 +7,20 @@ namespace Wallet;
 
 internal static class Endpoints
 {
+    // Only the database refuses an unknown or suspended tenant by itself, and some requests do not use it.
+    public static async ValueTask<object?> RequireActiveTenantAsync(
+        EndpointFilterInvocationContext call, EndpointFilterDelegate next)
+    {
+        var map = call.HttpContext.RequestServices.GetRequiredService<ShardedDataSource>();
+        var isSuspended = map.IsSuspended($"{call.HttpContext.GetRouteValue("tenant")}");
+        return isSuspended ? Results.Problem(statusCode: 403) : await next(call);
+    }
+
     public static void MapCustomers(this IEndpointRouteBuilder tenant)
     {
-        tenant.MapPut("/accounts/{id}", (string id, long balance, Books books, CancellationToken stop) =>
+        tenant.MapPut("/accounts/{id}", (string id, uint balance, Books books, CancellationToken stop) =>
             books.Database.ExecuteSqlAsync(
-                $"""INSERT INTO "Accounts" VALUES ({id}, {balance}) ON CONFLICT DO NOTHING""", stop));
+                $"""INSERT INTO "Accounts" VALUES ({id}, {(long)balance}) ON CONFLICT DO NOTHING""", stop));
         tenant.MapGet("/accounts", (Books books, CancellationToken stop) =>
             books.Accounts.OrderBy(one => one.Id).ToDictionaryAsync(one => one.Id, one => one.Balance, stop));
         tenant.MapGet("/accounts/{id}/statement", (string id, Books books, CancellationToken stop) =>
@@ -26,14 +35,10 @@ internal static class Endpoints
                 _ => await saga.RunAsync(order, order.Id, stop),
             });
         tenant.MapPost("/payments/{id}/approve", (string id, Saga<Order> saga, CancellationToken stop) =>
-            saga.SignalAsync(id, "approval", stop));
+            AnswerAsync(saga.SignalAsync(id, "approval", stop)));
         tenant.MapPost("/payments/{id}/reject", (string id, Saga<Order> saga, CancellationToken stop) =>
-            saga.RefuseAsync(id, "approval", "rejected", stop));
-        tenant.MapPost("/later/{seconds}", async (uint seconds, Order order, IScheduler jobs, CancellationToken stop) =>
-        {
-            var options = new OneOffJobOptions { Name = order.Id, RequestRecovery = true, Replace = true };
-            await jobs.ScheduleJob<PayLater, Order>(order, TimeSpan.FromSeconds(seconds), options, stop);
-        });
+            AnswerAsync(saga.RefuseAsync(id, "approval", "rejected", stop)));
+        tenant.MapPost("/later/{seconds}", PayLaterAsync);
     }
 
     // A real service lets only its administrators call these endpoints.
@@ -55,6 +60,25 @@ internal static class Endpoints
         // This reads every database, so all instances share the result for five minutes.
         app.MapGet("/total", (HybridCache cache, CancellationToken stop) =>
             cache.GetOrCreateAsync("total", all, SumAsync, cancellationToken: stop));
+    }
+
+    private static async Task<IResult> AnswerAsync(Task<SignalOutcome> sending) => await sending switch
+    {
+        SignalOutcome.Accepted => Results.Ok(SignalOutcome.Accepted),
+        SignalOutcome.NotFound => Results.NotFound(),
+        var other => Results.Conflict(other),
+    };
+
+    private static async Task PayLaterAsync(
+        uint seconds, Order order, Books books, IScheduler jobs, CancellationToken stop)
+    {
+        if (await books.Payments.AnyAsync(payment => payment.Id == order.Id, stop))
+        {
+            throw new SagaConflictException($"{order.Id} is taken.");
+        }
+
+        var options = new OneOffJobOptions { Name = order.Id, RequestRecovery = true };
+        await jobs.ScheduleJob<PayLater, Order>(order, TimeSpan.FromSeconds(seconds), options, stop);
     }
 
     private static async Task<int> MigrateAsync(Books books, CancellationToken stop)

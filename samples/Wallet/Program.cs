@@ -15,7 +15,7 @@ string Password() => builder.Configuration["Db:Password"] ?? throw new InvalidOp
 builder.AddShardedNpgsql(
     "wallet", source => source.UsePasswordProvider(_ => Password(), (_, _) => ValueTask.FromResult(Password())));
 
-// This is the only code that determines the tenant. A real service takes it from the signed-in user.
+// Sagas, messages and jobs get their tenant from this function too. A real service uses the signed-in user.
 builder.AddShardedDbContext<Books>(
     "wallet",
     services => services.GetRequiredService<IHttpContextAccessor>().HttpContext?.GetRouteValue("tenant") as string,
@@ -40,9 +40,17 @@ builder.Services.AddQuartzHostedService().AddQuartz(quartz =>
 {
     quartz.ConfigureScheduler(scheduler => scheduler.InstanceName = "wallet");
     quartz.UseSampanStore(store => store.RaiseAlarms = true);
+    quartz.UseDefaultRetryPolicy(RetryPolicy.Fixed(10, TimeSpan.FromSeconds(10)));
     quartz.ScheduleJob<CloseDay>(trigger => trigger.WithIdentity("close-day").WithCronSchedule("0 0 3 * * ?"));
 });
 builder.Services.AddProblemDetails().AddSampanCache().AddHybridCache();
+
+// An order with a missing or null property gets status 400.
+builder.Services.ConfigureHttpJsonOptions(json =>
+{
+    json.SerializerOptions.RespectRequiredConstructorParameters = true;
+    json.SerializerOptions.RespectNullableAnnotations = true;
+});
 
 var app = builder.Build();
 app.UseExceptionHandler(new ExceptionHandlerOptions
@@ -50,14 +58,14 @@ app.UseExceptionHandler(new ExceptionHandlerOptions
     AllowStatusCode404Response = true,
     StatusCodeSelector = exception => exception switch
     {
-        ArgumentException or BadHttpRequestException => 400,
         ShardNotFoundException { IsSuspended: true } => 403,
         ShardNotFoundException { IsRetryable: false } => 404,
         TenantExistsException or SagaConflictException or ObjectAlreadyExistsException => 409,
+        ArgumentException or BadHttpRequestException => 400,
         _ => 500,
     },
 });
 app.MapHealthChecks("/health");
-app.MapGroup("/tenants/{tenant}").MapCustomers();
+app.MapGroup("/tenants/{tenant}").AddEndpointFilter(Endpoints.RequireActiveTenantAsync).MapCustomers();
 app.MapAdministration(migration: isVersion1 ? "Accounts" : null);
 app.Run();

@@ -38,7 +38,8 @@ internal sealed class Customer(Instances wallet, string name)
     public async Task PayLaterAsync(string id)
     {
         var order = new Order(id, "ann", "bob", 10 * name.Length);
-        await wallet.SendAsync($"POST {Path}/later/1", JsonSerializer.Serialize(order));
+        var json = JsonSerializer.Serialize(order);
+        await wallet.SendAsync($"POST {Path}/later/1", json, unless: HttpStatusCode.Conflict);
         await wallet.UntilAnswersAsync($"\"{id}\"", $"GET {Path}/accounts/bob/statement");
         _orders[id] = (order, "Succeeded");
     }

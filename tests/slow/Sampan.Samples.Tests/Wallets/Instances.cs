@@ -51,8 +51,12 @@ internal sealed class Instances(string folder) : IDisposable
     /// <param name="json">The body.</param>
     /// <param name="instance">The instance; null to use both in turn.</param>
     /// <param name="unless">A status that shows that an earlier attempt has succeeded.</param>
-    public async Task<string> SendAsync(
-        string request, string json = "", int? instance = null, HttpStatusCode? unless = null)
+    public Task<string> SendAsync(
+        string request, string json = "", int? instance = null, HttpStatusCode? unless = null) =>
+        SendAsync(request, json, instance, answer => answer.IsSuccessStatusCode || answer.StatusCode == unless);
+
+    private async Task<string> SendAsync(
+        string request, string json, int? instance, Func<HttpResponseMessage, bool> isFinal)
     {
         var text = string.Empty;
         await Until.TrueAsync(() => $"{request} {json}: {text}", async () =>
@@ -69,7 +73,7 @@ internal sealed class Instances(string folder) : IDisposable
             {
                 using var answer = await _http.SendAsync(message);
                 text = await answer.Content.ReadAsStringAsync();
-                return answer.IsSuccessStatusCode || answer.StatusCode == unless;
+                return isFinal(answer);
             }
             catch (HttpRequestException killed)
             {
@@ -79,6 +83,14 @@ internal sealed class Instances(string folder) : IDisposable
         });
         return text;
     }
+
+    /// <summary>Sends a request that must be refused with a status.</summary>
+    public Task RefusedAsync(HttpStatusCode status, string request, string json) =>
+        SendAsync(request, json, instance: null, answer =>
+        {
+            Assert.False(answer.IsSuccessStatusCode, $"{request} {json} was accepted");
+            return answer.StatusCode == status;
+        });
 
     /// <summary>Repeats a request until its answer contains a text.</summary>
     public Task UntilAnswersAsync(string expected, string request, string json = "", int? instance = null)

@@ -82,6 +82,7 @@ public sealed class MonthTests : IAsyncLifetime, IDisposable
     {
         2 => ForBothAsync(one => Task.WhenAll(one.PayMuchAsync("car"), one.PayMuchAsync("boat"))),
         4 => ForBothAsync(one => one.PayLaterAsync("rent")),
+        5 => SendWrongOrdersAsync(),
         6 => KillAsync(),
         8 => Task.WhenAll(_site.StartMemberAsync(_killed), StartAsync(0, version: 2)),
         11 => FinishDeploymentAsync(),
@@ -100,6 +101,16 @@ public sealed class MonthTests : IAsyncLifetime, IDisposable
 
     private Task StartAsync(int instance, int version) =>
         _wallet.StartAsync(instance, _program, [.. _site.Settings, $"--Version={version}", SessionOf(version)]);
+
+    private async Task SendWrongOrdersAsync()
+    {
+        const string Taken = """{"id":"rent","from":"ann","to":"bob","amount":1}""";
+        const string NoPayee = """{"id":"wrong","from":"ann","amount":1}""";
+        await _wallet.RefusedAsync(HttpStatusCode.BadRequest, "POST /tenants/acme/payments", NoPayee);
+        await _wallet.RefusedAsync(HttpStatusCode.Conflict, "POST /tenants/acme/payments", Taken);
+        await _wallet.RefusedAsync(HttpStatusCode.Conflict, "POST /tenants/acme/later/1", Taken);
+        await _wallet.RefusedAsync(HttpStatusCode.NotFound, "POST /tenants/initech/later/1", Taken);
+    }
 
     private async Task KillAsync()
     {
