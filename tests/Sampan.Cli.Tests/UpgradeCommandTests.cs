@@ -14,7 +14,8 @@ public sealed class UpgradeCommandTests : IDisposable
     {
         await using var store = await RunningStore.StartAsync(Path.Combine(_folder, "data"));
         Assert.EndsWith(
-            "finish`.\nkey-expiry: allowed\nproducer-expiry: allowed\nclock-offsets: allowed\n",
+            "finish`.\nkey-expiry: allowed\nproducer-expiry: allowed\nclock-offsets: allowed\n"
+            + "rule-inheritance: allowed\n",
             await RunAsync("upgrade hold"),
             Ordinal);
         Assert.StartsWith("New formats are not held back.", await RunAsync("upgrade finish"), Ordinal);
@@ -24,6 +25,10 @@ public sealed class UpgradeCommandTests : IDisposable
         await etcd.WriteAsync(new EtcdTransaction().Put("/sampan/upgrade/hold", "", 0), CancellationToken.None);
         Assert.DoesNotContain("allowed", await RunAsync("upgrade hold"), Ordinal);
         Assert.Contains("run `sampan upgrade finish`", await RunAsync("kv put a 1 --ttl 1h", code: 1), Ordinal);
+        await RunAsync("region pause --for 1h");
+        await RunAsync("rule set --voters 5");
+        Assert.Contains("does not follow changes", await RunAsync("rule set b/ --keep-together 2"), Ordinal);
+        Assert.Matches(@"b/\W+5\W+0\W+first 2 parts\W+$", await RunAsync("rule list"));
 
         await RunAsync("upgrade finish");
         await RunAsync("kv put a 1 --ttl 1h");

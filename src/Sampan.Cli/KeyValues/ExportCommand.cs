@@ -95,7 +95,8 @@ internal static class ExportCommand
         KeyProgress progress,
         [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        yield return KeyFile.FirstLine;
+        var inherits = rules.Any(rule => rule.Inherited != RuleValues.None);
+        yield return inherits ? KeyFile.InheritanceFormatLine : KeyFile.FirstLine;
         foreach (var rule in rules)
         {
             yield return KeyFile.RuleStart + RuleLine.Of(rule);

@@ -139,6 +139,7 @@ internal static class ImportCommand
                 Voters = rule.Voters,
                 Learners = rule.Learners,
                 KeepTogether = rule.KeepTogether,
+                Inherited = rule.Inherited,
             };
             var outcome = await TrySetAsync(plain).ConfigureAwait(false) is null ? "set without its zones" : "not set";
             await warnings.WriteLineAsync(
@@ -150,7 +151,7 @@ internal static class ImportCommand
         {
             try
             {
-                await placement.ProposeAsync(new SetRule(rule), cancellation).ConfigureAwait(false);
+                await placement.SetRuleAsync(rule, warnings, cancellation).ConfigureAwait(false);
                 return null;
             }
             catch (CommandException refusal)

@@ -22,6 +22,9 @@ internal sealed class KeyFile : IDisposable
     /// <summary>Precedes the first key that expires, so earlier releases can import all other exports.</summary>
     public const string ExpiryFormatLine = $"{FormatStart}3";
 
+    /// <summary>Replaces <see cref="FirstLine"/> if a rule inherits values.</summary>
+    public const string InheritanceFormatLine = $"{FormatStart}4";
+
     /// <summary>The start of the line with the time at which the next key expires.</summary>
     public const string ExpiryStart = "# expires ";
 
@@ -148,7 +151,7 @@ internal sealed class KeyFile : IDisposable
     {
         if (line.StartsWith(FormatStart, StringComparison.Ordinal))
         {
-            _hasFirstLine = line.TrimEnd() is FirstLine or ExpiryFormatLine
+            _hasFirstLine = line.TrimEnd() is FirstLine or ExpiryFormatLine or InheritanceFormatLine
                 ? true
                 : throw Refuse("names a format that this version of Sampan cannot read: update it");
         }

@@ -10,7 +10,15 @@ namespace Sampan.Cli.KeyValues;
 internal static class RuleLine
 {
     private static readonly string[] _names =
-        ["prefix", "voters", "learners", "keep-together", "voter-zone", "leader-zone", "learner-zone"];
+        ["prefix", "voters", "learners", "keep-together", "voter-zone", "leader-zone", "learner-zone", "inherits"];
+
+    // In the order of the bits of RuleValues.
+    private static readonly string[] _options =
+        ["voters", "voter-zones", "leader-zone", "learners", "learner-zone", "keep-together"];
+
+    /// <summary>Returns the names that <c>sampan rule set</c> has for these values.</summary>
+    public static IEnumerable<string> NamesOf(RuleValues values) =>
+        _options.Where((_, bit) => values.HasFlag((RuleValues)(1 << bit)));
 
     /// <summary>Returns the text of a rule.</summary>
     public static string Of(PlacementRule rule)
@@ -25,7 +33,8 @@ internal static class RuleLine
             CultureInfo.InvariantCulture,
             $"prefix={Escape(rule.Prefix)} voters={rule.Voters} learners={rule.Learners} "
             + $"keep-together={rule.KeepTogether}")
-            + string.Concat(zones.Where(one => one.Zone.Length > 0).Select(one => $" {one.Name}={Escape(one.Zone)}"));
+            + string.Concat(zones.Where(one => one.Zone.Length > 0).Select(one => $" {one.Name}={Escape(one.Zone)}"))
+            + string.Concat(NamesOf(rule.Inherited).Select(name => $" inherits={name}"));
     }
 
     /// <summary>Returns the rule of a text, which may still have a problem; null if the text is damaged.</summary>
@@ -44,8 +53,9 @@ internal static class RuleLine
         }
 
         var values = fields.ToLookup(field => field.Name, field => field.Value, StringComparer.Ordinal);
+        var bits = values["inherits"].Select(name => Array.IndexOf(_options, name.ToString())).ToHashSet();
         return values["prefix"].ToArray() is [var prefix] && NumberOf("voters") is { } voters
-            && NumberOf("learners") is { } learners && NumberOf("keep-together") is { } together
+            && NumberOf("learners") is { } learners && NumberOf("keep-together") is { } together && !bits.Contains(-1)
             ? new PlacementRule
             {
                 Prefix = prefix.ToArray(),
@@ -55,6 +65,7 @@ internal static class RuleLine
                 VoterZones = [.. values["voter-zone"].Select(zone => zone.ToString())],
                 LeaderZone = values["leader-zone"].LastOrDefault().ToString(),
                 LearnerZone = values["learner-zone"].LastOrDefault().ToString(),
+                Inherited = (RuleValues)bits.Sum(bit => 1 << bit),
             }
             : null;
 

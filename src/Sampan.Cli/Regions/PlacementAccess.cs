@@ -5,7 +5,9 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
+using Sampan.Placement.Rules;
 using Sampan.Placement.State;
+using Sampan.Routing;
 
 namespace Sampan.Cli.Regions;
 
@@ -92,6 +94,23 @@ internal sealed class PlacementAccess
     public ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<PlacementState, TResult> command, CancellationToken cancellation) =>
         _group.ProposeAsync(command, cancellation);
+
+    /// <summary>Sets a rule, and returns whether its prefix had none. Warns if the rule cannot inherit yet.</summary>
+    public async Task<bool> SetRuleAsync(PlacementRule rule, TextWriter warnings, CancellationToken cancellation)
+    {
+        var change = await RuleChange.MakeAsync(
+            rule, command => ProposeAsync(command, cancellation), () => ReadAsync(new ListRules(), cancellation))
+            .ConfigureAwait(false);
+        if (change.Obstacle is { } obstacle)
+        {
+            await Running.WriteLineAsync(
+                warnings,
+                $"The rule of {RuleCommand.TextOf(rule.Prefix)} does not follow changes of its enclosing rule until "
+                + $"you set it again: {obstacle.TrimEnd('.')}.").ConfigureAwait(false);
+        }
+
+        return change.IsNew;
+    }
 
     /// <summary>The name of a member; its ID if it is not known.</summary>
     public string NameOf(ulong member) => _stores.FirstOrDefault(known => known.Report.Store == member) is { } store

@@ -14,6 +14,8 @@ namespace Sampan.Cli.Regions;
 /// <summary><c>sampan rule</c>: says how many copies keys have, and where.</summary>
 internal static class RuleCommand
 {
+    private const string AnyZone = "*";
+
     /// <summary>Creates the command.</summary>
     public static Command Create()
     {
@@ -68,37 +70,53 @@ internal static class RuleCommand
             "set",
             "Creates or replaces the placement rule for a prefix.",
             """
+            The rule inherits each option that you omit from the rule with the next shorter
+            prefix. The defaults apply if no rule states a value. The zone '*' means any.
+
             Example:
               sampan rule set account/ --voters 5 --keep-together 2
             """)
         {
             prefix, voters, voterZones, leaderZone, learners, learnerZone, together,
         };
-        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
+        command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, client =>
         {
             var rule = new PlacementRule
             {
                 Prefix = parsed.GetValue(prefix).Memory.ToArray(),
                 Voters = parsed.GetValue(voters),
-                VoterZones = parsed.GetValue(voterZones) ?? [],
+                VoterZones = parsed.GetValue(voterZones) is { } zones and not [AnyZone] ? zones : [],
                 LeaderZone = parsed.GetValue(leaderZone) ?? string.Empty,
                 Learners = parsed.GetValue(learners),
                 LearnerZone = parsed.GetValue(learnerZone) ?? string.Empty,
                 KeepTogether = parsed.GetValue(together),
+                Inherited = Unless(voters, RuleValues.Voters) | Unless(voterZones, RuleValues.VoterZones)
+                    | Unless(leaderZone, RuleValues.LeaderZone) | Unless(learners, RuleValues.Learners)
+                    | Unless(learnerZone, RuleValues.LearnerZone) | Unless(together, RuleValues.KeepTogether),
             };
-            if (rule.FindProblem() is { } problem)
-            {
-                return await Running.FailAsync(parsed.InvocationConfiguration, $"--{problem}.")
-                    .ConfigureAwait(false);
-            }
+            return SetAsync(parsed, client, rule, cancellation);
 
-            var placement = await PlacementAccess.OpenAsync(client, cancellation).ConfigureAwait(false);
-            var isNew = await placement.ProposeAsync(new SetRule(rule), cancellation).ConfigureAwait(false);
-            return await RegionCommand.SayAsync(
-                parsed, $"{(isNew ? "Set" : "Replaced")} the rule of {TextOf(rule.Prefix)}.{LackOf(rule, placement)}")
-                .ConfigureAwait(false);
+            RuleValues Unless(Option option, RuleValues value) =>
+                parsed.GetResult(option) is { Implicit: false } ? RuleValues.None : value;
         }));
         return command;
+    }
+
+    private static async Task<int> SetAsync(
+        ParseResult parsed, SampanClient client, PlacementRule rule, CancellationToken cancellation)
+    {
+        var console = parsed.InvocationConfiguration;
+        if (rule.FindProblem() is { } problem)
+        {
+            return await Running.FailAsync(console, $"--{problem}.").ConfigureAwait(false);
+        }
+
+        var placement = await PlacementAccess.OpenAsync(client, cancellation).ConfigureAwait(false);
+        var rules = await placement.ReadAsync(new ListRules(), cancellation).ConfigureAwait(false);
+        var isNew = await placement.SetRuleAsync(rule, console.Error, cancellation).ConfigureAwait(false);
+        var lack = LackOf(rule.InheritFrom(rules), placement);
+        return await RegionCommand.SayAsync(
+            parsed, $"{(isNew ? "Set" : "Replaced")} the rule of {TextOf(rule.Prefix)}.{lack}").ConfigureAwait(false);
     }
 
     // Members can be added later, so such a rule is accepted.
@@ -120,7 +138,7 @@ internal static class RuleCommand
             var rules = placement is null
                 ? []
                 : await placement.ReadAsync(new ListRules(), cancellation).ConfigureAwait(false);
-            var table = Printing.Table("prefix", "voters", "leader", "learners", "keep together");
+            var table = Printing.Table("prefix", "voters", "leader", "learners", "keep together", "inherits");
             foreach (var rule in rules is [{ Prefix: [] }, ..] ? rules : rules.Prepend(PlacementRule.Default))
             {
                 table.AddTexts(
@@ -128,7 +146,8 @@ internal static class RuleCommand
                     InZone(rule.Voters, string.Join(", ", rule.VoterZones)),
                     rule.LeaderZone.Length > 0 ? $"in {rule.LeaderZone}" : string.Empty,
                     InZone(rule.Learners, rule.LearnerZone),
-                    rule.KeepTogether > 0 ? $"first {rule.KeepTogether} parts" : string.Empty);
+                    rule.KeepTogether > 0 ? $"first {rule.KeepTogether} parts" : string.Empty,
+                    string.Join(' ', RuleLine.NamesOf(rule.Inherited)));
             }
 
             Printing.Console(parsed.InvocationConfiguration.Output).Write(table);
@@ -167,6 +186,7 @@ internal static class RuleCommand
     {
         Description = description,
         HelpName = "zone",
+        CustomParser = parsed => parsed.Tokens[^1].Value is not AnyZone and var zone ? zone : string.Empty,
     };
 
     private static string InZone(int members, string zones) => string.Create(

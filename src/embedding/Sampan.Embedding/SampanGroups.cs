@@ -76,11 +76,11 @@ public sealed class SampanGroups
         _jobs.Add(new StoreJob(name, run));
 
     /// <summary>Adds a group with one of Sampan's own states, which needs no guard.</summary>
-    internal void AddOwn<TState>(ulong group, CommandSet<TState> commands)
+    internal void AddOwn<TState>(TypedRange<TState> group)
         where TState : class, new()
     {
-        Add(new TypedRange<TState>(group, group, commands, isDynamic: false));
-        Registry?.Add<TState>(group, isDynamic: false);
+        Add(group);
+        Registry?.Add<TState>(group.First, isDynamic: false);
     }
 
     /// <summary>Adds groups of a kind that another package defines.</summary>

@@ -12,6 +12,7 @@ namespace Sampan.Placement;
 [JsonSerializable(typeof(Decide))]
 [JsonSerializable(typeof(EndGoal))]
 [JsonSerializable(typeof(SetRule))]
+[JsonSerializable(typeof(SetInheritingRule))]
 [JsonSerializable(typeof(RemoveRule))]
 [JsonSerializable(typeof(DrainStore))]
 [JsonSerializable(typeof(RemoveStore))]

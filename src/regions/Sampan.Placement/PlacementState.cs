@@ -21,12 +21,12 @@ public sealed class PlacementState
     /// <summary>The largest number of regions.</summary>
     public const int RegionsMax = 20_000;
 
-    private const int FirstFormat = 1, QueueFormat = 2, KnownFormat = QueueFormat;
+    private const int FirstFormat = 1, QueueFormat = 2, InheritanceFormat = 3, KnownFormat = 4;
 
     /// <summary>
     /// The version of the stored state. A later one throws an <see cref="InvalidDataException"/>, because this release
-    /// would drop the fields that it does not know. It is 2 only in a cluster that uses the message queue, so any other
-    /// cluster can return to a release without it.
+    /// would drop the fields that it does not know. It is 2 with the message queue, 3 with rules that inherit, and 4
+    /// with both, so a cluster can return to a release without what it has never used.
     /// </summary>
     public int Format
     {
@@ -38,7 +38,11 @@ public sealed class PlacementState
 
     /// <summary>Whether the cluster uses the message queue.</summary>
     [JsonIgnore]
-    public bool HasQueue => Format >= QueueFormat;
+    public bool HasQueue => Format is QueueFormat or KnownFormat;
+
+    /// <summary>Whether a rule has ever inherited values.</summary>
+    [JsonIgnore]
+    public bool HasInheritance => Format >= InheritanceFormat;
 
     /// <summary>Whether regions accept batches, keys that expire and backups.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -115,7 +119,20 @@ public sealed class PlacementState
     internal RegionIndex Index => field ??= new RegionIndex(this);
 
     /// <summary>Records that the cluster uses the message queue.</summary>
-    internal void UseQueue() => Format = Math.Max(Format, QueueFormat);
+    internal void UseQueue() => Format = HasInheritance ? KnownFormat : QueueFormat;
+
+    /// <summary>Must follow each change of the rules. In their order, a rule precedes those that it encloses.</summary>
+    internal void UpdateInheritedValues()
+    {
+        for (var i = 0; i < Rules.Count; i++)
+        {
+            if (Rules[i].Inherited != RuleValues.None)
+            {
+                Rules[i] = Rules[i].InheritFrom(Rules);
+                Format = HasQueue ? KnownFormat : InheritanceFormat;
+            }
+        }
+    }
 
     /// <summary>Whether at least half of the voters of a region were removed from the cluster.</summary>
     internal bool IsLost(ReportedRegion region) =>

@@ -1,4 +1,5 @@
 using Sampan.Composition;
+using Sampan.GroupAccess;
 using Sampan.Placement;
 using Sampan.Regions;
 using Sampan.Regions.Agents;
@@ -21,7 +22,11 @@ public static class SampanKeyValueExtensions
         var options = new KeyValueOptions();
         configure?.Invoke(options);
         var store = new RegionStore(options);
-        groups.AddOwn(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
+        var id = RegionNumber.Placement.Value;
+        groups.AddOwn(new TypedRange<PlacementState>(id, id, PlacementCommands.CreateSet(), isDynamic: false)
+        {
+            OpenChannel = RegionChannel.Open,
+        });
         groups.Add(new RegionRange(store));
         groups.AddJob("manage regions", store.ManageAsync);
         groups.AddJob("decide on regions", store.DecideAsync);

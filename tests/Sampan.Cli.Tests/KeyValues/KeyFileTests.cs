@@ -66,8 +66,9 @@ public sealed class KeyFileTests : IDisposable
     [InlineData("price/1\t100\nprice/2\t125", "line 2 has no line break")]
     [InlineData("a\t1\n# 2 keys\n", "line 2 is neither a key")]
     [InlineData("a\t\\x1\n", "line 1 is neither a key")]
-    [InlineData("# sampan kv export, format 4\n", "line 1 names a format that this version of Sampan cannot read")]
+    [InlineData("# sampan kv export, format 5\n", "line 1 names a format that this version of Sampan cannot read")]
     [InlineData("# rule prefix=a voters=2 learners=0 keep-together=0\n", "line 1 has an invalid rule: voters is 2")]
+    [InlineData("# rule prefix=a voters=1 learners=0 keep-together=0 inherits=x\n", "line 1 has a damaged rule")]
     [InlineData("# rule prefix=a\n", "line 1 has a damaged rule")]
     [InlineData("# revision 18446744073709551615\n", "line 1 has an invalid revision")]
     public void A_wrong_line_is_named(string text, string expected) =>

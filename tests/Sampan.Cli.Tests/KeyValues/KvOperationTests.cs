@@ -38,6 +38,13 @@ public sealed class KvOperationTests : IDisposable
         Assert.Contains("The rule of all keys is set without its zones: ", import.Error, StringComparison.Ordinal);
         var rules = await RunAsync(store.Endpoint, "rule", "list");
         Assert.Contains("first 2 parts", rules.Output, StringComparison.Ordinal);
+        Assert.Contains("voter-zones", rules.Output, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "# sampan kv export, format 4\n# rule prefix= voters=1 learners=0 keep-together=0 leader-zone=a\n"
+            + "# rule prefix=account/ voters=1 learners=0 keep-together=2 leader-zone=a inherits=voter-zones "
+            + "inherits=leader-zone inherits=learners inherits=learner-zone\n",
+            await File.ReadAllTextAsync(FilePath),
+            StringComparison.Ordinal);
         Assert.True(await PutAsync(store.Endpoint, "account/1/balance") > before);
         Assert.True(await PutAsync(store.Endpoint, "lock") > before);
     }

@@ -55,6 +55,9 @@ public sealed class RegionCommandTests : IDisposable
         Assert.Contains("in north", await RunAsync("rule", "list"), StringComparison.Ordinal);
         Assert.Contains("no store is there; the zones are north", await FailAsync(
             "rule", "set", "a", "--leader-zone", "south"));
+        await RunAsync("rule", "set", "order/1/", "--leader-zone", "*", "--voter-zones", "*");
+        Assert.Matches(@"order/1/\W+1\W+0\W+first 2 parts\W+voters learners", await RunAsync("rule", "list"));
+        await RunAsync("rule", "remove", "order/1/");
         await RunAsync("rule", "remove", "order/");
         Assert.Contains("There is no rule of order/", await FailAsync("rule", "remove", "order/"));
         await RunAsync("region", "resume");

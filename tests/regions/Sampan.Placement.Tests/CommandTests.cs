@@ -29,8 +29,8 @@ public sealed class CommandTests
 
         Assert.StartsWith("""{"Format":1,""", json, StringComparison.Ordinal);
         var refusal = Assert.Throws<InvalidDataException>(
-            () => JsonSerializer.Deserialize("""{"Format":3}""", PlacementJson.Default.PlacementState));
-        Assert.EndsWith("reads format 2: update this store", refusal.Message, StringComparison.Ordinal);
+            () => JsonSerializer.Deserialize("""{"Format":5}""", PlacementJson.Default.PlacementState));
+        Assert.EndsWith("reads format 4: update this store", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(2, restored.Regions.Count);
         Assert.Equal(2, restored.Decisions.Count);
         Assert.Single(restored.Rules);

@@ -15,8 +15,9 @@ public sealed class DeterminismTests
     public void All_stores_reach_the_same_state() =>
         StateSimulation.Run(PlacementCommands.CreateSet(), DrawCommand, DrawQuery, seeds: 3);
 
-    private static IStateCommand<PlacementState> DrawCommand(Prng prng) => prng.NextBelow(11) switch
+    private static IStateCommand<PlacementState> DrawCommand(Prng prng) => prng.NextBelow(12) switch
     {
+        11 => new SetInheritingRule(new KeyRule("a/b/") { Voters = 5 }.ToStored("rule")),
         10 => prng.Chance(1, 2)
             ? new DemandQueue()
             : new AddQueueRegions(prng.NextBelow(3UL), [new(1, Goal.OfMembers(_members[0], []))], "a test wants it"),

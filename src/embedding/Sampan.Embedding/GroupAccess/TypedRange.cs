@@ -1,3 +1,4 @@
+using Sampan.Composition;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -19,6 +20,13 @@ internal sealed class TypedRange<TState>(
 {
     /// <summary>Their commands and queries.</summary>
     public CommandSet<TState> Commands { get; } = commands;
+
+    /// <summary>Replaces the channel for requests from outside the process.</summary>
+    public Func<GroupId, StoreHost, IGroupChannel>? OpenChannel { get; init; }
+
+    /// <inheritdoc/>
+    public override IGroupChannel ChannelTo(GroupId group, StoreHost host) =>
+        OpenChannel?.Invoke(group, host) ?? base.ChannelTo(group, host);
 
     /// <inheritdoc/>
     public override RaftException? ObjectionTo(ReadOnlySpan<byte> request, bool isCommand) =>

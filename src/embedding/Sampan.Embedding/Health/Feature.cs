@@ -14,6 +14,9 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The commands that make the offsets of a queue region continue at the time.</summary>
     public static readonly Feature ClockOffsets = new("clock-offsets", "offsets that continue at the time");
 
+    /// <summary>The command that sets a placement rule with inherited values.</summary>
+    public static readonly Feature RuleInheritance = new("rule-inheritance", "rules that inherit values");
+
     /// <summary>The features of this release, the oldest first.</summary>
-    public static IReadOnlyList<Feature> All => [KeyExpiry, ProducerExpiry, ClockOffsets];
+    public static IReadOnlyList<Feature> All => [KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance];
 }

@@ -2,7 +2,6 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
-using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
 using Sampan.Regions.Machine.Routing;
@@ -102,6 +101,11 @@ internal sealed class RegionDirectory : IRegionDirectory
 #pragma warning restore RS0030
 
     /// <inheritdoc/>
-    public Task SetRuleAsync(PlacementRule rule, CancellationToken cancellation) =>
-        _placement.ProposeAsync(new SetRule(rule), term: null, cancellation).AsTask();
+    public Task SetRuleAsync(PlacementRule rule, CancellationToken cancellation) => ChangeRuleAsync(rule, cancellation);
+
+    /// <summary>Sets a rule, and says whether it could inherit.</summary>
+    public Task<RuleChange> ChangeRuleAsync(PlacementRule rule, CancellationToken cancellation) => RuleChange.MakeAsync(
+        rule,
+        command => _placement.ProposeAsync(command, term: null, cancellation),
+        () => _placement.ReadAsync(new ListRules(), ReadConsistency.Linearizable, cancellation));
 }

@@ -10,6 +10,10 @@ public sealed class RemoveRule : ICommand<PlacementState, bool>
     public required byte[] Prefix { get; init; }
 
     /// <inheritdoc/>
-    public bool Apply(PlacementState state, CommandContext context) =>
-        state.Rules.RemoveAll(rule => rule.Prefix.AsSpan().SequenceEqual(Prefix)) > 0;
+    public bool Apply(PlacementState state, CommandContext context)
+    {
+        var removed = state.Rules.RemoveAll(rule => rule.Prefix.AsSpan().SequenceEqual(Prefix));
+        state.UpdateInheritedValues();
+        return removed > 0;
+    }
 }

@@ -11,7 +11,11 @@ namespace Sampan.Placement.Commands;
 public sealed record SetRule(PlacementRule Rule) : ICommand<PlacementState, bool>
 {
     /// <summary>Sets the rule. The result is whether the prefix had none.</summary>
-    public bool Apply(PlacementState state, CommandContext context)
+    public bool Apply(PlacementState state, CommandContext context) =>
+        new SetRule(Rule.WithoutInheritance()).Store(state); // Earlier releases apply this command too.
+
+    /// <summary>The same, but the rule may inherit.</summary>
+    internal bool Store(PlacementState state)
     {
         if ((Rule.FindProblem() ?? FindUnknownZone(state) ?? FindDividedGroup(state)) is { } problem)
         {
@@ -22,6 +26,7 @@ public sealed record SetRule(PlacementRule Rule) : ICommand<PlacementState, bool
         if (index >= 0 && state.Rules[index].Prefix.AsSpan().SequenceEqual(Rule.Prefix))
         {
             state.Rules[index] = Rule;
+            state.UpdateInheritedValues();
             return false;
         }
 
@@ -31,6 +36,7 @@ public sealed record SetRule(PlacementRule Rule) : ICommand<PlacementState, bool
         }
 
         state.Rules.Insert(index < 0 ? state.Rules.Count : index, Rule);
+        state.UpdateInheritedValues();
         return true;
     }
 

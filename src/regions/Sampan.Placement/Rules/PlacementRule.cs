@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 
 namespace Sampan.Placement.Rules;
 
@@ -47,6 +48,10 @@ public sealed class PlacementRule
     /// </summary>
     public int KeepTogether { get; init; }
 
+    /// <summary>The values that follow the enclosing rule. A stored rule contains copies of them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RuleValues Inherited { get; init; }
+
     /// <summary>
     /// Why the rule cannot be set, with the name of the member, its value and what is allowed; null if it can.
     /// </summary>
@@ -74,6 +79,45 @@ public sealed class PlacementRule
 
     /// <summary>Whether a store in this zone may lead.</summary>
     public bool AllowsLeaderIn(string zone) => IsAnyOr(LeaderZone, zone);
+
+    /// <summary>Returns the rule with the values that it inherits from these rules. Stated values prevail.</summary>
+    internal PlacementRule InheritFrom(IReadOnlyCollection<PlacementRule> rules)
+    {
+        if (Inherited == RuleValues.None || Prefix.Length == 0)
+        {
+            return this;
+        }
+
+        var outer = RuleTable.FindLongest(rules, Prefix.AsSpan(..^1));
+        var (voting, leaderZone) = (SourceOf(RuleValues.VoterZones), SourceOf(RuleValues.LeaderZone).LeaderZone);
+        var isConflict = leaderZone.Length > 0 && !voting.AllowsVoterIn(leaderZone);
+        var learners = SourceOf(RuleValues.Learners).Learners;
+        return new PlacementRule
+        {
+            Prefix = Prefix,
+            Voters = SourceOf(RuleValues.Voters).Voters,
+            VoterZones = isConflict && voting == outer ? [.. outer.VoterZones, leaderZone] : [.. voting.VoterZones],
+            LeaderZone = isConflict && voting == this ? string.Empty : leaderZone,
+            Learners = learners,
+            LearnerZone = learners > 0 ? SourceOf(RuleValues.LearnerZone).LearnerZone : string.Empty,
+            KeepTogether = SourceOf(RuleValues.KeepTogether).KeepTogether,
+            Inherited = Inherited,
+        };
+
+        PlacementRule SourceOf(RuleValues value) => Inherited.HasFlag(value) ? outer : this;
+    }
+
+    /// <summary>Returns a rule that states all these values, as the rules of earlier releases do.</summary>
+    internal PlacementRule WithoutInheritance() => new()
+    {
+        Prefix = Prefix,
+        Voters = Voters,
+        VoterZones = VoterZones,
+        LeaderZone = LeaderZone,
+        Learners = Learners,
+        LearnerZone = LearnerZone,
+        KeepTogether = KeepTogether,
+    };
 
     private static bool IsAnyOr(string required, string zone) =>
         required.Length == 0 || string.Equals(required, zone, StringComparison.Ordinal);

@@ -70,7 +70,8 @@ public sealed class RuleTable
             && KeyGroups.StartOf(one, rule.KeepTogether).SequenceEqual(KeyGroups.StartOf(other, rule.KeepTogether));
     }
 
-    private static PlacementRule FindLongest(IReadOnlyCollection<PlacementRule> rules, ReadOnlySpan<byte> key)
+    /// <summary>The rule of a key, without a table.</summary>
+    internal static PlacementRule FindLongest(IReadOnlyCollection<PlacementRule> rules, ReadOnlySpan<byte> key)
     {
         var longest = PlacementRule.Default;
         foreach (var rule in rules)

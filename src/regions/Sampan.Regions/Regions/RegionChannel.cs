@@ -1,9 +1,12 @@
+using System.Text;
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Placement.Commands;
 using Sampan.Regions.Machine.Format;
 using Sampan.Sessions;
 
@@ -42,6 +45,12 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
             await _store.Upgrade.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
         }
 
+        if (group == RegionNumber.Placement && SetsInheritingRule(command.Span)
+            && _regions?.Replicas.State is { HasInheritance: false } state)
+        {
+            await RequireInheritanceAsync(state, cancellation).ConfigureAwait(false);
+        }
+
         return await _channel.ProposeAsync(command, term, cancellation).ConfigureAwait(false);
     }
 
@@ -62,6 +71,25 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         {
             // Another store can have an intact copy.
             throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, cause.Message, cause);
+        }
+    }
+
+    private static bool SetsInheritingRule(ReadOnlySpan<byte> command)
+    {
+        var part = RequestFormat.TryReadCommand(command, out _) ? RequestFormat.NamedPartOf(command) : [];
+        return RequestFormat.TryReadName(ref part, out var name) && Ascii.Equals(name, SetInheritingRule.Name);
+    }
+
+    // After this error code, the caller copies the values instead. So it need not wait for a member that is down.
+    private async Task RequireInheritanceAsync(PlacementState state, CancellationToken cancellation)
+    {
+        var members = _channel.Group.Status.Configuration;
+        if (await host.Features.FindObstacleAsync(Feature.RuleInheritance, members, state.NameOf, cancellation)
+            .ConfigureAwait(false) is { } obstacle)
+        {
+            host.Events.OnRemark(
+                $"a new rule does not follow changes of its enclosing rule until you set it again: {obstacle.Message}");
+            throw new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, obstacle.Message);
         }
     }
 

@@ -47,7 +47,9 @@ internal sealed class UpgradeHosting : ServerPart
     private async Task<JsonNode?> DescribeAsync(Feature feature, CancellationToken cancellation)
     {
         var members = new LocalChannel(EtcdGroup.Id, _member.Host).Group.Status.Configuration;
-        var obstacle = feature == Feature.KeyExpiry && _member.KeyValues.Store.Replicas.State.AreRegionsUpgraded
+        var placement = _member.KeyValues.Store.Replicas.State;
+        var obstacle = (feature == Feature.KeyExpiry && placement.AreRegionsUpgraded)
+            || (feature == Feature.RuleInheritance && placement.HasInheritance)
             ? null
             : await _member.Host.Features.FindObstacleAsync(feature, members, _member.Text.NameOf, cancellation)
                 .ConfigureAwait(false);

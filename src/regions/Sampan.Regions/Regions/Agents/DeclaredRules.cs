@@ -1,5 +1,4 @@
 using Sampan.Composition;
-using Sampan.GroupAccess;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Rules;
@@ -18,15 +17,20 @@ internal sealed class DeclaredRules(IReadOnlyList<PlacementRule> rules)
     /// <summary>Returns when the cluster has accepted all rules.</summary>
     public Task SetAsync(StoreHost host, CancellationToken stopping)
     {
-        var directory = new RegionDirectory(group => new LocalChannel(group, host), 5 * _delay, host.Time);
+        var directory = new RegionDirectory(group => RegionChannel.Open(group, host), 5 * _delay, host.Time);
         return Task.WhenAll(rules.Select(async rule =>
         {
             for (var refusals = 0; ;)
             {
                 try
                 {
-                    await directory.SetRuleAsync(rule, stopping).ConfigureAwait(false);
-                    return;
+                    if (await directory.ChangeRuleAsync(rule, stopping).ConfigureAwait(false) is { Obstacle: null })
+                    {
+                        return;
+                    }
+
+                    // The rule is in effect, but it inherits only when all stores run this release.
+                    refusals++;
                 }
                 catch (CommandException refusal)
                 {

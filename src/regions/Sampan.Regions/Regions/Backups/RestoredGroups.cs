@@ -53,6 +53,7 @@ internal sealed class RestoredGroups(BackupArchive backup, IEnumerable<ulong> st
         var placement = Typed(RegionNumber.Placement, PlacementCommands.CreateSet(), state =>
         {
             state.Rules.AddRange(_rules ?? []);
+            state.UpdateInheritedValues();
             state.LastRegion = regions.Select(region => RegionNumber.Of(region.Group)).Append(state.LastRegion).Max();
             (state.RoutingVersion, state.AreRegionsUpgraded) = (Start, regions.Count > 0);
             foreach (var region in queueRegions)
