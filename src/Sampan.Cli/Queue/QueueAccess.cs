@@ -74,8 +74,12 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
     }
 
     /// <summary>Reads the group IDs of the regions that may get partitions.</summary>
-    public ValueTask<ulong[]> ReadReadyRegionsAsync() =>
-        PlacementAccess.GroupOf(client).ReadAsync(new ListReadyQueueRegions(), cancellation);
+    public async ValueTask<ulong[]> ReadReadyRegionsAsync()
+    {
+        var placement = PlacementAccess.GroupOf(client);
+        var learners = await PlacementAccess.ReadLearnersAsync(placement, cancellation).ConfigureAwait(false);
+        return await placement.ReadAsync(new ListReadyQueueRegions(learners), cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Sends a command. The first one makes the cluster create the catalog and the queue regions.</summary>
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<CatalogState, TResult> command) =>

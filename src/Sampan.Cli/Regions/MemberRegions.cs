@@ -125,7 +125,11 @@ internal static class MemberRegions
     private static string? FindObstacle(PlacementAccess placement, ulong member)
     {
         var others = placement.Members.Count(other => other.IsAvailable && other.Report.Store != member);
-        return placement.Regions.FirstOrDefault(region => CountCopies(region, member) > others) is { } found
+
+        // No other member needs to take the copies of a learner, or the learners of an empty region.
+        var needed = placement.Regions.Where(region => !placement.Learners.Contains(member)
+            && region.Report is { } report && (report.HasContents || report.Voters.Length > others));
+        return needed.FirstOrDefault(region => CountCopies(region, member) > others) is { } found
             ? $"{placement.NameOf(member)} must keep its regions: region {RegionNumber.NameOf(found.Region)} has "
                 + $"{CountCopies(found, member)} copies, and only {others} other members can have them. Add a member "
                 + "first."

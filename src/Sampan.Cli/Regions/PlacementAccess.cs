@@ -7,6 +7,7 @@ using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
+using Sampan.Placement.Steps;
 using Sampan.Routing;
 
 namespace Sampan.Cli.Regions;
@@ -30,6 +31,9 @@ internal sealed class PlacementAccess
 
     /// <summary>The members, by ID.</summary>
     public IReadOnlyList<KnownStore> Members => [.. _stores.Where(store => !store.IsRemoved)];
+
+    /// <summary>The members that do not vote.</summary>
+    public IReadOnlyList<ulong> Learners { get; private set; } = [];
 
     /// <summary>The regions, by number.</summary>
     public IReadOnlyList<KnownRegion> Regions { get; private set; } = [];
@@ -68,8 +72,14 @@ internal sealed class PlacementAccess
             await placement.ReadAsync(cancellation).ConfigureAwait(false);
         }
 
+        placement.Learners = await ReadLearnersAsync(placement._group, cancellation).ConfigureAwait(false);
         return placement;
     }
+
+    /// <summary>Reads the members that do not vote.</summary>
+    public static async Task<ulong[]> ReadLearnersAsync(
+        RemoteGroup<PlacementState> group, CancellationToken cancellation) =>
+        MemberStores.FindLearners((await group.ReadStatusAsync(cancellation).ConfigureAwait(false)).Configuration);
 
     /// <summary>Reads the members and the regions again.</summary>
     public async Task ReadAsync(CancellationToken cancellation)
@@ -139,6 +149,13 @@ internal sealed class PlacementAccess
     public async Task<int> DecideAsync(
         ReportedRegion region, Goal goal, InvocationConfiguration console, CancellationToken cancellation)
     {
+        if (goal.Voters?.Except(region.Voters).Intersect(Learners).ToArray() is [var learner, ..])
+        {
+            return await Running.FailAsync(
+                console, $"{NameOf(learner)} is a learner, so it cannot vote in a region. Promote it first.")
+                .ConfigureAwait(false);
+        }
+
         ulong[] down = [.. _stores.Where(store => store.IsDown).Select(store => store.Report.Store)];
         var number = await _group.ProposeAsync(Decide.For(region, goal, Requester, down), cancellation)
             .ConfigureAwait(false);

@@ -123,7 +123,9 @@ internal static class RuleCommand
     private static string LackOf(PlacementRule rule, PlacementAccess placement)
     {
         var zones = placement.Members.Select(member => member.Report.Zone).ToArray();
-        var isMet = zones.Count(rule.AllowsVoterIn) >= rule.Voters && zones.Count(rule.AllowsLearnerIn) >= rule.Learners
+        var voters = placement.Members.Count(
+            member => rule.AllowsVoterIn(member.Report.Zone) && !placement.Learners.Contains(member.Report.Store));
+        var isMet = voters >= rule.Voters && zones.Count(rule.AllowsLearnerIn) >= rule.Learners
             && zones.Count(zone => rule.AllowsVoterIn(zone) || (rule.Learners > 0 && rule.AllowsLearnerIn(zone)))
                 >= rule.Voters + rule.Learners;
         return isMet ? string.Empty : " It cannot be met yet: too few members can have these copies.";

@@ -134,6 +134,17 @@ public sealed class PlacementState
         }
     }
 
+    /// <summary>Sets <see cref="KnownStore.IsLearner"/> in a new copy of the state, and returns that copy.</summary>
+    internal PlacementState MarkLearners(ulong[] learners)
+    {
+        foreach (var store in learners)
+        {
+            Stores.GetValueOrDefault(store)?.IsLearner = true;
+        }
+
+        return this;
+    }
+
     /// <summary>Whether at least half of the voters of a region were removed from the cluster.</summary>
     internal bool IsLost(ReportedRegion region) =>
         region.Voters.Count(voter => Stores.GetValueOrDefault(voter)?.IsRemoved == false) <= region.Voters.Length / 2;

@@ -14,9 +14,9 @@ internal static class QueueRegions
     /// Lists the queue regions that may get partitions, by number: they have all voters, and a majority of them
     /// answers. A new region has one voter, whose disk alone would acknowledge messages.
     /// </summary>
-    public static ulong[] FindReady(PlacementState state)
+    public static ulong[] FindReady(PlacementState state, ulong[]? learners = null)
     {
-        var wanted = CountWantedVoters(state);
+        var wanted = CountWantedVoters(state, learners);
         return
         [
             .. from region in Of(state)
@@ -42,9 +42,10 @@ internal static class QueueRegions
         return Of(state).Any(region => region.Goal is not null && !(region.Report?.Voters.Length >= wanted));
     }
 
-    /// <summary>The voters of a queue region: those of its rule, or all stores if there are fewer.</summary>
-    public static int CountWantedVoters(PlacementState state) =>
-        Math.Min(RuleTable.OfQueue(state.Rules).Voters, state.Stores.Values.Count(store => !store.IsRemoved));
+    /// <summary>The voters of a queue region: those of its rule, or all voting stores if there are fewer.</summary>
+    public static int CountWantedVoters(PlacementState state, ulong[]? learners = null) => Math.Min(
+        RuleTable.OfQueue(state.Rules).Voters,
+        state.Stores.Count(one => !one.Value.IsRemoved && !(learners?.Contains(one.Key) ?? one.Value.IsLearner)));
 
     /// <summary>Whether a store runs its queue regions. One that is down for keys may only lack RocksDB.</summary>
     public static bool IsWorking(PlacementState state, ulong store) =>

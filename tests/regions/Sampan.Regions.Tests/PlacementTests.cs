@@ -1,3 +1,4 @@
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
@@ -79,6 +80,29 @@ public sealed class PlacementTests
         placement = cluster.Group<PlacementState>((leader % 4) + 1);
         await Fixture.Decisions.RemoveAsync(placement, leader);
         await WaitAsync(placement, state => !StoresOf(state).Contains(leader));
+    }
+
+    [Fact]
+    public async Task A_learner_of_the_cluster_loses_its_votes_so_that_writes_do_not_need_it()
+    {
+        await using var cluster = await TestCluster.StartAsync(2, groups => groups.AddKeyValues());
+        var (store, placement) = (cluster.Store(1).KeyValues(), cluster.Group<PlacementState>(1));
+        await store.PutAsync("a", "1");
+        var region = new GroupAccess.LocalChannel(RegionNumber.ToGroup(1), cluster.Store(1).Host).Group;
+        while (placement.Raft.Status.Configuration.Learners.IsEmpty)
+        {
+            // The leader can change meanwhile.
+            await Record.ExceptionAsync(async () => await placement.Raft.ChangeMembershipAsync(
+                MembershipChange.AddLearner(new StoreId(2)), CancellationToken.None));
+        }
+
+        while (region.Status is var status && status is not { IsLeader: true, Configuration.Learners.Length: 1 })
+        {
+            await region.WaitForChangeAsync(status, CancellationToken.None);
+        }
+
+        cluster.Kill(2);
+        await store.PutAsync("a", "2");
     }
 
     private static async Task WaitAsync(Group<PlacementState> placement, Func<PlacementState, bool> isReached)

@@ -161,6 +161,8 @@ public sealed class MembersTests : IDisposable
             (HttpStatusCode.ServiceUnavailable, "[-]non_learner failed: not supported for learner\n"),
             (ready.StatusCode, await ready.Content.ReadAsStringAsync()));
 
+        await Health.HealthCalls.UntilAsync(second, "/readyz/learner_caught_up?verbose", "[+]learner_caught_up ok");
+
         // Through any member.
         await second.CallAsync<MemberPromoteRequest, MemberPromoteResponse>(promotion);
         Assert.False((await ListAsync(first)).Single(member => member.ID == added.ID).IsLearner);

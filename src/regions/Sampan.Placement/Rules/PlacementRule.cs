@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
+using Sampan.Placement.State;
 
 namespace Sampan.Placement.Rules;
 
@@ -79,6 +80,10 @@ public sealed class PlacementRule
 
     /// <summary>Whether a store in this zone may lead.</summary>
     public bool AllowsLeaderIn(string zone) => IsAnyOr(LeaderZone, zone);
+
+    /// <summary>Whether a learner of the cluster gets these keys: they may be in its zone, and it stays.</summary>
+    internal bool IsCopiedTo(KnownStore learner) => learner.IsAvailable
+        && (AllowsVoterIn(learner.Report.Zone) || (Learners > 0 && AllowsLearnerIn(learner.Report.Zone)));
 
     /// <summary>Returns the rule with the values that it inherits from these rules. Stated values prevail.</summary>
     internal PlacementRule InheritFrom(IReadOnlyCollection<PlacementRule> rules)

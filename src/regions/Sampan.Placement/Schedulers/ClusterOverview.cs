@@ -28,6 +28,7 @@ public sealed class ClusterOverview
     private static readonly TimeSpan _answerTime = TimeSpan.FromMilliseconds(500);
 
     private readonly List<StoreLoad> _stores = [];
+    private readonly List<StoreLoad> _learners = [];
     private readonly Dictionary<ulong, StoreLoad> _byId = [];
     private readonly HashSet<ulong> _targets = [];
     private readonly int _zones;
@@ -65,9 +66,10 @@ public sealed class ClusterOverview
         Options = options;
         Rules = new RuleTable(state.Rules);
         AddStores(silence);
+        _learners.AddRange(_stores.Where(store => store.Store.IsLearner));
 
         // If more are silent, the network is the cause, and the replicas are not lost.
-        MayReplaceSilent = _stores.Count(IsSilent) * 3 <= _stores.Count;
+        MayReplaceSilent = _stores.Except(_learners).Count(IsSilent) * 3 <= _stores.Count - _learners.Count;
         foreach (var region in state.Regions.Values)
         {
             Add(region);
@@ -107,7 +109,10 @@ public sealed class ClusterOverview
     /// <summary>The stores of the cluster, by ID.</summary>
     internal IReadOnlyCollection<StoreLoad> Stores => _stores;
 
-    /// <summary>Whether at most a third of the stores are silent.</summary>
+    /// <summary>The learners of the cluster that may only be on their way to becoming voters.</summary>
+    internal IReadOnlyCollection<ulong> Joining { get; init; } = [];
+
+    /// <summary>Whether at most a third of the voting stores are silent.</summary>
     internal bool MayReplaceSilent { get; }
 
     /// <summary>Whether a region that has lost a copy is getting a new one.</summary>
@@ -122,8 +127,47 @@ public sealed class ClusterOverview
     /// <summary>Whether a store gets no new replicas or leaders, because it does not answer.</summary>
     internal bool IsSilent(StoreLoad store) => store.Silence >= Options.SilentAfter;
 
-    /// <summary>Whether a store can get leaders and replicas.</summary>
-    internal bool IsAvailable(StoreLoad store) => store.Store.IsAvailable && !IsSilent(store);
+    /// <summary>Whether a store can get leaders and voters.</summary>
+    internal bool IsAvailable(StoreLoad store) => store.Store.IsAvailable && !store.Store.IsLearner && !IsSilent(store);
+
+    /// <summary>Whether a store is a learner of the cluster that holds all regions of a rule.</summary>
+    internal bool HoldsAll(ulong store, PlacementRule rule) =>
+        Find(store)?.Store is { IsLearner: true } learner && rule.IsCopiedTo(learner);
+
+    /// <summary>Finds a learner of the cluster that lacks its copy of a region; null if there is none.</summary>
+    internal StoreLoad? FindLearnerWithout(ReportedRegion region, PlacementRule rule)
+    {
+        StoreLoad? found = null;
+        foreach (var store in _learners)
+        {
+            if (rule.IsCopiedTo(store.Store) && !IsSilent(store) && !Joining.Contains(store.Id)
+                && !region.Learners.Contains(store.Id) && !region.Voters.Contains(store.Id))
+            {
+                found = found is null || !CanTake(found, region) ? store : found;
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>
+    /// How many learners a region with these learners shall have. A learner of the cluster always keeps its copy, which
+    /// counts for the rule if it is in the right zone.
+    /// </summary>
+    internal int CountWantedLearners(PlacementRule rule, IReadOnlyCollection<ulong> learners)
+    {
+        var (inside, outside) = (0, 0);
+        foreach (var store in _learners)
+        {
+            if (learners.Contains(store.Id) && rule.IsCopiedTo(store.Store))
+            {
+                var counts = rule.AllowsLearnerIn(store.Store.Report.Zone);
+                (inside, outside) = counts ? (inside + 1, outside) : (inside, outside + 1);
+            }
+        }
+
+        return Math.Max(rule.Learners, inside) + outside;
+    }
 
     /// <summary>Whether a store is available, and has answered just now.</summary>
     internal bool IsAnswering(StoreLoad store) => IsAvailable(store) && store.Silence < _answerTime;
@@ -175,7 +219,7 @@ public sealed class ClusterOverview
 
     /// <summary>Whether a store can get a replica of a region now.</summary>
     internal bool CanTake(StoreLoad store, ReportedRegion region) =>
-        IsAvailable(store)
+        store.Store.IsAvailable && !IsSilent(store)
         && (!NeedsTransfer(region)
             || store.Changes < (IsQueue ? 1 : Options.ChangesPerStoreMax * (LacksCopy(region) ? 2 : 1)))
         && HasSpaceFor(store, region);

@@ -38,16 +38,23 @@ internal sealed class MemberPlan
     {
         // An empty region only needs to keep its majority. It gets other members with its next keys.
         ReplaceLost(_voters, isVoter: true);
+        DropLostLearners();
         ReplaceLost(_learners, isVoter: false);
         Fill(_voters, CountWantedVoters(_rule, _region), isVoter: true);
         if (_region.HasContents)
         {
-            Fill(_learners, _rule.Learners, isVoter: false);
-            if (_region.Keys is not { } keys || _overview.Rules.FindBoundary(keys) is null)
+            var hasOneRule = _region.Keys is not { } keys || _overview.Rules.FindBoundary(keys) is null;
+            if (hasOneRule && _overview.FindLearnerWithout(_region, _rule) is { } learner)
+            {
+                AddCopyOn(learner);
+            }
+
+            Fill(_learners, _overview.CountWantedLearners(_rule, _learners), isVoter: false);
+            if (hasOneRule)
             {
                 // Otherwise the split comes first, because the other keys may need these members.
                 Shrink(_voters, _rule.Voters);
-                Shrink(_learners, _rule.Learners);
+                Shrink(_learners, _overview.CountWantedLearners(_rule, _learners));
             }
 
             SpreadOverZones();
@@ -75,12 +82,40 @@ internal sealed class MemberPlan
 
         var zone = store.Store.Report.Zone;
         return store.Store.IsDraining ? $"{name} is draining"
+            : isVoter && store.Store.IsLearner ? $"{name} is a learner of the cluster"
+            : overview.HoldsAll(id, rule) ? null
             : store.Silence >= overview.Options.ReplaceAfter && overview.MayReplaceSilent
                 ? string.Create(
                     CultureInfo.InvariantCulture, $"{name} has been silent for {(long)store.Silence.TotalMinutes} min")
             : !(isVoter ? rule.AllowsVoterIn(zone) : rule.AllowsLearnerIn(zone))
                 ? $"{name} is in the zone {(zone.Length > 0 ? zone : "without a name")}, which the rule does not allow"
             : null;
+    }
+
+    // An empty region does not shrink otherwise, and a learner that no rule wants needs no successor.
+    private void DropLostLearners()
+    {
+        for (var i = _learners.Count - 1; i >= 0 && !_region.HasContents && _learners.Count > _rule.Learners; i--)
+        {
+            if (FindProblem(_overview, _rule, _learners[i], isVoter: false) is { } problem)
+            {
+                _learners.RemoveAt(i);
+                _reason ??= problem;
+            }
+        }
+    }
+
+    private void AddCopyOn(StoreLoad learner)
+    {
+        if (_overview.CanTake(learner, _region))
+        {
+            Take(learner.Id, $"{learner.Store.Name} is a learner of the cluster");
+            _learners.Add(learner.Id);
+        }
+        else if (!_overview.HasSpaceFor(learner, _region))
+        {
+            Obstacle ??= $"the learner {learner.Store.Name} has too little free space for its copy";
+        }
     }
 
     private void ReplaceLost(List<ulong> members, bool isVoter)
@@ -115,7 +150,8 @@ internal sealed class MemberPlan
         }
 
         // A cluster with one or two stores is no mistake.
-        if (members.Count < wanted && (!isVoter || wanted > PlacementRule.Default.Voters || FindOthers(isVoter).Any()))
+        if (members.Count < wanted && (!isVoter || wanted > PlacementRule.Default.Voters
+            || FindOthers(isVoter).Any(store => !store.Store.IsLearner)))
         {
             NoteObstacle(Reason(), isVoter);
         }
@@ -132,6 +168,7 @@ internal sealed class MemberPlan
             var isVoter = members == _voters;
             var last = members
                 .OrderByDescending(member => FindProblem(_overview, _rule, member, isVoter) is not null)
+                .ThenBy(member => _overview.HoldsAll(member, _rule))
                 .ThenByDescending(member => _overview.Find(member) is not { } store || _overview.IsSilent(store))
                 .ThenBy(member => isVoter && member == _region.Leader)
                 .ThenByDescending(member => _overview.CountInZone(member, members))
@@ -196,7 +233,8 @@ internal sealed class MemberPlan
         return FindOthers(isVoter)
             .Where(store => FindProblem(_overview, _rule, store.Id, isVoter) is null)
             .Where(store => !mayLead || _overview.AllowsLeaderOn(_rule, store.Id))
-            .Where(store => _overview.CanTake(store, _region) || _learners.Contains(store.Id))
+            .Where(store => _overview.CanTake(store, _region) || _learners.Contains(store.Id)
+                || (isVoter && _region.Learners.Contains(store.Id) && _overview.IsAnswering(store)))
             .OrderBy(store => _overview.CountInZone(store.Id, others))
             .ThenBy(store => _learners.Contains(store.Id))
             .ThenBy(store => store.Fill)
@@ -206,7 +244,8 @@ internal sealed class MemberPlan
     }
 
     private IEnumerable<StoreLoad> FindOthers(bool isVoter) =>
-        _overview.Stores.Where(store => !_voters.Contains(store.Id) && (isVoter || !_learners.Contains(store.Id)));
+        _overview.Stores.Where(store => !_voters.Contains(store.Id) && (isVoter || !_learners.Contains(store.Id)))
+            .Where(store => isVoter || !store.Store.IsLearner || _rule.AllowsLearnerIn(store.Store.Report.Zone));
 
     private void NoteObstacle(string need, bool isVoter, bool mayLead = false)
     {

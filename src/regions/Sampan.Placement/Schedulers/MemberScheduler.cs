@@ -43,6 +43,20 @@ public static class MemberScheduler
         }
     }
 
+    /// <summary>
+    /// Lists the voters on learners of the cluster that no store can replace, because all voting stores have one.
+    /// Earlier releases placed them. A goal cannot demote them, because it must not leave too few voters for the rule.
+    /// </summary>
+    internal static IEnumerable<(ulong Region, ulong Store)> FindVotingLearners(ClusterOverview overview) =>
+        from learner in overview.Stores
+        where learner.Store.IsLearner && !overview.Joining.Contains(learner.Id)
+        from region in overview.FreeRegions.Select(free => free.Report)
+        where region.Voters.Contains(learner.Id) && region.Leader != learner.Id
+            && region.Voters.All(voter => overview.Find(voter) is not null)
+            && overview.Stores.All(
+                store => store.Store.IsLearner || (region.Voters.Contains(store.Id) && overview.IsAnswering(store)))
+        select (region.Region, learner.Id);
+
     // The distance from a lost majority comes first: a region with two of three copies left is repaired before one
     // that has three, however many its rule wants.
     private static IEnumerable<ReportedRegion> FindOpen(ClusterOverview overview) => overview.FreeRegions
@@ -59,6 +73,7 @@ public static class MemberScheduler
         foreach (var voter in region.Voters)
         {
             urgency += overview.Find(voter) is not { } store ? 100
+                : store.Store.IsLearner ? 100
                 : overview.IsSilent(store) ? (store.Silence >= overview.Options.ReplaceAfter ? 100 : 0)
                 : !store.Store.IsAvailable || !rule.AllowsVoterIn(store.Store.Report.Zone) ? 10
                 : 0;
@@ -75,7 +90,8 @@ public static class MemberScheduler
             return urgency;
         }
 
-        urgency += region.Voters.Length > rule.Voters || region.Learners.Length != rule.Learners ? 10 : 0;
+        urgency += region.Voters.Length > rule.Voters || overview.FindLearnerWithout(region, rule) is not null
+            || region.Learners.Length != overview.CountWantedLearners(rule, region.Learners) ? 10 : 0;
         urgency += overview.CanSpread(region) ? 1 : 0;
         return urgency + (overview.AllowsLeaderOn(rule, region.Leader) ? 0 : 1);
     }
@@ -84,8 +100,9 @@ public static class MemberScheduler
     {
         var rule = overview.Rules.Find(region);
         var isDraining = overview.Find(region.Leader)?.Store.IsAvailable != true;
+        var isLearner = overview.Find(region.Leader)?.Store.IsLearner == true;
         var isAllowed = overview.AllowsLeaderOn(rule, region.Leader);
-        if (!isDraining && isAllowed)
+        if (!isDraining && !isLearner && isAllowed)
         {
             return null;
         }
@@ -97,13 +114,14 @@ public static class MemberScheduler
             .ThenBy(store => store.Requests)
             .ThenBy(store => store.Led)
             .FirstOrDefault();
-        if (next is null || !(isDraining || overview.AllowsLeaderOn(rule, next.Id)))
+        if (next is null || !(isDraining || isLearner || overview.AllowsLeaderOn(rule, next.Id)))
         {
             return null;
         }
 
         var name = overview.State.NameOf(region.Leader);
         var reason = isDraining ? $"{name} leads it and is draining"
+            : isLearner ? $"{name} is a learner of the cluster"
             : overview.IsQueue && !overview.HasKafkaAddress(region.Leader) ? $"{name} has no listen-kafka-address"
             : $"its leader shall be in the zone {rule.LeaderZone}";
         return Decide.For(region, Goal.OfLeader(next.Id), reason);

@@ -14,7 +14,7 @@ internal static class QueueScheduler
     public static AddQueueRegions? FindNext(ClusterOverview overview)
     {
         var state = overview.State;
-        var stores = overview.Stores.Where(store => store.Store.IsAvailable).ToArray();
+        var stores = overview.Stores.Where(store => store.Store.IsAvailable && !store.Store.IsLearner).ToArray();
         var present = QueueRegions.Of(state).Count(region => region.Report is not { } report || !state.IsLost(report));
         var missing = Math.Min(
             (stores.Length * RegionsPerStore) - present, PlacementState.RegionsMax - state.Regions.Count);

@@ -33,6 +33,13 @@ public sealed class KnownStore
     [JsonIgnore]
     public string Name => Report.Name.Length > 0 ? Report.Name : new Model.StoreId(Report.Store).ToString();
 
+    /// <summary>
+    /// Whether it is a learner of the placement group, so that it gets no voters. This is not stored: only copies of
+    /// the state have it, and no command may depend on it.
+    /// </summary>
+    [JsonIgnore]
+    internal bool IsLearner { get; set; }
+
     /// <summary>Returns a copy. It shares the report, which never changes.</summary>
     internal KnownStore Copy() => (KnownStore)MemberwiseClone();
 }

@@ -46,4 +46,12 @@ public sealed class MemberStores
 
         return new MemberStores([.. voters.Order()], [.. learners.Order()], [.. lost.Order()]);
     }
+
+    /// <summary>Lists the stores that have a member, but no voter.</summary>
+    internal static ulong[] FindLearners(Configuration group)
+    {
+        var members = group.Members.ToArray();
+        var stores = members.ToLookup(member => group.IsVoter(member.Replica), member => member.Store.Value);
+        return [.. stores[false].Except(stores[true])];
+    }
 }

@@ -80,6 +80,15 @@ internal sealed class ClusterEndpoints(HealthHosting cluster, ulong self)
         return string.Empty;
     }
 
+    /// <summary>Returns what this learner lacks of the writes before this call, or an empty string.</summary>
+    public async Task<string> CheckLearnerAsync(CancellationToken cancellation)
+    {
+        var health = await cluster.Survey.ReadAsync(cancellation).ConfigureAwait(false);
+        return !health.HasMajority || !health.Learners.Contains(self) ? "this member is no learner of a working cluster"
+            : health.FindMissingOn(self) is [_, ..] groups ? $"it lacks writes of {GroupHealth.NamesOf(groups)}"
+            : string.Empty;
+    }
+
     private string DescribeWork(ClusterHealth health, GroupHealth[] groups)
     {
         var silent = string.Join(", ", health.Members.Except(health.Reports.Keys).Select(cluster.NameOf));

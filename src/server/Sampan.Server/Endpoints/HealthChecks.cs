@@ -15,6 +15,9 @@ internal sealed class HealthChecks
     // It runs only on request, because it can keep a new member unready for as long as it receives its data.
     private const string CaughtUp = "caught_up";
 
+    // It runs only at its own path, because a learner is never ready.
+    private const string LearnerCaughtUp = "learner_caught_up";
+
     private readonly StoreHealth _health;
     private readonly TimeSpan _timeLimit;
     private readonly Dictionary<string, (string Name, Func<CancellationToken, Task<string>> Check)[]> _groups;
@@ -37,6 +40,7 @@ internal sealed class HealthChecks
                     : ReadAsync(isSerializable: false, ended)),
                 ("non_learner", _ => Task.FromResult(_health.IsLearner ? "not supported for learner" : string.Empty)),
                 (CaughtUp, cluster.CheckCaughtUpAsync),
+                (LearnerCaughtUp, cluster.CheckLearnerAsync),
             ],
         };
     }
@@ -58,7 +62,8 @@ internal sealed class HealthChecks
         var isFailed = false;
         foreach (var (name, check) in Find(path))
         {
-            var isWanted = name is not CaughtUp || path is not Ready || query.ContainsKey("include");
+            var isWanted = path is not Ready
+                || (name is CaughtUp ? query.ContainsKey("include") : name is not LearnerCaughtUp);
             if (isWanted && !query["exclude"].Contains(name, StringComparer.Ordinal))
             {
                 var problem = await check(cancellation).ConfigureAwait(false);

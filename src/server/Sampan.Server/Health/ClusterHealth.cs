@@ -61,7 +61,16 @@ internal sealed class ClusterHealth
 
     /// <summary>Whether a further round of reports could show that a group is well.</summary>
     public bool IsUnsettled =>
-        Groups.Any(group => group.Behind.Any() || (!group.Commits && group.IsMajority(group.Running)));
+        Groups.Any(group => group.Behind.Any() || (!group.Commits && group.IsMajority(group.Running)))
+        || Learners.Any(learner => FindMissingOn(learner).Any(group => group.Running.Contains(learner)));
+
+    /// <summary>The members without a vote that have reported their replicas.</summary>
+    public IEnumerable<ulong> Learners => Members.Except(Voters)
+        .Where(member => Reports.TryGetValue(member, out var report) && report != MemberReport.OfEarlierRelease);
+
+    /// <summary>Returns the groups of which a learner lacks writes, including those that rules keep from it.</summary>
+    public GroupHealth[] FindMissingOn(ulong learner) =>
+        [.. Groups.Where(group => !group.Plan.IsUnused && !group.UpToDate.Contains(learner))];
 
     /// <summary>Returns the groups that have no majority of up-to-date voters without a member.</summary>
     public GroupHealth[] FindStopObstacles(ulong member) =>

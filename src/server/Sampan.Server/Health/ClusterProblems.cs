@@ -10,7 +10,7 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
     public IEnumerable<Problem> Find(IEnumerable<Member> members, Func<StoreId, bool> isConnected) =>
     [
         // Without a majority, this member knows too little about the groups.
-        .. health.HasMajority ? FindOfGroups() : [DescribeMinority()],
+        .. health.HasMajority ? FindOfGroups().Concat(FindOfLearners()) : [DescribeMinority()],
         .. members.Where(member => !health.Reports.ContainsKey(member.Store.Value))
             .Select(member => DescribeAbsent(member) with { MayPass = isConnected(member.Store) }),
         .. health.Reports.Values.SelectMany(report => report.Problems),
@@ -81,6 +81,22 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
             { MayPass = true };
         }
     }
+
+    private IEnumerable<Problem> FindOfLearners() =>
+        from learner in health.Learners
+        from missing in health.FindMissingOn(learner).GroupBy(one => one.Plan.IsCopiedTo(learner))
+        let name = nameOf(learner)
+        let groups = GroupHealth.NamesOf([.. missing])
+        select missing.Key
+            ? new Problem(
+                "member_behind", Severity.Warning, name, $"The learner {name} lacks recent writes of {groups}.",
+                "It catches up automatically. If the problem stays, check its disk and its network.")
+            { MayPass = true }
+            : new Problem(
+                "learner_incomplete", Severity.Note, name,
+                $"The learner {name} gets no copy of {groups}, because it is draining or a rule excludes its zone.",
+                "If it is your second site, add `--learners 1 --learner-zone ZONE` to the rules.")
+            { MayPass = true };
 
     private Problem DescribeUnavailable(string part, GroupHealth[] groups)
     {

@@ -156,6 +156,23 @@ public sealed class ClusterHealthTests
         Assert.Equal([bytes.Length - 18], readable);
     }
 
+    [Theory]
+    [InlineData("uuuu", "far", "")]
+    [InlineData("uuue", "far", "versions")]
+    [InlineData("uuub", "far", "member_behind")]
+    [InlineData("uuun", "far", "member_behind")]
+    [InlineData("uuun", "main", "learner_incomplete")]
+    public void A_learner_that_lacks_writes_is_reported(string cluster, string voterZone, string expected)
+    {
+        var placement = new PlacementState { Rules = { new() { Prefix = [], VoterZones = [voterZone] } } };
+        placement.Stores[4] =
+            new() { Report = new() { Store = 4, Incarnation = "4", Zone = "far", TotalBytes = 1, FreeBytes = 1 } };
+        var reports = HealthOf(cluster, "123", learners: 1).Reports;
+        var health = new ClusterHealth(reports, reports, placement) { Members = IdsOf("1234") };
+        var problems = new ClusterProblems(health, id => $"m{id}").Find([], _ => false);
+        Assert.Equal(expected, string.Join(' ', problems.Select(problem => problem.Code)));
+    }
+
     private static ulong[] IdsOf(string digits) => [.. digits.Select(digit => (ulong)(digit - '0'))];
 
     private static ReplicaReport Replica(
@@ -171,10 +188,10 @@ public sealed class ClusterHealthTests
             OutgoingVoters = IdsOf(voters.Split('/').ElementAtOrDefault(1) ?? string.Empty),
         };
 
-    private static ClusterHealth HealthOf(string cluster, string voters, bool hasLeader = true)
+    private static ClusterHealth HealthOf(string cluster, string voters, bool hasLeader = true, int learners = 0)
     {
         var members = cluster.Select((state, i) => (Id: (ulong)i + 1, state)).Where(one => one.state != 'r').ToArray();
-        var etcd = Replica(EtcdGroup.Id, string.Concat(members.Select(one => one.Id)), applied: 10);
+        var etcd = Replica(EtcdGroup.Id, string.Concat(members[..^learners].Select(one => one.Id)), applied: 10);
         var reports = members.Where(one => one.state != 'd').ToDictionary(
             one => one.Id,
             one => one.state == 'e' ? MemberReport.OfEarlierRelease : new MemberReport

@@ -2,6 +2,7 @@ using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Placement.Steps;
 
 namespace Sampan.Regions.Agents;
 
@@ -14,12 +15,18 @@ internal sealed class PlacementCopier(GoalSignal? goals = null) : IStateReader
 {
     private LogId _applied;
     private PlacementCopy? _copy;
+    private ulong[] _learners = [];
 
     /// <summary>Returns the state, which the caller must not change.</summary>
     public async Task<PlacementState> ReadAsync(IRaftGroup group, CancellationToken cancellation)
     {
+        if (MemberStores.FindLearners(group.Status.Configuration) is var learners && !learners.SequenceEqual(_learners))
+        {
+            (_learners, _applied, _copy) = (learners, default, null);
+        }
+
         await group.ReadAsync(this, ReadConsistency.Local, cancellation).ConfigureAwait(false);
-        return _copy?.ToState() ?? new PlacementState();
+        return _copy?.ToState().MarkLearners(_learners) ?? new PlacementState();
     }
 
     /// <inheritdoc/>

@@ -16,6 +16,9 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _firstReports = TimeSpan.FromSeconds(10);
 
+    // Every new member is a learner until it has the log of the placement group. It must not get all regions meanwhile.
+    private static readonly TimeSpan _joinTime = TimeSpan.FromSeconds(5);
+
     private readonly PlacementCopier _copier = new(goals);
     private readonly CommandClient<PlacementState> _client = new(
         PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), _interval * 5, host.Time);
@@ -24,6 +27,7 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     private readonly Dictionary<ulong, long> _heard = [];
     private readonly Dictionary<ulong, long> _heardForKeys = [];
     private string[] _obstacle = [];
+    private Dictionary<ulong, long> _learnerSince = [];
 
     // In a large cluster: when all regions were surveyed, and where decisions are searched until the next survey.
     private (long Timestamp, RegionWindow Window)? _survey;
@@ -83,7 +87,8 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     {
         var state = await new PlacementPart(window.Regions).ReadAsync(placement, term.Ended).ConfigureAwait(false);
         var overview = new ClusterOverview(
-            state, Measure(state, _heardForKeys, needsLibrary: true), host.Time.GetUtcNow(), options);
+            state, Measure(state, _heardForKeys, needsLibrary: true), host.Time.GetUtcNow(), options)
+        { Joining = FindJoining(state) };
         if (state.Rescue > 0 || PlacementScheduler.FindNext(window.Complete(overview)) is not { } decision)
         {
             return false;
@@ -105,9 +110,12 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     private async Task<bool> DecideAsync(IGroupDirectory groups, IRaftGroup placement, PlacementState state)
     {
         var (time, hasKeys) = (host.Time.GetUtcNow(), RegionReplicas.HasKeys(state, groups));
-        var overview = new ClusterOverview(state, Measure(state, _heardForKeys, hasKeys), time, options);
+        var joining = FindJoining(state);
+        var overview = new ClusterOverview(state, Measure(state, _heardForKeys, hasKeys), time, options)
+        { Joining = joining };
         var queue = state.HasQueue
             ? new ClusterOverview(state, Measure(state, _heard, needsLibrary: false), time, options, isQueue: true)
+            { Joining = joining }
             : null;
         var isRescue = state.Rescue > 0
             || state.RecoveryGeneration != placement.Status.Configuration.RecoveryGeneration;
@@ -145,10 +153,33 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
         }
         else
         {
+            await DemoteLearnersAsync(groups, queue is null ? [overview] : [overview, queue]).ConfigureAwait(false);
             return false;
         }
 
         return true;
+    }
+
+    private async Task DemoteLearnersAsync(IGroupDirectory groups, ClusterOverview[] overviews)
+    {
+        foreach (var (region, store) in overviews.SelectMany(MemberScheduler.FindVotingLearners).Take(1))
+        {
+            if (groups.TryGet(RegionNumber.ToGroup(region), out var group))
+            {
+                // After a failure, a later survey finds the voter again.
+                var change = MembershipChange.AddLearner(new StoreId(store));
+                Task changed = group.ChangeMembershipAsync(change, term.Ended).AsTask();
+                await changed.WaitAsync(_interval, host.Time, term.Ended)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private ulong[] FindJoining(PlacementState state)
+    {
+        _learnerSince = state.Stores.Where(one => one.Value.IsLearner)
+            .ToDictionary(one => one.Key, one => _learnerSince.GetValueOrDefault(one.Key, host.Time.GetTimestamp()));
+        return [.. _learnerSince.Keys.Where(store => host.Time.GetElapsedTime(_learnerSince[store]) < _joinTime)];
     }
 
     // Otherwise a new queue region would count as complete with fewer voters than the cluster can give it.

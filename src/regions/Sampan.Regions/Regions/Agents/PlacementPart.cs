@@ -2,6 +2,7 @@ using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Placement.Steps;
 
 namespace Sampan.Regions.Agents;
 
@@ -14,7 +15,7 @@ internal sealed class PlacementPart(IEnumerable<ulong> regions) : IStateReader
     public async Task<PlacementState> ReadAsync(IRaftGroup group, CancellationToken cancellation)
     {
         await group.ReadAsync(this, ReadConsistency.Local, cancellation).ConfigureAwait(false);
-        return _state;
+        return _state.MarkLearners(MemberStores.FindLearners(group.Status.Configuration));
     }
 
     /// <inheritdoc/>

@@ -14,6 +14,9 @@ internal sealed record GroupPlan(string Name, string Part)
     /// <summary>Whether a member may get a voter.</summary>
     public Func<ulong, bool> Allows { get; init; } = _ => true;
 
+    /// <summary>Whether a member that is a learner gets a copy.</summary>
+    public Func<ulong, bool> IsCopiedTo { get; init; } = _ => true;
+
     /// <summary>The voters that the placement group has recorded. They count if no replica answers.</summary>
     public ulong[] RecordedVoters { get; init; } = [];
 
@@ -38,6 +41,7 @@ internal sealed record GroupPlan(string Name, string Part)
             IsOfKeys = !RegionNumber.IsQueue(number),
             Allows = member => state.Stores.GetValueOrDefault(member) is not { } store
                 || (store.IsAvailable && rule.AllowsVoterIn(store.Report.Zone)),
+            IsCopiedTo = member => state.Stores.GetValueOrDefault(member) is not { } store || rule.IsCopiedTo(store),
             RecordedVoters = known?.Report?.Voters ?? [],
             Bytes = known?.Report?.Bytes ?? 0,
             IsUnused = known is { Creator: not 0 } or { Report.HasContents: false }
