@@ -172,6 +172,7 @@ IEnumerable<string> PlacementFiles() =>
 // The checkers of the simulator follow one log from its start, so restores have a simulation of their own too.
 IEnumerable<string> RestoreFiles() =>
     Directory.GetFiles(Path.Combine(root, "tests/testing/Sampan.Simulation.Tests/Scenarios"))
+        .Append(Path.Combine(root, "tests/testing/Sampan.Simulation.Tests/LostMajority/SiteSimulation.cs"))
         .Append(Path.Combine(root, "tests/testing/Sampan.Simulation.Tests/LostMajority/RestoreSimulation.cs"));
 
 static bool IsBuilt(string path) => path.Contains("/obj/", StringComparison.Ordinal)
@@ -382,6 +383,7 @@ internal static class Sources
                     if (_workload == Restores)
                     {
                         new Sampan.Simulation.Tests.LostMajority.RestoreSimulation(seed).Run();
+                        new Sampan.Simulation.Tests.LostMajority.SiteSimulation(seed).Run();
                         return null;
                     }
 

@@ -20,13 +20,14 @@ public sealed class MemberProcess : IDisposable
         Name = name;
         DataPath = dataPath;
         Endpoint = new Uri(Url(ports.Client));
+        PeerUrl = peerUrl ?? Url(ports.Peer);
         _flags =
         [
             "--name", name,
             "--data-dir", dataPath,
             "--listen-client-urls", Url(ports.Client),
             "--listen-peer-urls", Url(ports.Peer),
-            "--initial-advertise-peer-urls", peerUrl ?? Url(ports.Peer),
+            "--initial-advertise-peer-urls", PeerUrl,
             "--initial-cluster", initialCluster,
             "--heartbeat-interval", "50",
             "--election-timeout", "500",
@@ -55,6 +56,9 @@ public sealed class MemberProcess : IDisposable
 
     /// <summary>The client endpoint.</summary>
     public Uri Endpoint { get; }
+
+    /// <summary>The URL at which the other members reach it.</summary>
+    public string PeerUrl { get; }
 
     /// <summary>Whether it runs.</summary>
     public bool IsRunning => _process is { IsRunning: true };

@@ -40,7 +40,7 @@ internal static class RecoverCommand
             its data. Acknowledged writes that only other members have are lost. Afterward,
             the member rejects the other members, even if their data directories are empty.
             Revisions, fencing tokens and offsets continue at the current time, and open
-            sagas wait for an operator.
+            sagas wait for an operator. The member can be a learner at a second site.
 
             Without {Confirmation}, the command only shows what it would do. Before you add
             that flag:

@@ -86,6 +86,7 @@ internal static class RecoveryView
             "Kept: all entries of these groups on this member, even if they may not be committed.");
         console.WriteLine(
             "Lost: acknowledged writes that only other members have. This member cannot know how many.");
+        ShowLearners(plan, console);
         if (plan.Groups.Any(group => group.Found.Group == RegionNumber.Placement))
         {
             console.WriteLine(
@@ -105,6 +106,22 @@ internal static class RecoveryView
             console.WriteLine(
                 "Left out: the groups that were not selected. Other members reject this one, so these groups have no "
                 + "leader until they are recovered too.");
+        }
+    }
+
+    private static void ShowLearners(RecoveryPlan plan, IAnsiConsole console)
+    {
+        var learners = plan.Groups.Where(group => group.Outcome == RecoveryOutcome.Recovered
+            && group.Configuration.Configuration.IsLearner(group.Found.Replica)).ToArray();
+        if (learners.Length > 0)
+        {
+            console.WriteLine(
+                $"Warning: this member is a learner in {learners.Length} of {plan.Groups.Count} groups, so their "
+                + "voters never waited for it. Each of these groups lacks any write after its time in the column "
+                + $"\"written\". The latest time is {Printing.Time(learners.Max(group => group.Found.TimeTicks))}.");
+            console.WriteLine(
+                "Warning: the voters can continue without this member. They stop when they reach it; until then, keep "
+                + "all clients away from them.");
         }
     }
 

@@ -30,6 +30,9 @@ public sealed class Link : IAsyncDisposable
     /// <summary>What the client connects to.</summary>
     public string Address { get; }
 
+    /// <summary>Returns the least delay in each direction of a connection, by the first bytes of its client.</summary>
+    public Func<byte[], TimeSpan> DelayOf { get; init; } = _ => TimeSpan.Zero;
+
     /// <summary>Closes all connections and refuses new ones, until <see cref="Open"/>.</summary>
     public void Cut()
     {
@@ -173,6 +176,7 @@ public sealed class Link : IAsyncDisposable
                 while (await from.GetStream().ReadAsync(buffer) is > 0 and var length)
                 {
                     await link.WaitWhileHeldAsync(_greeting ??= buffer[..length]);
+                    await Task.Delay(link.DelayOf(_greeting), TimeProvider.System, CancellationToken.None);
                     if (!isDropped())
                     {
                         await to.GetStream().WriteAsync(buffer.AsMemory(0, length));

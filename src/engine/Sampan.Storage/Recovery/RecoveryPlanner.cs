@@ -98,12 +98,6 @@ internal sealed class RecoveryPlanner
                 + "than this one: this store lost its data, and was never accepted as a member again";
         }
 
-        if (!newest.IsVoter(found.Replica))
-        {
-            return $"{replica} is a learner: the voters never waited for it, so acknowledged writes may be "
-                + "missing, even if it seems to be up to date; recover a store that was a voter";
-        }
-
         if (!own.Incarnation.IsBound && !found.IsAdmitted && found.Bootstrap is not null)
         {
             return $"{replica} was never activated: too few of the other initial members had recorded this store";

@@ -34,11 +34,12 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Learners_joint_states_and_what_is_not_committed_do_not_hinder_a_voter()
+    public void Learners_joint_states_and_what_is_not_committed_do_not_hinder_a_recovery()
     {
         foreach (var configuration in (Configuration[])
         [
             Configuration.Of([DataDirectory.Member(1), DataDirectory.Member(2)], [DataDirectory.Member(3)]),
+            Configuration.Of([DataDirectory.Member(2)], [DataDirectory.Member(1)]),
             Joint(incoming: [2, 3], outgoing: [1, 2, 3]),
             Joint(incoming: [1, 2, 3], outgoing: [2, 3]),
         ])
@@ -86,9 +87,6 @@ public sealed class RecoveryPlanTests
         var empty = _group with { LastIndex = 0, TermRuns = [] };
         var other = DataDirectory.Member(1) with { Incarnation = new Incarnation(9, 9) };
         AssertRefused(
-            "is a learner: the voters never waited for it",
-            Newest(Configuration.Of([DataDirectory.Member(2)], [DataDirectory.Member(1)])));
-        AssertRefused(
             "was removed from the group",
             Newest(Configuration.Of([DataDirectory.Member(2), DataDirectory.Member(3)], [])));
         AssertRefused("never received the group's configuration", empty with { Configurations = [] });
@@ -111,10 +109,10 @@ public sealed class RecoveryPlanTests
     [Fact]
     public void One_refused_group_hinders_all_until_the_others_are_named()
     {
-        var learner = Newest(Configuration.Of([DataDirectory.Member(2)], [DataDirectory.Member(1)]));
+        var removed = Newest(Configuration.Of([DataDirectory.Member(2)], []));
         var other = _group with { Group = new GroupId(8) };
-        Assert.Single(Make([learner, other], []).Refusals);
-        var plan = Make([learner, other], [], 8);
+        Assert.Single(Make([removed, other], []).Refusals);
+        var plan = Make([removed, other], [], 8);
         Assert.True(plan.IsNeeded);
         Assert.Equal(
             [RecoveryOutcome.LeftOut, RecoveryOutcome.Recovered], plan.Groups.Select(group => group.Outcome));

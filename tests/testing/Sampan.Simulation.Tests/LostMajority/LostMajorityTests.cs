@@ -26,6 +26,20 @@ public sealed class LostMajorityTests
         }
     }
 
+    [Fact]
+    public void A_planned_switch_of_sites_loses_nothing_and_a_recovery_fences_the_old_site() => SwitchSites(1, 1);
+
+    [Fact]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeds")]
+    public void Sites_switch_with_many_seeds()
+    {
+        SwitchSites(Read("SAMPAN_SITE_SEED", 2), Read("SAMPAN_SITE_SEEDS", 30));
+
+        static ulong Read(string name, ulong usual) =>
+            ulong.TryParse(Environment.GetEnvironmentVariable(name), null, out var given) ? given : usual;
+    }
+
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
@@ -45,5 +59,19 @@ public sealed class LostMajorityTests
 
         _output.WriteLine($"{SeedsMax} seeds, {count} stores: {acknowledged} writes acknowledged, {held} of them held");
         Assert.InRange(held, 1, acknowledged);
+    }
+
+    private void SwitchSites(ulong first, ulong count)
+    {
+        var events = 0L;
+        for (var seed = first; seed < first + count; seed++)
+        {
+            var simulation = new SiteSimulation(seed);
+            var failure = Record.Exception(simulation.Run);
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+            events += simulation.Events;
+        }
+
+        _output.WriteLine($"{count} seeds from {first}: {events} events");
     }
 }

@@ -15,6 +15,7 @@ internal sealed class ScenarioNetwork
     private readonly Prng _prng;
     private readonly SortedDictionary<StoreId, ScenarioTransport> _attached = [];
     private readonly List<ScenarioLink> _links = [];
+    private readonly Dictionary<(StoreId, StoreId), ScenarioLink> _byEnds = [];
 
     /// <summary>Creates a network for the stores 1 to <paramref name="count"/>.</summary>
     public ScenarioNetwork(SimulatedTimeline timeline, Prng prng, int count)
@@ -25,13 +26,18 @@ internal sealed class ScenarioNetwork
         {
             for (var j = i + 1; j <= count; j++)
             {
-                _links.Add(new ScenarioLink(new StoreId((ulong)i), new StoreId((ulong)j)));
+                var link = new ScenarioLink(new StoreId((ulong)i), new StoreId((ulong)j));
+                _links.Add(link);
+                _byEnds[(link.First, link.Second)] = _byEnds[(link.Second, link.First)] = link;
             }
         }
     }
 
     /// <summary>Called for each sent message.</summary>
     public Action<StoreMessage>? Sending { get; set; }
+
+    /// <summary>Returns the additional delay of a message between two stores.</summary>
+    public Func<StoreId, StoreId, TimeSpan> Distance { get; set; } = (_, _) => TimeSpan.Zero;
 
     /// <summary>Connects a started process.</summary>
     public void Attach(ScenarioTransport transport)
@@ -95,7 +101,7 @@ internal sealed class ScenarioNetwork
         }
 
         var (end, epoch) = (link.EndOf(to), link.Epoch);
-        _timeline.Schedule(link.Orders[end].Next(_timeline.Now.After(Latency())), () =>
+        _timeline.Schedule(link.Orders[end].Next(_timeline.Now.After(Latency() + Distance(from.Store, to))), () =>
         {
             if (link.Epoch == epoch && _attached.TryGetValue(to, out var target))
             {
@@ -204,8 +210,7 @@ internal sealed class ScenarioNetwork
     private TimeSpan Latency() => TimeSpan.FromMicroseconds(
         50 + _prng.NextBelow(_prng.Chance(1, 100) ? 20_000 : 500));
 
-    private ScenarioLink Find(StoreId one, StoreId other) =>
-        LinksOf(one).First(link => link.First == other || link.Second == other);
+    private ScenarioLink Find(StoreId one, StoreId other) => _byEnds[(one, other)];
 
     private IEnumerable<ScenarioLink> LinksOf(StoreId store) =>
         _links.Where(link => link.First == store || link.Second == store);
