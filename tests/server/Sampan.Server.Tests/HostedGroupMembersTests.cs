@@ -62,8 +62,16 @@ public sealed class HostedGroupMembersTests : IDisposable
             }
         }
 
-        await using var again = await HostedStores.StartAsync(removed, new CounterGroup());
-        Assert.Contains("delete it", await again.Server.Failure, StringComparison.Ordinal);
+        try
+        {
+            await using var again = await HostedStores.StartAsync(removed, new CounterGroup());
+            Assert.Contains("delete it", await again.Server.Failure, StringComparison.Ordinal);
+        }
+        catch (ServerFailedException refusal) when (refusal.IsRemoved)
+        {
+            // The pause does not stop a check that is already due, so the member can leave before its restart.
+        }
+
         await here.UntilMembersAsync([first]);
         Assert.Equal(6, await CounterGroup.AddAsync(first, 1));
     }
