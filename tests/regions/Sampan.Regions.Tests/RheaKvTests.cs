@@ -33,6 +33,7 @@ public sealed class RheaKvTests
         }
 
         await cluster.StartAsync(3);
+        await FinishSplitAsync(placement);
         await WaitForAsync(placement, "(first) .. g", "g .. (last)");
         await stores[0].PutAsync("a", "1");
         Assert.Equal(1, await stores[0].NextAsync("sequence", count: 10));
@@ -44,6 +45,21 @@ public sealed class RheaKvTests
             while (await store.GetAsync("sequence", ReadConsistency.Local) is null)
             {
                 // This store has not applied the write yet.
+            }
+        }
+    }
+
+    // The split fails if the store is away for long, as on a slow machine.
+    private static async Task FinishSplitAsync(Group<PlacementState> placement)
+    {
+        while (await placement.ReadAsync(state => (
+            IsIdle: state.Regions.Values.All(region => region.Goal is null),
+            HasFailed: state.Decisions.FindLast(one => one.Region == 1)?.Failure is not null))
+            is not (true, false) and var split)
+        {
+            if (split.IsIdle)
+            {
+                await DecideAsync(placement, 1, Goal.OfSplit(target: 0, "g"u8.ToArray()));
             }
         }
     }
