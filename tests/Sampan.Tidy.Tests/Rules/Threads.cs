@@ -34,7 +34,6 @@ internal sealed class Threads : Rule
         ("src/engine/Sampan.MultiRaft/Mailbox.cs", [.. _locks, .. _atomics, "lock", "volatile"]),
         ("src/engine/Sampan.MultiRaft/Groups/GroupMailbox.cs", [.. _locks, .. _atomics, "lock", "volatile"]),
         ("src/engine/Sampan.MultiRaft/Requests/PendingRequest.cs", _atomics),
-        ("src/engine/Sampan.MultiRaft/Requests/PendingRequestPool.cs", _atomics),
         ("src/engine/Sampan.MultiRaft/Requests/OpenRequests.cs", [.. _locks, "lock"]),
         ("src/engine/Sampan.MultiRaft/Requests/RemoteRequests.cs", [.. _locks, "lock"]),
         ("src/engine/Sampan.Storage/", _atomics),

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -35,7 +34,6 @@ internal sealed class ApplyWorker : IWorker
     private readonly ISnapshotStorage _snapshots;
     private readonly SnapshotWorker _snapshotWorker;
     private readonly SnapshotTaker _taker;
-    private readonly AnsweredReads _answered;
     private readonly TimeSpan _slice;
 
     // Limited by <see cref="ApplyBudget"/> and by the open requests.
@@ -75,7 +73,6 @@ internal sealed class ApplyWorker : IWorker
         _machines = dependencies.Machines;
         _snapshots = dependencies.Snapshots;
         _snapshotWorker = snapshotWorker;
-        _answered = new AnsweredReads(_completions);
         _slice = slice;
     }
 
@@ -360,25 +357,16 @@ internal sealed class ApplyWorker : IWorker
         queue.Applied = last.Id;
         queue.TimeTicks = last.TimeTicks;
         queue.Quiet.Applied(queue, bytes);
-        AnswerProposals();
-        Report(queue, end - first, bytes);
-    }
-
-    private void AnswerProposals()
-    {
-        foreach (var proposal in _waiters)
+        for (var i = 0; i < _commands.Count; i++)
         {
-            if (proposal is not null)
+            if (_waiters[i] is { } proposal)
             {
                 _stages.Applied(proposal);
+                proposal.Settle(new ApplyResult(_commands[i].Position, _context.ResultOf(i)), _completions);
             }
         }
 
-        OpenRequests.RemoveAll(CollectionsMarshal.AsSpan(_waiters));
-        for (var i = 0; i < _commands.Count; i++)
-        {
-            _waiters[i]?.Settle(new ApplyResult(_commands[i].Position, _context.ResultOf(i)), _completions);
-        }
+        Report(queue, end - first, bytes);
     }
 
     /// <summary>
@@ -390,7 +378,7 @@ internal sealed class ApplyWorker : IWorker
         var thrown = MachineCall.Try((queue.Machine, Worker: this), static given =>
             given.Worker._taken = given.Machine.Apply(
                 given.Worker._context,
-                CollectionsMarshal.AsSpan(given.Worker._commands)));
+                System.Runtime.InteropServices.CollectionsMarshal.AsSpan(given.Worker._commands)));
         if (thrown is not null)
         {
             Fail(queue, $"the state machine threw at or above index {queue.Applied.Index + 1}: {thrown.Message}");
@@ -488,21 +476,18 @@ internal sealed class ApplyWorker : IWorker
 
             if (thrown is null)
             {
-                _answered.Add(read, new ReadResult(queue.Applied, _readContext.Answer, _readContext.View));
+                read.Settle(new ReadResult(queue.Applied, _readContext.Answer, _readContext.View), _completions);
             }
             else
             {
-                _answered.Flush();
                 FailRead(read, thrown);
             }
 
             if (_clock.Now >= _readsEnd)
             {
-                break;
+                return;
             }
         }
-
-        _answered.Flush();
     }
 
     /// <summary>A read changes nothing, so only this read fails.</summary>

@@ -105,35 +105,11 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            Unlink(request);
-        }
-    }
-
-    /// <summary>
-    /// Removes requests of one store under one lock, and skips nulls. The worker must settle them at once, and call no
-    /// code of the application in between: a failure of the store would no longer find them.
-    /// </summary>
-    public static void RemoveAll(ReadOnlySpan<PendingRequest?> requests)
-    {
-        while (requests is [null, ..])
-        {
-            requests = requests[1..];
-        }
-
-        if (requests is not [{ Owner: { } open }, ..])
-        {
-            return;
-        }
-
-        lock (open._gate)
-        {
-            foreach (var request in requests)
-            {
-                if (request?.Owner == open)
-                {
-                    open.Unlink(request);
-                }
-            }
+            Note(request.Load, -1, -request.Bytes);
+            var (older, newer) = request.Delist();
+            _oldest = _oldest == request ? newer : _oldest;
+            _newest = _newest == request ? older : _newest;
+            Invariant.Holds(_count >= 0 && _bytes >= 0 && (_oldest is null) == (_count == 0));
         }
     }
 
@@ -173,16 +149,6 @@ internal sealed class OpenRequests
         }
 
         return reason;
-    }
-
-    // The caller holds the lock.
-    private void Unlink(PendingRequest request)
-    {
-        Note(request.Load, -1, -request.Bytes);
-        var (older, newer) = request.Delist();
-        _oldest = _oldest == request ? newer : _oldest;
-        _newest = _newest == request ? older : _newest;
-        Invariant.Holds(_count >= 0 && _bytes >= 0 && (_oldest is null) == (_count == 0));
     }
 
     // The caller holds the lock.

@@ -89,9 +89,6 @@ internal sealed class PendingRequest :
     /// <summary>The bytes that it counts for among the open requests.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>Workers only: the open requests that contain it; null if it is not among them.</summary>
-    public OpenRequests? Owner => _open;
-
     /// <summary>The load of its group among the open requests; null if it belongs to none.</summary>
     public GroupLoad? Load { get; set; }
 

@@ -9,19 +9,15 @@ internal sealed class PendingRequestPool
 
     private readonly ConcurrentQueue<PendingRequest> _free = new();
 
-    // A caller often sends its next request right after a result. The object is then still in its processor's cache.
-    private PendingRequest? _latest;
-
     /// <summary>Takes an unused request or creates one.</summary>
-    public PendingRequest Rent() => Interlocked.Exchange(ref _latest, null)
-        ?? (_free.TryDequeue(out var request) ? request : new PendingRequest(this));
+    public PendingRequest Rent() => _free.TryDequeue(out var request) ? request : new PendingRequest(this);
 
     /// <summary>Returns a released request.</summary>
     public void Return(PendingRequest request)
     {
-        if (Interlocked.Exchange(ref _latest, request) is { } earlier && _free.Count < KeptMax)
+        if (_free.Count < KeptMax)
         {
-            _free.Enqueue(earlier);
+            _free.Enqueue(request);
         }
     }
 }
