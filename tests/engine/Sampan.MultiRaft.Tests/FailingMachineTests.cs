@@ -33,7 +33,7 @@ public sealed class FailingMachineTests
         cluster.Propose(cluster[1], 1, "fine");
     }
 
-    /// <summary>Reads are settled in batches, which a failed or canceled read must not disturb (I-34).</summary>
+    /// <summary>A failed or canceled read does not disturb the reads around it (I-34).</summary>
     [Fact]
     public void Each_of_many_reads_gets_its_own_outcome()
     {

@@ -219,7 +219,7 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
 
     private static SimulationFailedException Unreadable(string key) => new($"{key} has a value that is not of a saga");
 
-    // One write of a restore deletes all keys of sagas, and the next one stores those of the backup.
+    // One write of a restore deletes all keys of sagas, and the next ones store those of the backup.
     private bool MaybeRestore(KeyChange[] changes)
     {
         var keys = changes.Select(change => (Key: TextOf(change.Version.Key), change.Version)).ToList();
@@ -229,7 +229,6 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
         }
 
         Restored = TextOf(keys[marker].Version.Value);
-        _open.Clear();
         _alarms.Clear();
         foreach (var (key, version) in keys.OrderBy(one => one.Key, StringComparer.Ordinal))
         {
@@ -241,7 +240,11 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
             {
                 _instances.Remove(instance);
             }
-            else if (!version.IsTombstone && IdOf(key, Keys.Open) is { } id)
+            else if (version.IsTombstone && IdOf(key, Keys.Open) is { } lost)
+            {
+                _open.Remove(lost);
+            }
+            else if (IdOf(key, Keys.Open) is { } id)
             {
                 var record = _open[id] = SagaJson.ParseOpen(Read(version)) ?? throw Unreadable(id);
                 var saga = Find(record);

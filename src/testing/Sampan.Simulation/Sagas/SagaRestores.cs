@@ -20,6 +20,7 @@ internal sealed class SagaRestores(
     ProgramCluster cluster, ProgramClock clock, SimulatedServices services, SagaChecker checker, Prng prng)
 {
     private const int SagasMin = 10;
+    private const int KeysPerWrite = 8;
 
     // For each ID, the record and the signals in each backup. Results are left out, as if they had expired.
     private readonly SortedDictionary<string, List<EtcdKeyValue[]>> _backups = new(StringComparer.Ordinal);
@@ -94,16 +95,20 @@ internal sealed class SagaRestores(
         await WriteAsync(new EtcdTransaction()
             .Delete(EtcdRange.Prefix(SagaKeys.SagasOf(Keys.Root)))
             .Delete(EtcdRange.Prefix($"{SagaChecker.Alarms.Items}sagas.{Keys.Name}."))).ConfigureAwait(false);
-        var restore = new EtcdTransaction();
         foreach (var backups in _backups.Values)
         {
             // Later backups belong to a history that the operator has given up.
             var kept = 1 + prng.NextBelow(backups.Count);
             backups.RemoveRange(kept, backups.Count - kept);
-            Array.ForEach(backups[^1], key => restore.Put(key.Key, key.Text));
         }
 
-        await WriteAsync(restore).ConfigureAwait(false);
+        // Simulated stores refuse large commands.
+        foreach (var keys in _backups.Values.SelectMany(backups => backups[^1]).Chunk(KeysPerWrite))
+        {
+            await WriteAsync(keys.Aggregate(new EtcdTransaction(), (all, key) => all.Put(key.Key, key.Text)))
+                .ConfigureAwait(false);
+        }
+
         IsRestoring = false;
     }
 
