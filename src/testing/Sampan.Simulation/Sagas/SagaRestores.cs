@@ -97,7 +97,7 @@ internal sealed class SagaRestores(
             .Delete(EtcdRange.Prefix($"{SagaChecker.Alarms.Items}sagas.{Keys.Name}."))).ConfigureAwait(false);
         foreach (var backups in _backups.Values)
         {
-            // Later backups belong to a history that the operator has given up.
+            // Later backups belong to a history that this restore discards.
             var kept = 1 + prng.NextBelow(backups.Count);
             backups.RemoveRange(kept, backups.Count - kept);
         }
