@@ -46,6 +46,7 @@ internal sealed class StoreHost : IDisposable
         Replicas = new ReplicaQuestions(this, options.Store.Store);
         Features = new FeatureTable(this);
         Questions.Answer(Question.Features, _ => FeatureTable.Answer());
+        Questions.Answer(Question.FeaturesOfAnother, reader => Features.AnswerFor(new StoreId(reader.ReadUInt64())));
         if (time is StoreClock clock)
         {
             _clocks = new ClockComparison(this, clock);

@@ -23,7 +23,10 @@ internal sealed class FeatureTable(StoreHost host)
     public Func<CancellationToken, Task<string?>> ReadHoldAsync { get; set; } = _ => Task.FromResult<string?>(null);
 
     /// <summary>Answers <see cref="Question.Features"/>.</summary>
-    public static byte[] Answer() => Encoding.UTF8.GetBytes(string.Join(',', Feature.All.Select(one => one.Name)));
+    public static byte[] Answer() => Encode(Feature.All);
+
+    /// <summary>Answers <see cref="Question.FeaturesOfAnother"/>.</summary>
+    public byte[] AnswerFor(StoreId member) => Encode(Feature.All.Where(feature => Knows(member, feature) == true));
 
     /// <summary>
     /// Returns why the members of a group cannot use a feature now; null if they can. A feature that is older than
@@ -38,7 +41,7 @@ internal sealed class FeatureTable(StoreHost host)
     {
         // Members that have answered before are asked again, because they may have been rolled back.
         var members = Array.ConvertAll(group.Members.ToArray(), member => member.Store);
-        probe ??= member => AskAsync(member, feature, cancellation);
+        probe ??= member => AskAsync(member, feature, group, cancellation);
         await Task.WhenAll(members.Select(member => RecordAsync(member, feature, probe(member)))).ConfigureAwait(false);
         if (Array.Find(members, member => Knows(member, feature) == false) is { Value: > 0 and var old })
         {
@@ -69,9 +72,14 @@ internal sealed class FeatureTable(StoreHost host)
         await ReadHoldAsync(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature);
 
     /// <summary>Asks the members in advance, so that a feature can also be used while one of them is down.</summary>
-    public Task PrepareAsync(Feature feature, Configuration group, CancellationToken cancellation) => Task.WhenAll(
-        group.Members.ToArray().Select(member => member.Store).Where(member => Knows(member, feature) != true)
-            .Select(member => RecordAsync(member, feature, AskAsync(member, feature, cancellation))));
+    public Task PrepareAsync(Configuration cluster, CancellationToken cancellation) => Task.WhenAll(
+        from member in cluster.Members.ToArray()
+        from feature in Feature.All
+        where feature != Feature.KeyExpiry && Knows(member.Store, feature) != true
+        select RecordAsync(member.Store, feature, AskAsync(member.Store, feature, cluster, cancellation)));
+
+    private static byte[] Encode(IEnumerable<Feature> features) =>
+        Encoding.UTF8.GetBytes(string.Join(',', features.Select(one => one.Name)));
 
     private static bool Lists(string names, Feature feature) =>
         names.Split(',', StringSplitOptions.TrimEntries).Contains(feature.Name, StringComparer.Ordinal);
@@ -84,11 +92,24 @@ internal sealed class FeatureTable(StoreHost host)
         }
     }
 
-    private async Task<bool?> AskAsync(StoreId member, Feature feature, CancellationToken cancellation)
+    private async Task<bool?> AskAsync(
+        StoreId member, Feature feature, Configuration group, CancellationToken cancellation)
     {
         var answers = await host.Questions.AskAsync([member.Value], Question.Features, [], cancellation)
             .ConfigureAwait(false);
-        return answers.TryGetValue(member.Value, out var names) ? Lists(Encoding.UTF8.GetString(names), feature) : null;
+        if (answers.TryGetValue(member.Value, out var names))
+        {
+            return Lists(Encoding.UTF8.GetString(names), feature);
+        }
+
+        // This store may have started after that member stopped.
+        var others = Knows(member, feature) is null
+            ? group.Members.ToArray().Select(other => other.Store.Value).Except([member.Value])
+            : [];
+        var body = StoreQuestions.Encode(writer => writer.Write(member.Value));
+        answers = await host.Questions.AskAsync(others, Question.FeaturesOfAnother, body, cancellation)
+            .ConfigureAwait(false);
+        return answers.Values.Any(heard => Lists(Encoding.UTF8.GetString(heard), feature)) ? true : null;
     }
 
     private async Task RecordAsync(StoreId member, Feature feature, Task<bool?> answer)

@@ -15,6 +15,9 @@ internal enum Question : byte
     /// <summary>The receiver lists the names of its features.</summary>
     Features = 4,
 
+    /// <summary>The receiver repeats what a third store last answered to <see cref="Features"/>.</summary>
+    FeaturesOfAnother = 5,
+
     /// <summary>The receiver sends a part of a file of messages, for the sender's repair.</summary>
     FilePart = 10,
 

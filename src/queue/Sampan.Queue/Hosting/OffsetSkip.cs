@@ -130,8 +130,20 @@ internal sealed class OffsetSkip(QueueStore queue, Func<StoreHost> host)
         Enumerable.Range(0, topic.Partitions).Where(number => topic.Regions[number] == region.Value)
             .Select(number => new PartitionId(topic.Id, number));
 
-    private async Task<bool> MayUseClockAsync(CancellationToken cancellation) =>
-        queue.Catalog.Status?.Configuration is { } members && await host().Features
+    // Only an earlier release or a hold justifies offsets that can repeat. For a member whose release is unknown, such
+    // as a removed one that the catalog still lists, the caller tries again.
+    private async Task<bool> MayUseClockAsync(CancellationToken cancellation)
+    {
+        var features = host().Features;
+        if (queue.Catalog.Status?.Configuration is not { } members
+            || await features.IsHeldAsync(Feature.ClockOffsets, cancellation).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        var obstacle = await features
             .FindObstacleAsync(Feature.ClockOffsets, members, queue.Regions.Replicas.State.NameOf, cancellation)
-            .ConfigureAwait(false) is null;
+            .ConfigureAwait(false);
+        return obstacle?.Code == RaftErrorCode.Unavailable ? throw obstacle : obstacle is null;
+    }
 }

@@ -22,10 +22,11 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
     {
         await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
         using var timer = new PeriodicTimer(_interval, queue.Time);
-        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
+        do
         {
             await CheckAsync(queue.Time.GetUtcNow(), stopping).ConfigureAwait(false);
         }
+        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
     }
 
     /// <summary>Proposes the commands that are due at this time, if all members can apply them.</summary>
@@ -41,8 +42,7 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
             return;
         }
 
-        await host.Features.PrepareAsync(Feature.ProducerExpiry, members, stopping).ConfigureAwait(false);
-        await host.Features.PrepareAsync(Feature.ClockOffsets, members, stopping).ConfigureAwait(false);
+        await host.Features.PrepareAsync(members, stopping).ConfigureAwait(false);
         if (plan.Length == 0)
         {
             return;
