@@ -115,6 +115,9 @@ public sealed record ServerOptions
     /// </summary>
     public required int SnapshotGrowthPercent { get; init; }
 
+    /// <summary>The bandwidth of all snapshots that this member sends; 0 for no limit.</summary>
+    internal long SnapshotBytesPerSecond { get; init; }
+
     /// <summary>The maximum size of a request in bytes.</summary>
     public required int RequestBytesMax { get; init; }
 
@@ -249,6 +252,7 @@ public sealed record ServerOptions
             ElectionRoundTrip = TimeSpan.FromMilliseconds(roundTrip),
             SnapshotEntries = snapshotEntries == 0 ? DefaultSnapshotEntries : (ulong)snapshotEntries,
             SnapshotGrowthPercent = (int)reader.Number("snapshot-growth", 0, SnapshotGrowthPercentMax),
+            SnapshotBytesPerSecond = reader.Bandwidth("snapshot-bytes-per-second"),
             RequestBytesMax = (int)reader.Bytes("max-request-bytes", 1, RequestBytesLimit),
             // etcd's default is the largest number of 32 bits.
             StreamsPerConnectionMax = (int)Math.Min(

@@ -30,6 +30,11 @@ internal sealed class SettingReader
     public long Bytes(string name, long least, long most) =>
         InRange(name, Quantities.ParseBytes(_settings[name]), least, most, " (bytes), or a size such as 8MiB");
 
+    /// <summary>Parses a limit in bytes per second, which is 0 for none.</summary>
+    public long Bandwidth(string name) => Quantities.ParseBytes(_settings[name]) is { } bytes and (0 or >= 64 * 1024)
+        ? bytes
+        : throw _settings.Wrong(name, "a size of at least 64KiB, or 0 for no limit");
+
     /// <summary>Parses a number of milliseconds, or a duration with a unit.</summary>
     public long Milliseconds(string name, long least, long most)
     {

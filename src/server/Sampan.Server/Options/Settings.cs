@@ -146,6 +146,11 @@ public sealed class Settings
             Name = "snapshot-growth", Default = "100",
             Help = "How much the log must grow before the next snapshot, as a percentage of the last snapshot's size.",
         },
+        new()
+        {
+            Name = "snapshot-bytes-per-second", Default = "0",
+            Help = "Bandwidth limit for the copies of replicas that this member sends, such as 20MiB; 0 for none.",
+        },
         new() { Name = "max-request-bytes", Default = "1572864", Help = "Maximum size of a request in bytes." },
         new()
         {

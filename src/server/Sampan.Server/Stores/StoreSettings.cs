@@ -114,6 +114,7 @@ internal static class StoreSettings
         SnapshotEntries = options.SnapshotEntries,
         SnapshotLogBytes = LogSegmentsPerSnapshot * (long)options.SegmentBytes,
         SnapshotGrowthPercent = options.SnapshotGrowthPercent,
+        SnapshotBytesPerSecond = options.SnapshotBytesPerSecond,
         CompactionMarginEntries = options.CompactionMarginEntries,
         CommandBytesMax = options.RequestBytesMax + CommandOverheadBytes,
     };

@@ -36,7 +36,7 @@ public sealed class ServerOptionsTests
             "advertise-client-urls=http://b.example:4001", "listen-peer-urls=http://[::]:2380,http://127.0.0.1:4",
             "initial-advertise-peer-urls=http://10.0.0.2:2380", Three, "initial-cluster-state=existing",
             "initial-cluster-token=t", "heartbeat-interval=20", "election-timeout=300", "snapshot-count=10",
-            "snapshot-growth=30",
+            "snapshot-growth=30", "snapshot-bytes-per-second=20MiB",
             "max-request-bytes=1000", "max-txn-ops=5", "quota-backend-bytes=-1");
         Assert.Equal("/var/lib/x", options.DataPath);
         Assert.Equal([4001, 4002], options.ClientEndpoints.Select(endpoint => endpoint.Port));
@@ -46,6 +46,7 @@ public sealed class ServerOptionsTests
         Assert.Equal(["a", "b", "c"], options.Members.Select(member => member.Name));
         Assert.Equal("b", options.Self.Name);
         Assert.False(options.IsNewCluster);
+        Assert.Equal(20 << 20, options.SnapshotBytesPerSecond);
         Assert.Equal(
             (TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(300)),
             (options.HeartbeatInterval, options.ElectionTimeout));

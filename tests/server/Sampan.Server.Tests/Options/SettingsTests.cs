@@ -375,6 +375,9 @@ public sealed class SettingsTests : IDisposable
         "election-round-trip=50",
         "--election-timeout is '1000'; it must be above 20 times --election-round-trip, which is 50.")]
     [InlineData("election-round-trip=0", "--election-round-trip is '0'; it must be a number from 1 to 10000 (")]
+    [InlineData(
+        "snapshot-bytes-per-second=20",
+        "--snapshot-bytes-per-second is '20'; it must be a size of at least 64KiB, or 0 for no limit.")]
     [InlineData("snapshot-count=-1", "--snapshot-count is '-1'; it must be a number from 0.")]
     [InlineData("max-request-bytes=0", "--max-request-bytes is '0'; it must be a number from 1 to 15728640 (bytes)")]
     [InlineData("max-request-bytes=15728641", "it must be a number from 1 to 15728640 (bytes), or a size")]
