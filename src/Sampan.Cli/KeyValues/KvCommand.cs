@@ -103,6 +103,7 @@ internal static class KvCommand
             Description = "Writes the raw bytes of the value to a file.",
             HelpName = "path",
         };
+        var local = new LocalOption();
         var command = new ExplainedCommand(
             "get",
             "Shows the value of a key. Exits with 1 if the key does not exist.",
@@ -112,12 +113,12 @@ internal static class KvCommand
               sampan kv get photo/1 --file ada.jpg
             """)
         {
-            key, file,
+            key, file, local,
         };
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
             var wanted = parsed.GetValue(key);
-            if (await store.GetAsync(wanted, cancellation: cancellation).ConfigureAwait(false) is not { } found)
+            if (await store.GetAsync(wanted, local.Of(parsed), cancellation).ConfigureAwait(false) is not { } found)
             {
                 return await Running.FailAsync(
                     parsed.InvocationConfiguration, $"There is no key {KeyLine.Of(wanted)}.").ConfigureAwait(false);
@@ -142,6 +143,7 @@ internal static class KvCommand
     private static ExplainedCommand Count(ConnectionOptions connection)
     {
         var prefix = KeyArguments.Prefix();
+        var local = new LocalOption();
         var command = new ExplainedCommand(
             "count",
             "Counts keys.",
@@ -150,11 +152,11 @@ internal static class KvCommand
               sampan kv count user/
             """)
         {
-            prefix,
+            prefix, local,
         };
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
-            var count = await store.CountAsync(parsed.GetValue(prefix), cancellation: cancellation)
+            var count = await store.CountAsync(parsed.GetValue(prefix), local.Of(parsed), cancellation)
                 .ConfigureAwait(false);
             return await SayAsync(parsed, count.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
         }));

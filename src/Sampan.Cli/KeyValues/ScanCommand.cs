@@ -21,6 +21,7 @@ internal static class ScanCommand
         {
             Description = "Prints a line with the expiry time before each key that expires, which `import` reads.",
         };
+        var local = new LocalOption();
         var command = new ExplainedCommand(
             "scan",
             "Lists keys and values in key order.",
@@ -33,14 +34,15 @@ internal static class ScanCommand
               sampan kv scan --from order/5 --to order/6 --limit 100 --keys-only
             """)
         {
-            prefix, from, to, limit, isKeysOnly, hasExpiry,
+            prefix, from, to, limit, isKeysOnly, hasExpiry, local,
         };
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
             var (start, end) = Narrow(parsed.GetValue(prefix), parsed.GetValue(from), parsed.GetValue(to));
             var keys = parsed.GetValue(isKeysOnly) && !parsed.GetValue(hasExpiry)
-                ? store.ScanKeysAsync(start, end, cancellation: cancellation).Select(key => new KeyValue(key, "", 0))
-                : store.ScanAsync(start, end, cancellation: cancellation);
+                ? store.ScanKeysAsync(start, end, local.Of(parsed), cancellation)
+                    .Select(key => new KeyValue(key, "", 0))
+                : store.ScanAsync(start, end, local.Of(parsed), cancellation);
             await WriteAsync(
                 keys, parsed.GetValue(limit), parsed.GetValue(isKeysOnly), parsed.GetValue(hasExpiry),
                 parsed.InvocationConfiguration).ConfigureAwait(false);
