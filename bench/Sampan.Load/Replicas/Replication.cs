@@ -10,6 +10,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
     private const string Own = "Sampan";
 
     private readonly BootTimeProvider _time = new();
+    private int _failedRuns;
 
     /// <summary>Returns the command <c>replicated</c>.</summary>
     public static Command Command(Option<int> runs, Option<int> seconds, Option<string> clients)
@@ -45,7 +46,9 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
             var replication = new Replication(
                 parsed.GetValue(runs), parsed.GetValue(seconds), (parsed.GetValue(clients) ?? string.Empty).Split(','));
             var results = await replication.RunAsync(all).ConfigureAwait(false);
-            await Console.Out.WriteLineAsync(ResultTable.Of(results, peer.Name)).ConfigureAwait(false);
+            var table = ResultTable.Of(results, peer.Name);
+            await Console.Out.WriteLineAsync($"{table} {replication._failedRuns} failed runs are not in the table.")
+                .ConfigureAwait(false);
         });
         return command;
     }
@@ -90,6 +93,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
                 if (answer is "failed")
                 {
                     // The member has printed the reason, such as a change of the leader.
+                    _failedRuns++;
                     continue;
                 }
 
