@@ -34,7 +34,7 @@ public sealed class LostMajorityTests
     [Trait("Part", "seeds")]
     public void Sites_switch_with_many_seeds()
     {
-        SwitchSites(Read("SAMPAN_SITE_SEED", 2), Read("SAMPAN_SITE_SEEDS", 30));
+        SwitchSites(Read("SAMPAN_SEED", 2), Read("SAMPAN_SITE_SEEDS", 30));
 
         static ulong Read(string name, ulong usual) =>
             ulong.TryParse(Environment.GetEnvironmentVariable(name), null, out var given) ? given : usual;
