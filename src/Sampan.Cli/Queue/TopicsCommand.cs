@@ -26,9 +26,8 @@ internal static class TopicsCommand
             "topics",
             "Lists, creates, changes, deletes and reads topics.",
             """
-            Settings have the names that they have in Kafka. These have an effect:
-            retention.ms, retention.bytes, cleanup.policy, max.message.bytes and
-            message.timestamp.type.
+            Settings have the names that they have in Kafka, such as retention.ms,
+            retention.bytes, cleanup.policy and max.message.bytes.
 
             Examples:
               sampan topics
@@ -92,9 +91,10 @@ internal static class TopicsCommand
                 parsed.GetValue(settings) ?? [],
                 Regions: [0],
                 IsDryRun: true);
-            QueueAccess.Require(trial.Check() ?? await queue.ProposeAsync(trial).ConfigureAwait(false));
+            QueueAccess.Require(
+                trial.Check() ?? await queue.ProposeAsync(trial.InOldestFormat()).ConfigureAwait(false));
             var regions = await queue.ReadReadyRegionsAsync().ConfigureAwait(false);
-            var topic = await queue.ChangeAsync(trial with { Regions = regions, IsDryRun = false })
+            var topic = await queue.ChangeAsync((trial with { Regions = regions, IsDryRun = false }).InOldestFormat())
                 .ConfigureAwait(false);
             return await RegionCommand.SayAsync(parsed, $"Created the topic {topic.Name} with {Describe(topic)}.")
                 .ConfigureAwait(false);
@@ -126,15 +126,16 @@ internal static class TopicsCommand
             var queue = new QueueAccess(client, cancellation);
             var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
             var change = new ChangeSettings(topic.Name, [.. changed.Select(ChangeOf)]);
+            QueueAccess.Require(change.Preview(topic, TopicSettings.All));
             if (count is { } wanted && wanted != topic.Partitions)
             {
                 // Partitions cannot be removed again, so the settings are checked before.
-                await queue.ChangeAsync(change with { IsDryRun = true }).ConfigureAwait(false);
+                await queue.ChangeAsync((change with { IsDryRun = true }).InOldestFormat(topic)).ConfigureAwait(false);
                 var regions = await queue.ReadReadyRegionsAsync().ConfigureAwait(false);
                 await queue.ChangeAsync(new AddPartitions(topic.Name, wanted, regions)).ConfigureAwait(false);
             }
 
-            topic = await queue.ChangeAsync(change).ConfigureAwait(false);
+            topic = await queue.ChangeAsync(change.InOldestFormat(topic)).ConfigureAwait(false);
             return await RegionCommand.SayAsync(parsed, $"The topic {topic.Name} has {Describe(topic)}.")
                 .ConfigureAwait(false);
         }));

@@ -14,6 +14,8 @@ internal static class CatalogCommands
         .Command<CreateTopic>("create-topic")
         .Command<AddPartitions>("add-partitions")
         .Command<ChangeSettings>("change-settings")
+        .Command<CreateExtendedTopic>("create-extended-topic")
+        .Command<ChangeExtendedSettings>("change-extended-settings")
         .Command<DeleteTopic>("delete-topic")
         .Command<SaveMembership>("save-membership")
         .Command<CommitOffsets>("commit-offsets")

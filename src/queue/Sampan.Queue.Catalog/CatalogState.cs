@@ -12,7 +12,7 @@ internal sealed class CatalogState
     /// <summary>The largest number of partitions of all topics together.</summary>
     public const int PartitionsMax = 10_000;
 
-    private const int KnownFormat = 1;
+    private const int KnownFormat = 2;
 
     /// <summary>
     /// The version of the stored state. A later one throws an <see cref="InvalidDataException"/>, because this release
@@ -24,7 +24,7 @@ internal sealed class CatalogState
         set => field = value <= KnownFormat ? value : throw new InvalidDataException(
             $"the catalog of the queue has format {value}, and this version of Sampan reads format {KnownFormat}: "
             + "update this member");
-    } = KnownFormat;
+    } = 1;
 
     /// <summary>The members that accept Kafka's clients, by store ID.</summary>
     [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
@@ -62,4 +62,14 @@ internal sealed class CatalogState
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string[]? DeletedInUse { get; set; }
+
+    /// <summary>
+    /// The topics whose creation was refused; null if there are none. Their first use must not create them with the
+    /// defaults instead. As with <see cref="DeletedInUse"/>, no result of a command depends on this field.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? RefusedTopics { get; set; }
+
+    /// <summary>Keeps a release that would ignore a setting of this topic from reading the state.</summary>
+    public void RaiseFormatFor(Topic topic) => Format = Math.Max(Format, topic.HasExtendedSettings ? 2 : 1);
 }

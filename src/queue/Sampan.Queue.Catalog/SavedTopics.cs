@@ -28,6 +28,7 @@ internal static class SavedTopics
         {
             ulong[] places = [.. topic.Regions.Select(_ => regions[next++ % regions.Count])];
             state.Topics.Add(topic.Name, new(topic.Name, ++state.LastTopicId, places, topic.Settings, AnyProducer));
+            state.RaiseFormatFor(topic);
         }
 
         return [.. state.Topics.Values];

@@ -40,6 +40,14 @@ internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting
     [JsonIgnore]
     public bool HasAppendTime => FindSetting(TopicSettings.TimestampType) is "LogAppendTime";
 
+    /// <summary>The number of copies that an acknowledged message must have.</summary>
+    [JsonIgnore]
+    public int ReplicasMin => (int)GetNumber(TopicSettings.MinReplicas);
+
+    /// <summary>Whether a setting needs format 2.</summary>
+    [JsonIgnore]
+    public bool HasExtendedSettings => !Settings.All(TopicSettings.IsBasic);
+
     /// <summary>Returns why a topic cannot have this name, or null if it can.</summary>
     public static string? FindNameProblem(string name) =>
         name.Length is > 0 and <= NameLengthMax && name is not ("." or "..")

@@ -23,4 +23,7 @@ internal enum TopicStatus
 
     /// <summary>The cluster would have more than <see cref="CatalogState.PartitionsMax"/> partitions.</summary>
     TooManyPartitions = 6,
+
+    /// <summary>The cluster has fewer replicas than the caller requires. No command returns it.</summary>
+    TooFewReplicas = 7,
 }

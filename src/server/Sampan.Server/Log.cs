@@ -330,6 +330,9 @@ internal sealed partial class Log : IStoreLog
         "consumer group {Group} cannot commit offsets: {Reason}. Delete unused groups with `sampan consumers delete`")]
     public static partial void CommitRefused(ILogger logger, string group, string reason);
 
+    [LoggerMessage(8126, LogLevel.Warning, "topic {Topic}: {Risk}")]
+    public static partial void TopicAtRisk(ILogger logger, string topic, string risk);
+
     [LoggerMessage(EventId = 8068, Message = "partition {Topic}/{Partition} refused a batch of {Client}: {Reason}")]
     public static partial void BatchRefused(
         ILogger logger, LogLevel level, string topic, int partition, string client, string reason);

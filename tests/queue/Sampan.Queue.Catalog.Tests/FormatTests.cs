@@ -24,6 +24,14 @@ public sealed class FormatTests
          "FirstProducerId":90596966400000,"DeletedTopics":["old"]}
         """;
 
+    private const string ExtendedState = """
+        {"Format":2,"Members":{},"Topics":{"a":{"Name":"a","Id":86400000,"Regions":[7],
+           "Settings":[{"Name":"local.retention.ms","Value":"-2"},{"Name":"max.message.bytes","Value":"2000000"}],
+           "FirstProducerId":0}},
+         "Consumers":{"Groups":{},"OffsetCount":0,"MetadataLength":0},"Version":2,"NextKafkaId":0,
+         "LastTopicId":86400000,"LastProducerId":0,"FirstProducerId":0,"DeletedTopics":[],"RefusedTopics":["b"]}
+        """;
+
     private static readonly (string Name, string Json)[] _log =
     [
         ("set-member", """{"Store":900,"Host":"a","Port":9092}"""),
@@ -51,13 +59,28 @@ public sealed class FormatTests
         ("delete-consumer-group", """{"Group":"packing","IfExpired":false}"""),
     ];
 
-    [Fact]
-    public void The_commands_of_format_1_lead_to_its_state()
+    private static readonly (string Name, string Json)[] _extendedLog =
+    [
+        ("create-topic", """{"Name":"b","Partitions":0,"Settings":[],"Regions":[],"IsDryRun":false}"""),
+        ("create-extended-topic", """
+            {"Command":{"Name":"a","Partitions":1,"Settings":[{"Name":"max.message.bytes","Value":"2000000"}],
+             "Regions":[7],"IsDryRun":false}}
+            """),
+        ("change-extended-settings", """
+            {"Command":{"Name":"a","Changes":[{"Name":"local.retention.ms","Operation":0,"Value":"-2"}],
+             "ResetsOthers":false,"IsDryRun":false}}
+            """),
+    ];
+
+    [Theory]
+    [InlineData(1, State)]
+    [InlineData(2, ExtendedState)]
+    public void The_commands_of_a_format_lead_to_its_state(int format, string expected)
     {
         var commands = CatalogCommands.CreateSet();
         var state = new CatalogState();
         var context = new CommandContext(default, DateTimeOffset.UnixEpoch.AddDays(1));
-        foreach (var (name, json) in _log)
+        foreach (var (name, json) in format == 1 ? _log : _extendedLog)
         {
             var type = commands.Find(System.Text.Encoding.UTF8.GetBytes(name), isCommand: true);
             Assert.NotNull(type);
@@ -67,8 +90,9 @@ public sealed class FormatTests
             command.Run(state, context, new Json.ResultWriter(commands.Json));
         }
 
-        Assert.Equal(Compact(State), Compact(JsonSerializer.Serialize(state, TestCatalog.StateJson)));
-        Assert.Empty(commands.CommandNames.Except(_log.Select(entry => entry.Name), StringComparer.Ordinal));
+        Assert.Equal(Compact(expected), Compact(JsonSerializer.Serialize(state, TestCatalog.StateJson)));
+        var tested = _log.Concat(_extendedLog).Select(entry => entry.Name);
+        Assert.Empty(commands.CommandNames.Except(tested, StringComparer.Ordinal));
     }
 
     [Fact]
@@ -89,7 +113,7 @@ public sealed class FormatTests
 
     [Fact]
     public void A_later_format_is_refused() => Assert.Throws<InvalidDataException>(
-        () => JsonSerializer.Deserialize("""{"Format":2}""", TestCatalog.StateJson));
+        () => JsonSerializer.Deserialize("""{"Format":3}""", TestCatalog.StateJson));
 
     private static string? Compact(string json) => JsonNode.Parse(json)?.ToJsonString();
 }

@@ -17,6 +17,10 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The command that sets a placement rule with inherited values.</summary>
     public static readonly Feature RuleInheritance = new("rule-inheritance", "rules that inherit values");
 
+    /// <summary>The extended settings of topics, and the commands for the large batches that they allow.</summary>
+    public static readonly Feature TopicSettings = new("topic-settings", "extended topic settings and large messages");
+
     /// <summary>The features of this release, the oldest first.</summary>
-    public static IReadOnlyList<Feature> All => [KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance];
+    public static IReadOnlyList<Feature> All =>
+        [KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings];
 }

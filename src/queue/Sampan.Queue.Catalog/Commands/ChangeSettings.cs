@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Sampan.Queue.Catalog.Commands;
 
 /// <summary>Changes settings of a topic: either all of them, or none if one is refused.</summary>
@@ -9,14 +11,30 @@ internal sealed record ChangeSettings(
     string Name, SettingChange[] Changes, bool ResetsOthers = false, bool IsDryRun = false)
     : ICommand<CatalogState, TopicResult>
 {
+    /// <summary>Returns the command to propose for a topic: this one, unless its changes need format 2.</summary>
+    public ICommand<CatalogState, TopicResult> InOldestFormat(Topic topic) =>
+        Preview(topic, TopicSettings.Basic).Status == TopicStatus.Done ? this : new ChangeExtendedSettings(this);
+
     /// <inheritdoc/>
-    public TopicResult Apply(CatalogState state, CommandContext context)
+    public TopicResult Apply(CatalogState state, CommandContext context) => Apply(state, TopicSettings.Basic);
+
+    /// <summary>Applies the command with this table of settings.</summary>
+    public TopicResult Apply(CatalogState state, ImmutableArray<SettingDefinition> table)
     {
-        if (!state.Topics.TryGetValue(Name, out var topic))
+        var result = state.Topics.TryGetValue(Name, out var topic) ? Preview(topic, table) : TopicResult.Unknown(Name);
+        if (result.Topic is { } changed && !IsDryRun)
         {
-            return TopicResult.Unknown(Name);
+            state.Topics[Name] = changed;
+            state.RaiseFormatFor(changed);
+            state.Version++;
         }
 
+        return result;
+    }
+
+    /// <summary>Returns the result that the command has for a topic, with this table of settings.</summary>
+    public TopicResult Preview(Topic topic, ImmutableArray<SettingDefinition> table)
+    {
         var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var (name, value) in ResetsOthers ? [] : topic.Settings)
         {
@@ -25,27 +43,22 @@ internal sealed record ChangeSettings(
 
         foreach (var change in Changes)
         {
-            if (Change(values, change) is { } problem)
+            if (Change(values, change, table) is { } problem)
             {
                 return TopicResult.Refused(TopicStatus.InvalidSetting, problem);
             }
         }
 
         topic = topic with { Settings = [.. values.Select(pair => new TopicSetting(pair.Key, pair.Value))] };
-        if (!IsDryRun)
-        {
-            state.Topics[Name] = topic;
-            state.Version++;
-        }
-
         return TopicResult.Done(topic);
     }
 
     // Returns the reason if the change is refused.
-    private static string? Change(SortedDictionary<string, string> values, SettingChange change)
+    private static string? Change(
+        SortedDictionary<string, string> values, SettingChange change, ImmutableArray<SettingDefinition> table)
     {
         var (name, operation, value) = change;
-        if (TopicSettings.Find(name) is not { } definition)
+        if (TopicSettings.Find(name, table) is not { } definition)
         {
             return TopicSettings.DescribeUnknown(name);
         }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Sampan.Queue.Catalog.Commands;
 
 /// <summary>
@@ -13,23 +15,36 @@ internal sealed record CreateTopic(
     string Name, int Partitions, TopicSetting[] Settings, ulong[] Regions, bool IsDryRun = false)
     : ICommand<CatalogState, TopicResult>
 {
+    /// <summary>
+    /// Returns a command that every release refuses, and that adds a name to <see cref="CatalogState.RefusedTopics"/>.
+    /// </summary>
+    public static CreateTopic Refusal(string name) => new(name, Partitions: 0, [], []);
+
     /// <summary>Returns the refusal that needs no state, or null. A caller can skip the proposal after one.</summary>
-    public TopicResult? Check() =>
-        Topic.FindNameProblem(Name) is { } name ? TopicResult.Refused(TopicStatus.InvalidName, name)
-        : Partitions < 1 ? TopicResult.Refused(TopicStatus.InvalidPartitions, "a topic has at least one partition")
-        : TopicSettings.FindProblem(Settings) is { } setting ? TopicResult.Refused(TopicStatus.InvalidSetting, setting)
-        : null;
+    public TopicResult? Check() => Check(TopicSettings.All);
+
+    /// <summary>Returns the command to propose: this one, unless its settings need format 2.</summary>
+    public ICommand<CatalogState, TopicResult> InOldestFormat() =>
+        Settings.All(TopicSettings.IsBasic) ? this : new CreateExtendedTopic(this);
 
     /// <inheritdoc/>
-    public TopicResult Apply(CatalogState state, CommandContext context)
+    public TopicResult Apply(CatalogState state, CommandContext context) => Apply(state, context, TopicSettings.Basic);
+
+    /// <summary>Applies the command with this table of settings.</summary>
+    public TopicResult Apply(CatalogState state, CommandContext context, ImmutableArray<SettingDefinition> table)
     {
         if (state.Topics.TryGetValue(Name, out var existing))
         {
             return new TopicResult(TopicStatus.AlreadyExists, existing, $"the topic {Name} already exists");
         }
 
-        if ((Check() ?? PartitionPlacement.CheckLimit(state, Partitions)) is { } refusal)
+        if ((Check(table) ?? PartitionPlacement.CheckLimit(state, Partitions)) is { } refusal)
         {
+            if (refusal.Status == TopicStatus.InvalidPartitions && !IsDryRun)
+            {
+                state.RefusedTopics = [.. OtherRefused(state).Append(Name).TakeLast(CatalogState.PartitionsMax)];
+            }
+
             return refusal;
         }
 
@@ -45,9 +60,20 @@ internal sealed record CreateTopic(
         {
             state.Topics.Add(Name, topic);
             state.LastTopicId = topic.Id;
+            state.RefusedTopics = OtherRefused(state) is { Length: > 0 } others ? others : null;
+            state.RaiseFormatFor(topic);
             state.Version++;
         }
 
         return TopicResult.Done(topic);
     }
+
+    private TopicResult? Check(ImmutableArray<SettingDefinition> table) =>
+        Topic.FindNameProblem(Name) is { } name ? TopicResult.Refused(TopicStatus.InvalidName, name)
+        : Partitions < 1 ? TopicResult.Refused(TopicStatus.InvalidPartitions, "a topic has at least one partition")
+        : TopicSettings.FindProblem(Settings, table) is { } why ? TopicResult.Refused(TopicStatus.InvalidSetting, why)
+        : null;
+
+    private string[] OtherRefused(CatalogState state) =>
+        Array.FindAll(state.RefusedTopics ?? [], name => !string.Equals(name, Name, StringComparison.Ordinal));
 }

@@ -190,9 +190,11 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
             return (ConsumerError.None, await host.Catalog.ReadAsync(Copy, ReadConsistency.Linearizable, cancellation)
                 .ConfigureAwait(false));
         }
-        catch (RaftException)
+        catch (RaftException failure)
         {
-            // After NOT_COORDINATOR, librdkafka would not retry, and not read these partitions until a rebalance.
+            // There is no error after which both librdkafka and Java's client up to 3.8 retry. Both do so if the
+            // connection is closed without a response.
+            (call.IsOneWay, call.CloseReason) = (true, $"its offsets cannot be read at present: {failure.Message}");
             return (ConsumerError.RequestTimedOut, CopyOffsets(null, topics));
         }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Sampan.Composition;
 using Sampan.GroupAccess;
@@ -36,9 +37,15 @@ internal sealed class CatalogChannel(QueueStore queue, StoreHost host) : IGroupC
             await queue.Regions.Queue.DemandAsync(host, cancellation).ConfigureAwait(false);
         }
 
-        if (FindDeletion(command.Span) is { } deletion)
+        var change = FindTopicChange(command.Span);
+        if (change is DeleteTopic deletion)
         {
             await queue.Skips.RequireGapAsync(deletion, cancellation).ConfigureAwait(false);
+        }
+        else if (change is not null
+            && await queue.Settings.CheckAsync(change, cancellation).ConfigureAwait(false) is { } reason)
+        {
+            throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, reason);
         }
 
         return await _channel.ProposeAsync(command, term, cancellation).ConfigureAwait(false);
@@ -49,14 +56,21 @@ internal sealed class CatalogChannel(QueueStore queue, StoreHost host) : IGroupC
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation) =>
         _channel.ReadAsync(query, consistency, cancellation);
 
-    private static DeleteTopic? FindDeletion(ReadOnlySpan<byte> command)
+    private static ICommand<CatalogState, TopicResult>? FindTopicChange(ReadOnlySpan<byte> command)
     {
         var json = RequestFormat.TryReadCommand(command, out _) ? RequestFormat.NamedPartOf(command) : [];
         try
         {
-            return RequestFormat.TryReadName(ref json, out var name) && name.SequenceEqual("delete-topic"u8)
-                ? JsonSerializer.Deserialize(json, CatalogJson.Default.DeleteTopic)
-                : null;
+            var types = CatalogJson.Default;
+            return !RequestFormat.TryReadName(ref json, out var name) ? null : Encoding.UTF8.GetString(name) switch
+            {
+                "create-topic" => JsonSerializer.Deserialize(json, types.CreateTopic),
+                "create-extended-topic" => JsonSerializer.Deserialize(json, types.CreateExtendedTopic),
+                "change-settings" => JsonSerializer.Deserialize(json, types.ChangeSettings),
+                "change-extended-settings" => JsonSerializer.Deserialize(json, types.ChangeExtendedSettings),
+                "delete-topic" => JsonSerializer.Deserialize(json, types.DeleteTopic),
+                _ => null,
+            };
         }
         catch (JsonException)
         {

@@ -12,6 +12,9 @@ internal interface IQueueEvents
     /// <summary>A batch was not acknowledged.</summary>
     void OnRefused(RefusedBatch batch);
 
+    /// <summary>A request for a topic was accepted, although Kafka would refuse it.</summary>
+    void OnRisk(string topic, string risk);
+
     /// <summary>The coordinator has changed a consumer group, or has refused a consumer.</summary>
     void OnGroupEvent(ConsumerGroupEvent happened);
 

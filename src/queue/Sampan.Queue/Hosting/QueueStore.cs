@@ -62,6 +62,7 @@ internal sealed class QueueStore
         Range = new QueueRange(Machines, regions, Disk, IsConnected);
         regions.Queue.HasKafkaAddress = options.Address is not null;
         regions.Queue.SizeOf = region => Machines.Find(region)?.SizeBytes ?? 0;
+        Settings = new SettingAdmission(this, host);
         Skips = new OffsetSkip(this, host);
         regions.Queue.PlanSkipAsync = Skips.PlanAsync;
     }
@@ -96,6 +97,9 @@ internal sealed class QueueStore
     /// <summary>The commands that wait for a full disk.</summary>
     public DiskWait Disk { get; }
 
+    /// <summary>The checks of the settings of topics.</summary>
+    public SettingAdmission Settings { get; }
+
     /// <summary>The gaps in offsets.</summary>
     public OffsetSkip Skips { get; }
 
@@ -125,17 +129,23 @@ internal sealed class QueueStore
             ?? (await Catalog.ReadViewAsync(cancellation).ConfigureAwait(false)).FindTopic(name);
 
     /// <summary>Creates a topic, or only checks the request. The first topic waits for the queue regions.</summary>
-    public async Task<TopicResult> CreateTopicAsync(
-        string name, int partitions, TopicSetting[] settings, bool isDryRun, CancellationToken cancellation)
+    public Task<TopicResult> CreateTopicAsync(
+        string name, int partitions, TopicSetting[] settings, bool isDryRun, CancellationToken cancellation) =>
+        CreateTopicAsync(new CreateTopic(name, partitions, settings, [], isDryRun), replicas: 1, cancellation);
+
+    /// <summary>Chooses the regions for a topic that should have so many replicas, and proposes it.</summary>
+    public async Task<TopicResult> CreateTopicAsync(CreateTopic command, int replicas, CancellationToken cancellation)
     {
-        var command = new CreateTopic(name, partitions, settings, [], isDryRun);
         if (command.Check() is { } refusal)
         {
             return refusal;
         }
 
         command = command with { Regions = await ChooseRegionsAsync(cancellation).ConfigureAwait(false) };
-        return await Catalog.ProposeAsync(command, term: null, cancellation).ConfigureAwait(false);
+        return replicas > 1 && await FindTopicAsync(command.Name, cancellation).ConfigureAwait(false) is null
+            && Settings.CheckFactor(command.Name, replicas, command.Regions) is { } reason
+            ? TopicResult.Refused(TopicStatus.TooFewReplicas, reason)
+            : await Settings.ProposeAsync(command.InOldestFormat(), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Raises the number of partitions of a topic to this total, or only checks the request.</summary>

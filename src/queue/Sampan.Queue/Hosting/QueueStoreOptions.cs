@@ -18,6 +18,9 @@ internal sealed record QueueStoreOptions
     /// <summary>The partitions of a topic that is created on first use; 0: no topic is created that way.</summary>
     public required int DefaultPartitions { get; init; }
 
+    /// <summary>Whether a topic that asks for more replicas than the cluster has is refused.</summary>
+    public bool RequiresReplicas { get; init; }
+
     /// <summary>The most producers that all partitions of this member remember together.</summary>
     public required long ProducersMax { get; init; }
 

@@ -44,7 +44,7 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
     /// <summary>Writes to the audit log: the kind of a request, its subject, and whether it can be frequent.</summary>
     public Action<string, string, bool>? OnAudit { get; set; }
 
-    /// <summary>Whether the client expects no response.</summary>
+    /// <summary>Whether the client gets no response.</summary>
     public bool IsOneWay { get; set; }
 
     /// <summary>If set, the connection is closed for this reason, after the response.</summary>

@@ -81,6 +81,9 @@ internal enum KafkaError : short
     /// <summary>The user lacks the role <c>root</c>.</summary>
     ClusterAuthorizationFailed = 31,
 
+    /// <summary>A timestamp is outside the limits of its topic.</summary>
+    InvalidTimestamp = 32,
+
     /// <summary>The mechanism is not PLAIN.</summary>
     UnsupportedSaslMechanism = 33,
 
@@ -125,6 +128,9 @@ internal enum KafkaError : short
 
     /// <summary>The request belongs to one of Kafka's transactions.</summary>
     TransactionalIdAuthorizationFailed = 53,
+
+    /// <summary>The cluster has no ACLs.</summary>
+    SecurityDisabled = 54,
 
     /// <summary>The disk is full or cannot be read.</summary>
     KafkaStorageError = 56,

@@ -50,6 +50,7 @@ internal sealed class UpgradeHosting : ServerPart
         var placement = _member.KeyValues.Store.Replicas.State;
         var obstacle = (feature == Feature.KeyExpiry && placement.AreRegionsUpgraded)
             || (feature == Feature.RuleInheritance && placement.HasInheritance)
+            || (feature == Feature.TopicSettings && _member.Queue.Store.Settings.AreExtended)
             ? null
             : await _member.Host.Features.FindObstacleAsync(feature, members, _member.Text.NameOf, cancellation)
                 .ConfigureAwait(false);

@@ -35,6 +35,9 @@ public static class KafkaSettings
     /// <summary>The setting with the time after which an unused consumer group is deleted.</summary>
     internal const string GroupRetention = "kafka-group-retention";
 
+    /// <summary>The setting that refuses topics which ask for more replicas than the cluster has.</summary>
+    internal const string RequireReplicas = "kafka-require-replicas";
+
     private const string RequestLimit = "max-request-bytes";
 
     // Batches of 1 MiB, the commands that move delayed messages, and large consumer groups must fit into a log entry.

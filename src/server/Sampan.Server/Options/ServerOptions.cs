@@ -76,6 +76,9 @@ public sealed record ServerOptions
     /// <summary>The time after which a consumer group without members and commits is deleted.</summary>
     internal TimeSpan KafkaGroupRetention { get; init; } = TimeSpan.FromDays(7);
 
+    /// <summary>Whether a topic that asks for more replicas than the cluster has is refused.</summary>
+    internal bool KafkaRequiresReplicas { get; init; }
+
     /// <summary>The most producers that all partitions remember together; 0: it depends on the memory.</summary>
     internal long KafkaProducersMax { get; init; }
 
@@ -234,6 +237,7 @@ public sealed record ServerOptions
             KafkaAdvertised = KafkaSettings.ReadAdvertised(settings),
             KafkaGroupRetention = KafkaSettings.ReadGroupRetention(settings),
             KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
+            KafkaRequiresReplicas = reader.Switch(KafkaSettings.RequireReplicas),
             KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
             KafkaRebalanceDelay =
                 TimeSpan.FromMilliseconds(reader.Milliseconds(KafkaSettings.RebalanceDelay, 0, 60_000)),
@@ -254,9 +258,7 @@ public sealed record ServerOptions
             SnapshotGrowthPercent = (int)reader.Number("snapshot-growth", 0, SnapshotGrowthPercentMax),
             SnapshotBytesPerSecond = reader.Bandwidth("snapshot-bytes-per-second"),
             RequestBytesMax = (int)reader.Bytes("max-request-bytes", 1, RequestBytesLimit),
-            // etcd's default is the largest number of 32 bits.
-            StreamsPerConnectionMax = (int)Math.Min(
-                reader.Number("max-concurrent-streams", 1, uint.MaxValue), StreamsMax),
+            StreamsPerConnectionMax = StreamsOf(reader),
             TxnOperationsMax = (int)reader.Number("max-txn-ops", 1, TxnOperationsLimit),
             IsStrict = reader.Switch("strict-reconfig-check"),
             Origins = reader.Origins("cors"),
@@ -469,4 +471,8 @@ public sealed record ServerOptions
             throw new ArgumentException($"{setting} is {value}; it must be {allowed}.", setting);
         }
     }
+
+    // etcd's default is the largest number of 32 bits.
+    private static int StreamsOf(SettingReader reader) =>
+        (int)Math.Min(reader.Number("max-concurrent-streams", 1, uint.MaxValue), StreamsMax);
 }

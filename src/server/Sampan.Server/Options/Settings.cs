@@ -86,6 +86,11 @@ public sealed class Settings
         },
         new()
         {
+            Name = KafkaSettings.RequireReplicas, Default = "false", IsSwitch = true,
+            Help = "Refuse a topic that asks for more replicas than the cluster has, instead of warning.",
+        },
+        new()
+        {
             Name = KafkaSettings.GroupRetention, Default = "7d",
             Help = "Time after which a consumer group without members and commits is deleted, with its offsets.",
         },

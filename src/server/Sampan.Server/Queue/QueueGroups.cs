@@ -62,7 +62,7 @@ internal sealed class QueueGroups : ServerPart, IDisposable
 
     /// <inheritdoc/>
     public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka))
-        .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []);
+        .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []).Concat(FindShortfalls().Take(1));
 
     /// <inheritdoc/>
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
@@ -128,6 +128,7 @@ internal sealed class QueueGroups : ServerPart, IDisposable
             : MemoryBudget.OfProcess().TotalBytes / MemoryBytesPerProducer,
         InitialRebalanceDelay = options.KafkaRebalanceDelay,
         GroupRetention = options.KafkaGroupRetention,
+        RequiresReplicas = options.KafkaRequiresReplicas,
         RequestTimeout = services.RequestTimeout,
         IsConnected = services.IsConnected,
         ElectionTimeout = options.ElectionTimeout,
@@ -138,6 +139,17 @@ internal sealed class QueueGroups : ServerPart, IDisposable
 
     /// <summary>Whether a group belongs to the queue.</summary>
     public static bool Has(GroupId group) => group == CatalogAccess.Id || RegionNumber.IsQueue(RegionNumber.Of(group));
+
+    private IEnumerable<Problem> FindShortfalls() =>
+        from topic in Store.Catalog.View.Topics
+        let shortfall = Store.Settings.FindShortfall(topic)
+        where shortfall is not null
+        select new Problem(
+            "topic_replicas",
+            Severity.Warning,
+            topic.Name,
+            $"In the topic {topic.Name}, {shortfall}.",
+            $"Add replicas, or reset the setting with `sampan topics set {topic.Name} min.insync.replicas=`.");
 
     private static IReadOnlyList<HostedGroup> Create(QueueStore queue) =>
     [

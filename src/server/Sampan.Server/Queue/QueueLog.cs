@@ -74,6 +74,15 @@ internal sealed class QueueLog(ILogger logger, TimeProvider time) : IQueueEvents
     }
 
     /// <inheritdoc/>
+    public void OnRisk(string topic, string risk)
+    {
+        if (MayLog(KafkaError.None, topic))
+        {
+            Log.TopicAtRisk(logger, topic, risk);
+        }
+    }
+
+    /// <inheritdoc/>
     public void OnDamage(string damage) => Log.QueueFileDamaged(logger, damage);
 
     private static string NameOf(Consumer consumer)

@@ -25,7 +25,7 @@ public sealed class KafkaAdminTests : IDisposable
         await SetAsync("num.network.threads");
         var refusal = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => SetAsync("log.retention.ms"));
 
-        Assert.StartsWith("log.retention.ms cannot be", refusal.Results[0].Error.Reason, StringComparison.Ordinal);
+        Assert.Matches("^log.retention.ms cannot be .* set retention.ms for each", refusal.Results[0].Error.Reason);
         var settings = (await admin.DescribeConfigsAsync([broker]))[0].Entries;
         Assert.Equal($"CLIENT://{QueueMembers.AddressOf(member)}", settings["advertised.listeners"].Value);
         Assert.Equal("3000", settings["group.initial.rebalance.delay.ms"].Value);
@@ -58,7 +58,7 @@ public sealed class KafkaAdminTests : IDisposable
 
         var partition = new TopicPartition(Orders, 3);
         using var producer = QueueMembers.Producer(QueueMembers.AddressOf(member));
-        foreach (var time in new[] { 1000, 3000, 2000 })
+        foreach (var time in new[] { 1000, 3000, 1500, 2000, 1999 })
         {
             await producer.ProduceAsync(partition, new() { Timestamp = new(time, TimestampType.CreateTime) });
         }
@@ -66,7 +66,8 @@ public sealed class KafkaAdminTests : IDisposable
         Assert.Equal(1, await FindAsync(OffsetSpec.ForTimestamp(1001)));
         Assert.Equal(1, await FindAsync(OffsetSpec.MaxTimestamp()));
         Assert.Equal(2, (await admin.DeleteRecordsAsync([new(partition, 2)]))[0].Offset.Value);
-        Assert.Equal((2, 3), (await FindAsync(OffsetSpec.Earliest()), await FindAsync(OffsetSpec.Latest())));
+        Assert.Equal(3, await FindAsync(OffsetSpec.MaxTimestamp()));
+        Assert.Equal((2, 5), (await FindAsync(OffsetSpec.Earliest()), await FindAsync(OffsetSpec.Latest())));
         await admin.DeleteTopicsAsync([Orders]);
         Assert.Empty(admin.GetMetadata(_limit).Topics);
 
@@ -89,7 +90,7 @@ public sealed class KafkaAdminTests : IDisposable
         [
             (Topic("retention.days", "1"), ErrorCode.InvalidConfig, "no setting retention.days"),
             (Topic("retention.ms", "soon"), ErrorCode.InvalidConfig, "retention.ms must be a whole number"),
-            (Topic("max.compaction.lag.ms", "1"), ErrorCode.InvalidConfig, "not enforce max.compaction.lag.ms"),
+            (Topic("min.insync.replicas", "3"), ErrorCode.InvalidConfig, "min.insync.replicas is 3, but"),
             (new() { Name = "a/b", NumPartitions = 1 }, ErrorCode.TopicException, "ASCII letters"),
             (new() { Name = Orders, NumPartitions = 10_001 }, ErrorCode.PolicyViolation, "10000 partitions"),
             (new() { Name = Orders, NumPartitions = 1, ReplicasAssignments = new() { [0] = [42] } },
@@ -143,7 +144,7 @@ public sealed class KafkaAdminTests : IDisposable
             .SetLogHandler((_, _) => { })
             .Build();
 
-    // One member accepts five replicas, because their number has no effect.
+    // One member accepts five replicas, and logs a warning.
     private static TopicSpecification Topic(string setting, string value) =>
         new() { Name = Orders, NumPartitions = 1, ReplicationFactor = 5, Configs = new() { [setting] = value } };
 }

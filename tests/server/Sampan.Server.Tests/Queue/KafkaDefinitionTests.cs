@@ -25,7 +25,7 @@ public sealed class KafkaDefinitionTests : IDisposable
     private int _version;
 
     [ConformanceTheory(Part)]
-    [InlineData(29)]
+    [InlineData(30)]
     public async Task Each_version_of_each_request_has_the_defined_fields(int kinds)
     {
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
@@ -43,14 +43,15 @@ public sealed class KafkaDefinitionTests : IDisposable
                 using var fresh = new KafkaSocket(member);
                 await PrepareAsync(member, fresh, names[key], version);
                 await CallAsync(fresh, names[key], version);
+                var error = names[key] is "DescribeAcls" ? "54" : "0";
                 Assert.All(
                     _got.Where(field => field.Name is "ErrorCode"),
-                    field => Assert.Equal((names[key], version, "0"), (names[key], version, field.Value)));
+                    field => Assert.Equal((names[key], version, error), (names[key], version, field.Value)));
             }
         }
 
         // The elements of all other arrays were checked in each version.
-        Assert.Equal(["AbortedTransactions", "OfflineReplicas", "RecordErrors"], _emptyArrays);
+        Assert.Equal(["AbortedTransactions", "OfflineReplicas", "RecordErrors", "Resources"], _emptyArrays);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

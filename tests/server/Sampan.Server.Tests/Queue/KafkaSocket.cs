@@ -47,7 +47,7 @@ internal sealed class KafkaSocket : IDisposable
     {
         await SendAsync(KafkaFrames.Request(text, bytes));
         var response = await ReceiveAsync();
-        Assert.NotNull(response);
+        Assert.True(response is not null, string.Join('\n', _member.Lines.All.TakeLast(5)));
         return new KafkaReader(response.AsMemory(4), isFlexible: false);
     }
 

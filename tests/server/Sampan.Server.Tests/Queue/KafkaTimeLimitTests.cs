@@ -84,7 +84,7 @@ public sealed class KafkaTimeLimitTests : IDisposable
         var (fetch, listOffsets, offsetFetch, produce) = (errors[0], errors[1], errors[2], errors[3]);
         Assert.Equal(KafkaError.NotLeaderOrFollower, fetch);
         Assert.Equal(KafkaError.NotLeaderOrFollower, listOffsets);
-        Assert.Equal(KafkaError.RequestTimedOut, offsetFetch);
+        Assert.Null(offsetFetch);
         Assert.True(produce is KafkaError.RequestTimedOut or KafkaError.NotLeaderOrFollower, $"{produce}");
     }
 
@@ -93,12 +93,14 @@ public sealed class KafkaTimeLimitTests : IDisposable
     private static bool Leads(TestStore member) => member.Server.Queue.Catalog.View.FindTopic("orders") is { } topic
         && member.Server.Queue.Leads(new GroupId(topic.Regions[0]));
 
-    private static async Task<KafkaError> AskAsync(TestStore member, string request, Index errorPosition)
+    // Returns null if the member closes the connection.
+    private static async Task<KafkaError?> AskAsync(TestStore member, string request, Index errorPosition)
     {
         using var socket = new KafkaSocket(member);
         await socket.SendAsync(KafkaFrames.Request(request));
         var response = await socket.ReceiveAsync();
-        Assert.NotNull(response);
-        return (KafkaError)new KafkaReader(response.AsMemory(errorPosition), isFlexible: false).ReadInt16();
+        return response is null
+            ? null
+            : (KafkaError)new KafkaReader(response.AsMemory(errorPosition), isFlexible: false).ReadInt16();
     }
 }

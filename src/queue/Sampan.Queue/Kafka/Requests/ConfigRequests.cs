@@ -19,12 +19,16 @@ internal sealed class ConfigRequests(QueueStore store)
     private const sbyte Default = 5;
 
     /// <summary>Returns all settings of a topic.</summary>
-    public static List<Setting> SettingsOf(Topic topic) => [.. TopicSettings.All.Select(definition => new Setting(
-        definition.Name,
-        topic.GetSetting(definition.Name),
-        definition.Kind,
-        topic.FindSetting(definition.Name) is null ? Default : SetForTopic,
-        IsReadOnly: false))];
+    /// <remarks>MirrorMaker skips read-only settings. Kafka 4 would refuse a topic with one that it removed.</remarks>
+    public static List<Setting> SettingsOf(QueueStore store, Topic topic) =>
+    [
+        .. TopicSettings.All.Select(one => new Setting(
+            one.Name,
+            topic.FindSetting(one.Name) ?? FindMajority(store, one.Name, topic.Regions) ?? topic.GetSetting(one.Name),
+            one.Kind,
+            SourceOf(topic, one),
+            IsReadOnly: TopicSettings.IsRemoved(one.Name))),
+    ];
 
     /// <summary>Returns the settings of topics, and those of this member that have a name in Kafka.</summary>
     public async Task DescribeAsync(KafkaCall call, CancellationToken cancellation)
@@ -56,7 +60,7 @@ internal sealed class ConfigRequests(QueueStore store)
                 : !call.Rights.MaySee(name) ? new(KafkaError.TopicAuthorizationFailed, null)
                 : view.FindTopic(name) is { } found ? new(KafkaError.None, null, found)
                 : ifUnknown;
-            var settings = outcome.Topic is { } topic ? SettingsOf(topic) : isMember ? SettingsOf(member) : [];
+            var settings = outcome.Topic is { } topic ? SettingsOf(store, topic) : isMember ? SettingsOf(member) : [];
             WriteResource(response, outcome, type, name);
             response.WriteStructs(
                 settings.FindAll(setting => keys.Count == 0 || keys.Contains(setting.Name, StringComparer.Ordinal)),
@@ -71,6 +75,17 @@ internal sealed class ConfigRequests(QueueStore store)
     /// <summary>Changes single settings of topics.</summary>
     public Task ChangeAsync(KafkaCall call, CancellationToken cancellation) =>
         ChangeAsync(call, resetsOthers: false, cancellation);
+
+    // The retention of dead letters counts as set, or else a mirrored copy of their topic would delete them.
+    private static sbyte SourceOf(Topic topic, SettingDefinition setting) => topic.FindSetting(setting.Name) is null
+        && string.Equals(topic.GetSetting(setting.Name), setting.Default, StringComparison.Ordinal)
+            ? Default
+            : SetForTopic;
+
+    private static string? FindMajority(QueueStore store, string setting, IEnumerable<ulong> regions) =>
+        setting is TopicSettings.MinReplicas
+            ? store.Settings.CountCopies(regions)?.ToString(CultureInfo.InvariantCulture)
+            : null;
 
     private static SettingChange ReadChange(KafkaReader request, bool resetsOthers)
     {
@@ -126,7 +141,12 @@ internal sealed class ConfigRequests(QueueStore store)
     private List<Setting> SettingsOf(KafkaMember? member) =>
     [
         .. MemberSettings.ListShared(store.Options).Concat(member is null ? [] : MemberSettings.ListOwn(member))
-            .Select(one => new Setting(one.Name, one.Default, one.Kind, SetForMember, IsReadOnly: true)),
+            .Select(one => new Setting(
+                one.Name,
+                FindMajority(store, one.Name, store.Catalog.View.Topics.SelectMany(all => all.Regions)) ?? one.Default,
+                one.Kind,
+                SetForMember,
+                IsReadOnly: true)),
         .. MemberSettings.Tuning.Select(name => new Setting(name, null, SettingKind.Number, Default, IsReadOnly: true)),
     ];
 
@@ -151,7 +171,7 @@ internal sealed class ConfigRequests(QueueStore store)
             Task<TopicResult> ChangeOneAsync()
             {
                 call.Audit("change-settings", command);
-                return store.Catalog.ProposeAsync(command, term: null, cancellation).AsTask();
+                return store.Settings.ChangeAsync(command, cancellation);
             }
         }
     }

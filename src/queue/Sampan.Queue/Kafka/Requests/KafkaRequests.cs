@@ -27,6 +27,7 @@ internal static class KafkaRequests
             new(21, 0, 2, 2, offsets.DeleteAsync),
             new(22, 0, 4, 2, produce.InitProducerAsync),
             new(23, 0, 4, 4, new EpochRequest(store).AnswerAsync),
+            new(29, 0, 3, 2, AclRequest.AnswerAsync),
             new(32, 0, 4, 4, configs.DescribeAsync),
             new(33, 0, 2, 2, configs.ReplaceAsync),
             new(35, 0, 2, 2, offsets.DescribeFoldersAsync),

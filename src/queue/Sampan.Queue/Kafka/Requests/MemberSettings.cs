@@ -43,7 +43,7 @@ internal static class MemberSettings
         new("sasl.enabled.mechanisms", SettingKind.List, "PLAIN"),
         Of("sasl.server.max.receive.size", KafkaConnection.SmallRequestBytesMax),
         Of("socket.request.max.bytes", KafkaConnection.RequestBytesMax),
-        .. TopicSettings.All.Select(setting => setting with { Name = NameOfDefault(setting.Name) }),
+        .. TopicSettings.All.Where(HasDefault).Select(setting => setting with { Name = NameOfDefault(setting.Name) }),
     ];
 
     /// <summary>Returns the ID and the address of a member. It has one listener, with or without TLS.</summary>
@@ -63,10 +63,25 @@ internal static class MemberSettings
     public static string? FindProblem(SettingChange change) =>
         !Tuning.Contains(change.Name, StringComparer.Ordinal)
             ? $"{(Topic.FindNameProblem(change.Name) is null ? change.Name : "the setting")} cannot be changed: "
-                + "a member gets its settings when it starts"
+                + AdviceFor(change.Name)
         : change.Operation == SettingOperation.Delete ? null
         : new SettingDefinition(change.Name, SettingKind.Number, string.Empty, Max: int.MaxValue)
             .FindProblem(change.Operation == SettingOperation.Set ? change.Value : string.Empty);
+
+    private static string AdviceFor(string name)
+    {
+        var inMilliseconds = name.Replace(".hours", ".ms", StringComparison.Ordinal)
+            .Replace(".minutes", ".ms", StringComparison.Ordinal);
+        return TopicSettings.All.FirstOrDefault(IsMeant) is { } setting
+            ? $"the defaults of topics are fixed, so set {setting.Name} for each topic"
+            : "`sampan server --help` lists the settings that a member gets when it starts";
+
+        bool IsMeant(SettingDefinition one) => NameOfDefault(one.Name).Equals(inMilliseconds, StringComparison.Ordinal);
+    }
+
+    // Kafka has these settings only for topics.
+    private static bool HasDefault(SettingDefinition setting) =>
+        setting.Name.Split('.') is not (["remote", "log", ..] or [_, "replication", ..]);
 
     private static SettingDefinition Of(string name, bool value) =>
         new(name, SettingKind.Boolean, value ? "true" : "false");
@@ -78,6 +93,7 @@ internal static class MemberSettings
     {
         "compression.type" or "min.insync.replicas" or "unclean.leader.election.enable" => topicSetting,
         "delete.retention.ms" or "max.compaction.lag.ms" or "min.compaction.lag.ms" => $"log.cleaner.{topicSetting}",
+        "compression.gzip.level" or "compression.lz4.level" or "compression.zstd.level" => topicSetting,
         "file.delete.delay.ms" => "log.segment.delete.delay.ms",
         "flush.messages" => "log.flush.interval.messages",
         "flush.ms" => "log.flush.interval.ms",

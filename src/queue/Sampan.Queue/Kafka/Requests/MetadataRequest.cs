@@ -146,6 +146,9 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
 
         var unknown = topics.FindAll(entry => entry is { Topic: null, Error: KafkaError.LeaderNotAvailable });
         view = unknown.Count == 0 ? view : await store.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false);
+        var refused = unknown.Count == 0 || !mayCreate ? [] : await store.Catalog
+            .ReadAsync(state => state.RefusedTopics?.ToList() ?? [], ReadConsistency.Local, cancellation)
+            .ConfigureAwait(false);
         var created = 0;
         foreach (var entry in unknown)
         {
@@ -153,6 +156,12 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
             if (entry.Topic is null && !(mayCreate && rights.MayChange(entry.Name)))
             {
                 entry.Error = KafkaError.UnknownTopicOrPartition;
+            }
+            else if (entry.Topic is null && refused.Contains(entry.Name, StringComparer.Ordinal))
+            {
+                entry.Error = KafkaError.UnknownTopicOrPartition;
+                report($"the first use does not create the topic {entry.Name}, because a request to create it has "
+                    + "failed: correct that request, or run `sampan topics create`");
             }
             else if (entry.Topic is null && ++created <= CreatedTopicsMax)
             {

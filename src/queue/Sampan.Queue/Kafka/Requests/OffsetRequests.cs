@@ -134,6 +134,34 @@ internal sealed class OffsetRequests(QueueStore store)
     private static long EarliestOf(in PartitionStatus status) => (status.Gaps ?? [])
         .Aggregate(status.StartOffset, (first, gap) => gap.StartOffset == first ? gap.EndOffset : first);
 
+    // The highest timestamp of a status can be that of a deleted message, which stays in its file.
+    private static long FindHighest(QueueMachine machine, PartitionStatus status, ArrayBufferWriter<byte> buffer)
+    {
+        var (id, start, cursor) = (status.Partition, status.StartOffset, default(ReadCursor));
+        buffer.ResetWrittenCount();
+        var from = machine.ReadBatches(id, start, 1, true, ref cursor, buffer).NextOffset;
+        var (low, high) = (-1L, status.MaxTimestamp);
+        try
+        {
+            low = buffer.WrittenCount == 0 ? low : BatchReader.Read(buffer.WrittenMemory)
+                .Where(message => message.Offset >= start).Select(message => message.Timestamp).Append(low).Max();
+        }
+        catch (InvalidDataException)
+        {
+            // The messages cannot be decompressed here, so the header of their batch counts.
+            from = start;
+        }
+
+        for (var tried = high; low < high; tried = low + 1 + ((high - 1 - low) / 2))
+        {
+            (low, high, from) = machine.FindTimestamp(id, tried, from) is >= 0 and var found
+                ? (tried, high, found)
+                : (low, tried - 1, from);
+        }
+
+        return low;
+    }
+
     private KafkaError Find(Search search, ArrayBufferWriter<byte> buffer)
     {
         if (store.Machines.Find(search.Region) is not { State.IsRestored: false } machine)
@@ -150,9 +178,9 @@ internal sealed class OffsetRequests(QueueStore store)
             return search.Offset < 0 ? KafkaError.InvalidRequest : KafkaError.None;
         }
 
-        var timestamp = search.Wanted == HighestTimestamp ? status.MaxTimestamp : search.Wanted;
         try
         {
+            var timestamp = search.Wanted == HighestTimestamp ? FindHighest(machine, status, buffer) : search.Wanted;
             var (from, cursor) = (status.StartOffset, default(ReadCursor));
             while (from < status.EndOffset && machine.FindTimestamp(search.Id, timestamp, from) is >= 0 and var found)
             {

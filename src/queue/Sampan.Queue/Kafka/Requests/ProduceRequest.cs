@@ -233,6 +233,7 @@ internal sealed class ProduceRequest(QueueStore store)
         {
             await store.Skips.BeginAsync(topic, batch.Number, cancellation).ConfigureAwait(false);
             SetTimestamp(batch);
+            CheckTimestamps(topic, batch);
         }
         catch (RaftException failure)
         {
@@ -252,6 +253,19 @@ internal sealed class ProduceRequest(QueueStore store)
         {
             // Searches by time rely on this field, which sarama before 1.45.1 leaves to the broker.
             batch.Bytes = BatchWriter.WithMaxTimestamp(bytes, FindMaxTimestamp(batch.Bytes));
+        }
+    }
+
+    private void CheckTimestamps(Catalog.Topic topic, Batch batch)
+    {
+        var nowMs = store.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        if (!topic.HasAppendTime && TimestampLimits.FindProblem(topic, batch.Bytes, nowMs) is { } problem)
+        {
+            (batch.Error, batch.Message) = (KafkaError.InvalidTimestamp, problem);
+        }
+        else if (TimestampLimits.FindRisk(topic, batch.Bytes.Span, nowMs) is { } risk)
+        {
+            store.Options.Events.OnRisk(topic.Name, risk);
         }
     }
 

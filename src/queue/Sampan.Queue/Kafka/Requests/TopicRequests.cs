@@ -22,6 +22,7 @@ internal sealed class TopicRequests(QueueStore store)
         TopicStatus.InvalidName => KafkaError.InvalidTopic,
         TopicStatus.InvalidPartitions => KafkaError.InvalidPartitions,
         TopicStatus.InvalidSetting => KafkaError.InvalidConfig,
+        TopicStatus.TooFewReplicas => KafkaError.InvalidReplicationFactor,
         _ => KafkaError.PolicyViolation,
     };
 
@@ -49,11 +50,14 @@ internal sealed class TopicRequests(QueueStore store)
                 : assigned.Count > 0 ? assigned.Count
                 : Math.Max(1, store.Options.DefaultPartitions);
             TopicSetting[] given = [.. settings.Select(one => new TopicSetting(one.Name, one.Value ?? string.Empty))];
+            var command = new CreateTopic(name, count, given, [], isDryRun);
+            var factor = assigned.Select(brokers => brokers.Count).Append(replicas).Max();
             var outcome = CheckAssigned(assigned) is { } refusal ? refusal
                 : replicas is 0 or < -1 ? new(KafkaError.InvalidReplicationFactor, "a topic has at least one replica")
                 : await changes.MakeAsync(
-                    name, () => store.CreateTopicAsync(name, count, given, isDryRun, cancellation), cancellation)
+                    name, () => store.CreateTopicAsync(command, factor, cancellation), cancellation)
                     .ConfigureAwait(false);
+            await changes.RememberRefusalAsync(command, outcome.Error, cancellation).ConfigureAwait(false);
             WriteCreated(call, name, outcome, isDryRun);
         }
     }
@@ -177,7 +181,7 @@ internal sealed class TopicRequests(QueueStore store)
             response.WriteInt32(topic?.Partitions ?? -1);
             var replicas = topic is null ? -1 : store.FindReplicas(new GroupId(topic.Regions[0])).Voters.Count;
             response.WriteInt16((short)replicas);
-            response.WriteStructs(topic is null ? [] : ConfigRequests.SettingsOf(topic), setting =>
+            response.WriteStructs(topic is null ? [] : ConfigRequests.SettingsOf(store, topic), setting =>
             {
                 response.WriteString(setting.Name);
                 response.WriteString(setting.Value);
