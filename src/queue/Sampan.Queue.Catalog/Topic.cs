@@ -79,7 +79,7 @@ internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting
 
     private long GetNumber(string name) => long.Parse(GetSetting(name), CultureInfo.InvariantCulture);
 
-    // A topic that is only compacted keeps every message, whatever its limits are.
+    // A topic that is only compacted keeps the latest message of each key, whatever its limits are.
     private long? FindRetention(string name) =>
         GetSetting(TopicSettings.CleanupPolicy).Contains("delete", StringComparison.Ordinal)
             && GetNumber(name) is >= 0 and var limit ? limit : null;

@@ -9,7 +9,7 @@ namespace Sampan.Queue.Catalog;
 /// </summary>
 internal static class TopicSettings
 {
-    /// <summary>Whether old messages are deleted. With only <c>compact</c>, the topic keeps all messages.</summary>
+    /// <summary>Whether messages are deleted by their age, by later messages with their key, or both.</summary>
     public const string CleanupPolicy = "cleanup.policy";
 
     /// <summary>The largest batch.</summary>

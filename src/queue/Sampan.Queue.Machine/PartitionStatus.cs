@@ -9,8 +9,14 @@ namespace Sampan.Queue.Machine;
 internal readonly record struct PartitionStatus(
     PartitionId Partition, long StartOffset, long EndOffset, long SizeBytes, long MaxTimestamp)
 {
-    /// <summary>The offsets without messages that rescues have left, in ascending order; null for none.</summary>
+    /// <summary>
+    /// The offsets without messages, in ascending order; null for none. The messages of a compacted file count as if
+    /// they had its last offsets, so a count from within that file can be too high.
+    /// </summary>
     public IReadOnlyList<(long StartOffset, long EndOffset)>? Gaps { get; init; }
+
+    /// <summary>The start of the first gap that is due to a compaction. Queries do not return it.</summary>
+    public long? CompactedFrom { get; init; }
 
     /// <summary>Counts the stored messages from an offset on: the lag of a consumer that continues there.</summary>
     public long CountFrom(long offset)

@@ -35,4 +35,10 @@ internal enum QueueCommandKind
 
     /// <summary>Lets new partitions begin at the time. The first release with a queue cannot apply it.</summary>
     BeginAtClock = 10,
+
+    /// <summary>Adds bytes to the new file of a compaction. The first release with a queue cannot apply it.</summary>
+    Rewrite = 15,
+
+    /// <summary>Replaces files with that new file. The first release with a queue cannot apply it.</summary>
+    Replace = 16,
 }

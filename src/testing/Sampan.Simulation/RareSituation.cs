@@ -26,4 +26,7 @@ internal enum RareSituation
 
     /// <summary>A backup was restored in which a saga was running that had been undone since.</summary>
     RestoredUndoneSaga = 6,
+
+    /// <summary>A compaction has removed a key together with its tombstone.</summary>
+    RemovedTombstone = 7,
 }

@@ -135,6 +135,7 @@ public sealed class SeedTests
     [Trait("Part", "seeds")]
     [InlineData(nameof(RareSituation.DamagedQueueSnapshot), SimulatedWorkload.Queue, 3, 10_000)]
     [InlineData(nameof(RareSituation.RepairedQueueFile), SimulatedWorkload.Queue, 3, 10_000)]
+    [InlineData(nameof(RareSituation.RemovedTombstone), SimulatedWorkload.Queue, 3, 10_000)]
     [InlineData(nameof(RareSituation.LongBacklog), SimulatedWorkload.Regions, 1, 50_000)]
     [InlineData(nameof(RareSituation.UnreadableSnapshot), SimulatedWorkload.Regions, 3, 10_000)]
     [InlineData(nameof(RareSituation.LateMove), SimulatedWorkload.Regions, 3, 5_000)]

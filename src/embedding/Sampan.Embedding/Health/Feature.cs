@@ -20,7 +20,10 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The extended settings of topics, and the commands for the large batches that they allow.</summary>
     public static readonly Feature TopicSettings = new("topic-settings", "extended topic settings and large messages");
 
+    /// <summary>The commands and the state with which a queue region compacts partitions by key.</summary>
+    public static readonly Feature TopicCompaction = new("topic-compaction", "the compaction of topics");
+
     /// <summary>The features of this release, the oldest first.</summary>
     public static IReadOnlyList<Feature> All =>
-        [KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings];
+        [KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction];
 }

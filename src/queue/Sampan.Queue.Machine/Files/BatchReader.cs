@@ -52,7 +52,7 @@ internal sealed class BatchReader
 
             var file = partition.Files[partition.FindFile(offset)];
             Place? known = offset <= file.BaseOffset ? new Place(file.BaseOffset, 0)
-                : cursor.Partition == id && cursor.Offset == offset && cursor.FileOffset == file.BaseOffset
+                : cursor.Offset == offset && string.Equals(cursor.File, file.Name, StringComparison.Ordinal)
                     ? new Place(offset, cursor.PositionBytes)
                     : null;
             view = ViewOf(file, known, offset, long.MinValue);
@@ -61,8 +61,9 @@ internal sealed class BatchReader
         try
         {
             var first = Seek(view, offset, long.MinValue) ?? throw Damaged(view, $"it lacks offset {offset}");
+            first = view.IsCompacted ? SkipGaps(view, first) : first;
             var next = Copy(view, first, maxBytes, atLeastOne, into);
-            cursor = new ReadCursor(id, next.Offset, view.BaseOffset, next.PositionBytes);
+            cursor = new ReadCursor(next.Offset, view.Entry.Name, next.PositionBytes);
             var lengthBytes = next.PositionBytes - first.PositionBytes;
             return read with { LengthBytes = lengthBytes, NextOffset = Math.Max(next.Offset, offset) };
         }
@@ -124,6 +125,7 @@ internal sealed class BatchReader
         {
             Start = start,
             IsAtStart = known is not null,
+            IsCompacted = file.Revision > 0,
         };
     }
 
@@ -157,6 +159,22 @@ internal sealed class BatchReader
         }
 
         return null;
+    }
+
+    // Some clients fail on a response without a message. A compacted file always ends with one.
+    private Place SkipGaps(in FileView view, Place place)
+    {
+        Span<byte> header = stackalloc byte[RecordBatch.HeaderBytes];
+        while (true)
+        {
+            Fill(view, place.PositionBytes, header);
+            if (RecordBatch.Count(header) != 0 || !RecordBatch.HasValidCrc(header))
+            {
+                return place;
+            }
+
+            place = After(view, place, header);
+        }
     }
 
     private List<IndexEntry> ReadIndex(in FileView view)
@@ -264,5 +282,7 @@ internal sealed class BatchReader
         public Place? Start { get; init; }
 
         public bool IsAtStart { get; init; }
+
+        public bool IsCompacted { get; init; }
     }
 }

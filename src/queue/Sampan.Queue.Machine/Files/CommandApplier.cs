@@ -53,6 +53,11 @@ internal sealed partial class CommandApplier
             return kind == QueueCommandKind.Forget ? Forget(reader) : Begin(reader, command.TimeTicks);
         }
 
+        if (kind is QueueCommandKind.Rewrite or QueueCommandKind.Replace)
+        {
+            return Compact(kind, reader);
+        }
+
         var resumes = kind == QueueCommandKind.Resume;
         kind = resumes ? QueueCommandKind.Append : kind;
         if (CountParts(kind, reader) is not { } count)
@@ -237,7 +242,7 @@ internal sealed partial class CommandApplier
 
         foreach (var partition in dropped)
         {
-            _checkpoints.AddObsolete(partition.Files);
+            _checkpoints.AddObsolete([.. partition.AllFiles]);
             Changed.Add(partition.Id);
         }
     }

@@ -37,9 +37,10 @@ internal static class BatchParser
     {
         var rest = expand(RecordBatch.Compression(batch.Span), batch[RecordBatch.HeaderBytes..]);
         var count = BinaryPrimitives.ReadInt32BigEndian(batch.Span[CountPosition..]);
-        for (var i = 0; i < count; i++)
+        var lastDelta = -1L;
+        for (var left = count; left > 0; left--)
         {
-            yield return Parse(batch.Span, RecordFields.TakeRequired(ref rest), i);
+            yield return Parse(batch.Span, RecordFields.TakeRequired(ref rest), left, ref lastDelta);
         }
 
         if (!rest.IsEmpty)
@@ -48,7 +49,9 @@ internal static class BatchParser
         }
     }
 
-    private static BatchMessage Parse(ReadOnlySpan<byte> batch, ReadOnlyMemory<byte> record, int position)
+    // After a compaction, a batch has more offsets than messages.
+    private static BatchMessage Parse(
+        ReadOnlySpan<byte> batch, ReadOnlyMemory<byte> record, int left, ref long lastDelta)
     {
         // The first byte has no meaning yet.
         var rest = record[Math.Min(1, record.Length)..];
@@ -57,13 +60,15 @@ internal static class BatchParser
         var (key, value) = (RecordFields.TakeBytes(ref rest), RecordFields.TakeBytes(ref rest));
         var count = RecordFields.TakeNumber(ref rest);
         var message = new BatchMessage(
-            unchecked(RecordBatch.BaseOffset(batch) + position),
+            unchecked(RecordBatch.BaseOffset(batch) + offsetDelta),
             (batch[FlagsPosition] & AppendTimeFlag) == 0 ? timestamp : RecordBatch.MaxTimestamp(batch),
             key,
             value,
             int.CreateSaturating(count),
             rest);
-        return offsetDelta == position && message.GetHeaders().Count() == count
+        var isInOrder = offsetDelta > lastDelta && offsetDelta <= RecordBatch.OffsetCount(batch) - left;
+        lastDelta = offsetDelta;
+        return isInOrder && (rest.IsEmpty ? 0 : message.GetHeaders().Count()) == count
             ? message
             : throw new InvalidDataException("a message of the batch has a wrong offset or number of headers");
     }

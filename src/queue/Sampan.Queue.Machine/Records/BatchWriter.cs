@@ -4,7 +4,7 @@ using Sampan.Base;
 
 namespace Sampan.Queue.Machine.Records;
 
-/// <summary>Writes the batches that the cluster itself appends: without compression, and without a producer.</summary>
+/// <summary>Writes the batches that the cluster itself stores. They have no producer.</summary>
 internal static class BatchWriter
 {
     /// <summary>The highest sum of <see cref="BatchMessage.SizeBytes"/> that always fits into one batch.</summary>
@@ -16,30 +16,46 @@ internal static class BatchWriter
         var (records, record) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
         for (var i = 0; i < messages.Count; i++)
         {
-            record.ResetWrittenCount();
-            record.Write<byte>([0]);
-            RecordFields.Write(record, unchecked(messages[i].Timestamp - baseTimestamp));
-            RecordFields.Write(record, i);
-            RecordFields.Write(record, messages[i].Key);
-            RecordFields.Write(record, messages[i].Value);
-            RecordFields.Write(record, messages[i].HeaderCount);
-            record.Write(messages[i].HeaderBytes.Span);
-            RecordFields.Write(records, record.WrittenMemory);
+            RecordFields.Write(records, Encode(messages[i], i, baseTimestamp, record));
         }
 
-        var bytes = new byte[RecordBatch.HeaderBytes + records.WrittenCount];
+        var timestamps = (baseTimestamp, messages.Max(message => message.Timestamp));
+        return Wrap(records.WrittenSpan, messages.Count, messages.Count, timestamps, flags: 0);
+    }
+
+    /// <summary>Encodes a message without its length. The result is valid until the buffer is used again.</summary>
+    public static ReadOnlyMemory<byte> Encode(
+        in BatchMessage message, long offsetDelta, long baseTimestamp, ArrayBufferWriter<byte> buffer)
+    {
+        buffer.ResetWrittenCount();
+        buffer.GetSpan(message.SizeBytes + RecordFields.NumberBytesMax)[0] = 0;
+        buffer.Advance(1);
+        RecordFields.Write(buffer, unchecked(message.Timestamp - baseTimestamp));
+        RecordFields.Write(buffer, offsetDelta);
+        RecordFields.Write(buffer, message.Key);
+        RecordFields.Write(buffer, message.Value);
+        RecordFields.Write(buffer, message.HeaderCount);
+        buffer.Write(message.HeaderBytes.Span);
+        return buffer.WrittenMemory;
+    }
+
+    /// <summary>Returns a batch with these encoded messages, which are compressed if the flags say so.</summary>
+    public static byte[] Wrap(
+        ReadOnlySpan<byte> records, int count, int offsets, (long Base, long Max) timestamps, int flags)
+    {
+        var bytes = new byte[RecordBatch.HeaderBytes + records.Length];
         var batch = bytes.AsSpan();
         RecordBatch.Place(batch, 0);
         BinaryPrimitives.WriteInt32BigEndian(batch[8..], batch.Length - 12);
-        batch[16] = 2;
-        BinaryPrimitives.WriteInt32BigEndian(batch[23..], messages.Count - 1);
-        BinaryPrimitives.WriteInt64BigEndian(batch[27..], baseTimestamp);
+        (batch[16], batch[BatchParser.FlagsPosition]) = (2, (byte)flags);
+        BinaryPrimitives.WriteInt32BigEndian(batch[23..], offsets - 1);
+        BinaryPrimitives.WriteInt64BigEndian(batch[27..], timestamps.Base);
 
         // The producer's ID, epoch and sequence number are -1.
         batch[43..57].Fill(0xFF);
-        BinaryPrimitives.WriteInt32BigEndian(batch[57..], messages.Count);
-        records.WrittenSpan.CopyTo(batch[RecordBatch.HeaderBytes..]);
-        Seal(batch, messages.Max(message => message.Timestamp));
+        BinaryPrimitives.WriteInt32BigEndian(batch[57..], count);
+        records.CopyTo(batch[RecordBatch.HeaderBytes..]);
+        Seal(batch, timestamps.Max);
         return bytes;
     }
 

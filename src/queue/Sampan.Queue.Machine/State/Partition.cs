@@ -6,6 +6,9 @@ namespace Sampan.Queue.Machine.State;
 /// <summary>The state of a partition. <see cref="QueueState.Gate"/> guards changes of offsets and files.</summary>
 internal sealed class Partition
 {
+    // In the place of the number of files, it announces the fields of a compacted partition.
+    private const int CompactedMark = -1;
+
     // A checkpoint encodes only the partitions that have changed.
     private byte[]? _encoded;
 
@@ -26,9 +29,22 @@ internal sealed class Partition
 
     /// <summary>
     /// Invariant: the files cover the offsets from the start to the end, except that a file with a gap can begin
-    /// later. Each has an offset at or after the start, and only the last one can be open.
+    /// later, and after a compaction any file. Each has an offset at or after the start, and only the last one can be
+    /// open.
     /// </summary>
     public List<PartitionFile> Files { get; } = [];
+
+    /// <summary>The file that a compaction is writing, or that an interrupted one has left.</summary>
+    public PartitionFile? NewFile { get; set; }
+
+    /// <summary>The files that each replica must have.</summary>
+    public IEnumerable<PartitionFile> AllFiles => NewFile is null ? Files : Files.Append(NewFile);
+
+    /// <summary>The number of commands of compactions that the partition has applied.</summary>
+    public long Revision { get; set; }
+
+    /// <summary>Invariant: no key has two readable messages below this offset.</summary>
+    public long CleanOffset { get; private set; }
 
     /// <summary>The file that gets the next batch; null if that batch begins a new file.</summary>
     public PartitionFile? OpenFile => Files is [.., { Index: not null } last] ? last : null;
@@ -46,9 +62,17 @@ internal sealed class Partition
     public static Partition? Read(ref FieldReader reader)
     {
         var partition = new Partition(reader.Partition()) { StartOffset = reader.Int64(), EndOffset = reader.Int64() };
+        var ahead = reader;
+        var isCompacted = ahead.Int32() == CompactedMark;
+        if (isCompacted)
+        {
+            (_, partition.Revision, partition.CleanOffset) = (reader.Int32(), reader.Int64(), reader.Int64());
+            partition.NewFile = reader.Flag() ? PartitionFile.Read(ref reader, partition.Id, isCompacted) : null;
+        }
+
         for (var left = reader.Count(); left > 0 && !reader.IsDamaged; left--)
         {
-            partition.Files.Add(PartitionFile.Read(ref reader, partition.Id));
+            partition.Files.Add(PartitionFile.Read(ref reader, partition.Id, isCompacted));
         }
 
         for (var left = reader.Count(); left > 0 && !reader.IsDamaged; left--)
@@ -78,6 +102,15 @@ internal sealed class Partition
     {
         _encoded = null;
         IsChanged = true;
+    }
+
+    /// <summary>Ends a step of a compaction. The caller holds <see cref="QueueState.Gate"/>.</summary>
+    public void Replace(int position, int count, PartitionFile? file, long cleanOffset)
+    {
+        Files.RemoveRange(position, count);
+        Files.InsertRange(position, file is null ? [] : [file]);
+        (NewFile, CleanOffset, Revision) = (null, Math.Max(CleanOffset, cleanOffset), Revision + 1);
+        _closed = _closed with { StartOffset = -1 };
     }
 
     /// <summary>Returns the offsets and the size. The caller holds <see cref="QueueState.Gate"/>.</summary>
@@ -139,16 +172,26 @@ internal sealed class Partition
     {
         if (_encoded is null)
         {
-            var listsBytes = Files.Sum(file => file.EncodedBytes) + (Sources.Count * 20) + Producers.EncodedBytes;
-            _encoded = new byte[36 + listsBytes];
+            var listsBytes = AllFiles.Sum(file => file.EncodedBytes) + (Sources.Count * 20) + Producers.EncodedBytes;
+            var compactionBytes = Revision == 0 ? 0 : 21 + (AllFiles.Count() * PartitionFile.CompactionBytes);
+            _encoded = new byte[36 + listsBytes + compactionBytes];
             var writer = new FieldWriter(_encoded);
             writer.Partition(Id);
             writer.Int64(StartOffset);
             writer.Int64(EndOffset);
+            if (Revision > 0)
+            {
+                writer.Int32(CompactedMark);
+                writer.Int64(Revision);
+                writer.Int64(CleanOffset);
+                writer.Flag(NewFile is not null);
+                NewFile?.Write(ref writer, isCompacted: true);
+            }
+
             writer.Int32(Files.Count);
             foreach (var file in Files)
             {
-                file.Write(ref writer);
+                file.Write(ref writer, isCompacted: Revision > 0);
             }
 
             writer.Int32(Sources.Count);
@@ -169,19 +212,22 @@ internal sealed class Partition
     {
         var (sizeBytes, maxTimestamp, next) = (0L, -1L, StartOffset);
         List<(long, long)>? gaps = null;
-        foreach (var file in Files.Where(file => file.Index is null))
+        long? firstHole = null;
+        foreach (var file in Files)
         {
-            if (file.IsGap)
+            var gapEnd = file.IsGap || file.Revision > 0 ? file.EndOffset - file.MessageCount : file.BaseOffset;
+            if (gapEnd > next)
             {
-                (gaps ??= []).Add((next, file.EndOffset));
+                (gaps ??= []).Add((next, gapEnd));
+                firstHole ??= file.IsGap ? null : next;
             }
 
             next = file.EndOffset;
-            sizeBytes += file.LengthBytes;
+            sizeBytes += file.Index is null ? file.LengthBytes : 0;
             maxTimestamp = Math.Max(maxTimestamp, file.MaxTimestamp);
         }
 
-        return new PartitionStatus(Id, StartOffset, endOffset, sizeBytes, maxTimestamp) { Gaps = gaps };
+        return new(Id, StartOffset, endOffset, sizeBytes, maxTimestamp) { Gaps = gaps, CompactedFrom = firstHole };
     }
 
     private bool Validate()
@@ -191,7 +237,7 @@ internal sealed class Partition
             : StartOffset;
         foreach (var file in Files)
         {
-            var follows = file.IsGap ? file.BaseOffset >= next : file.BaseOffset == next;
+            var follows = file.IsGap || Revision > 0 ? file.BaseOffset >= next : file.BaseOffset == next;
             if (!file.Validate() || !follows || file.EndOffset <= StartOffset
                 || (file.Index is not null && file != Files[^1]))
             {
@@ -201,6 +247,8 @@ internal sealed class Partition
             next = file.EndOffset;
         }
 
-        return Id.IsValid && StartOffset >= 0 && next == EndOffset;
+        return Id.IsValid && StartOffset >= 0 && next == EndOffset && Revision >= 0
+            && NewFile is null or { Revision: > 0, BaseOffset: >= 0, BatchBytes: 0, LengthBytes: > 0 }
+            && AllFiles.All(file => file.Revision <= Revision);
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Queue.Machine.Compaction;
 using Sampan.Queue.Machine.Format;
 
 namespace Sampan.Queue.Machine.State;
@@ -6,16 +7,30 @@ namespace Sampan.Queue.Machine.State;
 /// <summary>What the state knows about a file of batches. <see cref="QueueState.Gate"/> guards changes.</summary>
 internal sealed class PartitionFile
 {
+    /// <summary>The additional size of each file in the encoded state of a compacted partition.</summary>
+    public const int CompactionBytes = 24;
+
     /// <summary>Describes an empty file whose first batch gets this offset, at this time of the log.</summary>
-    public PartitionFile(PartitionId partition, long baseOffset, long timeTicks)
+    public PartitionFile(PartitionId partition, long baseOffset, long timeTicks, long revision = 0)
     {
         Name = string.Create(CultureInfo.InvariantCulture, $"{partition.Topic}-{partition.Number}-{baseOffset}");
+        Name += revision == 0 ? string.Empty : string.Create(CultureInfo.InvariantCulture, $"-{revision}");
+        Revision = revision;
         BaseOffset = baseOffset;
         FirstTimeTicks = timeTicks;
     }
 
     /// <summary>The name in the region's folder.</summary>
     public string Name { get; }
+
+    /// <summary>The partition's revision at which a compaction began this file; 0 for a file of producers.</summary>
+    public long Revision { get; }
+
+    /// <summary>The number of messages, if a compaction has written the file.</summary>
+    public long MessageCount { get; private init; }
+
+    /// <summary>See <see cref="FileSummary.TombstoneMs"/>.</summary>
+    public long TombstoneMs { get; private init; } = long.MaxValue;
 
     /// <summary>The offset of the first message.</summary>
     public long BaseOffset { get; }
@@ -53,19 +68,26 @@ internal sealed class PartitionFile
     /// <summary>The size in the encoded state.</summary>
     public int EncodedBytes => 52 + (Index is null ? 0 : 4 + (Index.Count * FileIndex.EntryBytes));
 
-    /// <summary>Returns the partition and the base offset in a name; null if no file of batches has it.</summary>
-    public static (PartitionId Partition, long BaseOffset)? ParseName(string name) =>
-        name.Split('-') is [var first, var second, var third]
+    /// <summary>Returns the numbers in a name; null if no file of batches has it.</summary>
+    public static (PartitionId Partition, long BaseOffset, long Revision)? ParseName(string name) =>
+        name.Split('-') is [var first, var second, var third, .. { Length: <= 1 } rest]
         && long.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var topic)
         && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         && long.TryParse(third, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
-            ? (new PartitionId(topic, number), offset)
+        && long.TryParse(rest.FirstOrDefault("0"), NumberStyles.None, CultureInfo.InvariantCulture, out var revision)
+            ? (new PartitionId(topic, number), offset, revision)
             : null;
 
+    /// <summary>Describes the new file of a compaction. Until it is complete, it only has bytes.</summary>
+    public static PartitionFile Begin(PartitionId partition, long baseOffset, long revision) =>
+        new(partition, baseOffset, timeTicks: 0, revision) { Index = null, EndOffset = baseOffset };
+
     /// <summary>Reads what <see cref="Write"/> has written. A stored state only names durable bytes.</summary>
-    public static PartitionFile Read(ref FieldReader reader, PartitionId partition)
+    public static PartitionFile Read(ref FieldReader reader, PartitionId partition, bool isCompacted)
     {
-        var file = new PartitionFile(partition, reader.Int64(), reader.Int64())
+        var (revision, count, tombstoneMs) =
+            isCompacted ? (reader.Int64(), reader.Int64(), reader.Int64()) : (0, 0, long.MaxValue);
+        var file = new PartitionFile(partition, reader.Int64(), reader.Int64(), revision)
         {
             EndOffset = reader.Int64(),
             LastTimeTicks = reader.Int64(),
@@ -73,6 +95,8 @@ internal sealed class PartitionFile
             BatchBytes = reader.Int32(),
             LengthBytes = reader.Int32(),
             Crc = reader.UInt32(),
+            MessageCount = count,
+            TombstoneMs = tombstoneMs,
         };
         file.Index = file.LengthBytes == file.BatchBytes ? FileIndex.Read(ref reader) : null;
         file.SyncedBytes = file.LengthBytes;
@@ -80,8 +104,15 @@ internal sealed class PartitionFile
     }
 
     /// <summary>Writes the replicated fields.</summary>
-    public void Write(ref FieldWriter writer)
+    public void Write(ref FieldWriter writer, bool isCompacted)
     {
+        if (isCompacted)
+        {
+            writer.Int64(Revision);
+            writer.Int64(MessageCount);
+            writer.Int64(TombstoneMs);
+        }
+
         writer.Int64(BaseOffset);
         writer.Int64(FirstTimeTicks);
         writer.Int64(EndOffset);
@@ -122,11 +153,35 @@ internal sealed class PartitionFile
     public void Close(ReadOnlySpan<byte> trailer)
     {
         Index = null;
-        LengthBytes += trailer.Length;
-        Crc = Base.Crc32C.Append(Crc, trailer);
+        AddBytes(trailer);
     }
+
+    /// <summary>Records bytes that were written at the end.</summary>
+    public void AddBytes(ReadOnlySpan<byte> bytes)
+    {
+        LengthBytes += bytes.Length;
+        Crc = Base.Crc32C.Append(Crc, bytes);
+    }
+
+    /// <summary>Returns the new file of a compaction as a closed file; null if it has other bytes.</summary>
+    public PartitionFile? Complete(PartitionId partition, FileSummary summary, long firstTicks, long lastTicks) =>
+        summary.Crc != Crc || summary.BatchBytes >= LengthBytes
+            ? null
+            : new(partition, BaseOffset, firstTicks, Revision)
+            {
+                EndOffset = summary.EndOffset,
+                LastTimeTicks = lastTicks,
+                MaxTimestamp = summary.MaxTimestamp,
+                BatchBytes = summary.BatchBytes,
+                LengthBytes = LengthBytes,
+                Crc = Crc,
+                Index = null,
+                MessageCount = summary.MessageCount,
+                TombstoneMs = summary.TombstoneMs,
+            };
 
     /// <summary>Whether the fields that were read agree with each other.</summary>
     public bool Validate() => BaseOffset >= 0 && EndOffset > BaseOffset && BatchBytes >= RecordBatch.HeaderBytes
-        && LengthBytes >= BatchBytes && Index is not { Count: 0 };
+        && LengthBytes >= BatchBytes && Index is not { Count: 0 }
+        && Revision >= 0 && MessageCount >= 0 && MessageCount <= EndOffset - BaseOffset;
 }

@@ -17,6 +17,9 @@ internal sealed class QueueState
     // Adds a flag for a restore, and allows distant files. Only a state that needs one of these has this format.
     private const int FormatAfterLoss = 2;
 
+    // Also allows compacted partitions.
+    private const int FormatWithNewFiles = 3;
+
     /// <summary>Creates an empty state.</summary>
     public QueueState() => Producers = new ProducerCounts(this);
 
@@ -45,7 +48,19 @@ internal sealed class QueueState
     public SortedSet<long> DroppedTopics { get; private set; } = [];
 
     /// <summary>The files of all partitions, in a fixed order.</summary>
-    public IEnumerable<PartitionFile> Files => Sorted().SelectMany(partition => partition.Files);
+    public IEnumerable<PartitionFile> Files => Sorted().SelectMany(partition => partition.AllFiles);
+
+    /// <summary>Whether a partition has applied a command of a compaction. Any thread.</summary>
+    public bool HasCompactions
+    {
+        get
+        {
+            lock (Gate)
+            {
+                return Partitions.Values.Any(partition => partition.Revision > 0);
+            }
+        }
+    }
 
     private static ReadOnlySpan<byte> Magic => "SQST"u8;
 
@@ -65,14 +80,14 @@ internal sealed class QueueState
 
         var reader = new FieldReader(bytes[4..^4]);
         var format = reader.Int32();
-        if (format is not (Format or FormatAfterLoss))
+        if (format is < Format or > FormatWithNewFiles)
         {
             throw new InvalidDataException(
-                $"the state of the queue region has format {format}, and this release reads only formats 1 and 2");
+                $"the state of the queue region has format {format}, and this release reads only formats 1 to 3");
         }
 
         var state = new QueueState { AppliedIndex = reader.UInt64(), NextExpiryTicks = reader.Int64() };
-        state.IsRestored = format == FormatAfterLoss && reader.Flag();
+        state.IsRestored = format >= FormatAfterLoss && reader.Flag();
         for (var left = reader.Count(); left > 0; left--)
         {
             state.DroppedTopics.Add(reader.Int64());
@@ -127,14 +142,16 @@ internal sealed class QueueState
     /// <summary>Encodes the state in parts that later commands do not change.</summary>
     public FrozenState Freeze()
     {
-        var isAfterLoss = IsRestored || Partitions.Values.Any(partition => partition.HasDistantFiles());
-        var head = new byte[(isAfterLoss ? 33 : 32) + (DroppedTopics.Count * 8)];
+        var format = HasCompactions ? FormatWithNewFiles
+            : IsRestored || Partitions.Values.Any(partition => partition.HasDistantFiles()) ? FormatAfterLoss
+            : Format;
+        var head = new byte[(format >= FormatAfterLoss ? 33 : 32) + (DroppedTopics.Count * 8)];
         var writer = new FieldWriter(head);
         writer.Bytes(Magic);
-        writer.Int32(isAfterLoss ? FormatAfterLoss : Format);
+        writer.Int32(format);
         writer.UInt64(AppliedIndex);
         writer.Int64(NextExpiryTicks);
-        if (isAfterLoss)
+        if (format >= FormatAfterLoss)
         {
             writer.Flag(IsRestored);
         }
@@ -150,7 +167,7 @@ internal sealed class QueueState
         foreach (var partition in Sorted())
         {
             frozen.Parts.Add(partition.Encode());
-            foreach (var file in partition.Files)
+            foreach (var file in partition.AllFiles)
             {
                 if (file.SyncedBytes < file.LengthBytes)
                 {
@@ -180,9 +197,9 @@ internal sealed class QueueState
     /// Whether neither this state nor a later one needs the file. A file that only a later state can name must stay,
     /// because a transfer may have brought it.
     /// </summary>
-    public bool IsObsolete(string name) => PartitionFile.ParseName(name) is var (id, baseOffset)
+    public bool IsObsolete(string name) => PartitionFile.ParseName(name) is var (id, baseOffset, revision)
         && (DroppedTopics.Contains(id.Topic) || (Partitions.TryGetValue(id, out var partition)
-            && baseOffset < (partition.Files is [var first, ..] ? first.BaseOffset : partition.EndOffset)));
+            && baseOffset < partition.EndOffset && revision <= partition.Revision && Find(name) is null));
 
     /// <summary>Returns the valid length and CRC of a file, and whether they are durable. Any thread.</summary>
     public (int LengthBytes, uint Crc, bool IsSynced) GetValidPart(string name)
@@ -207,9 +224,11 @@ internal sealed class QueueState
     }
 
     private (PartitionId Partition, PartitionFile File)? Find(string name) =>
-        PartitionFile.ParseName(name) is var (id, baseOffset) && Partitions.TryGetValue(id, out var partition)
-        && partition.Files.ElementAtOrDefault(partition.FindFile(baseOffset)) is { } file
-        && file.BaseOffset == baseOffset
+        PartitionFile.ParseName(name) is var (id, baseOffset, revision) && Partitions.TryGetValue(id, out var partition)
+        && (partition.NewFile?.Revision == revision
+            ? partition.NewFile
+            : partition.Files.ElementAtOrDefault(partition.FindFile(baseOffset))) is { } file
+        && (file.BaseOffset, file.Revision) == (baseOffset, revision)
             ? (id, file)
             : null;
 }

@@ -48,7 +48,7 @@ internal sealed class QueueRange : GroupRange
     /// is known, the disks of its other replicas count too.
     /// </summary>
     public RaftException? ObjectionOfDisk(ReadOnlySpan<byte> command, GroupId? region = null) =>
-        QueueCommands.KindOf(command) is QueueCommandKind.Trim or QueueCommandKind.Drop
+        QueueCommands.KindOf(command) is QueueCommandKind.Trim or QueueCommandKind.Drop or QueueCommandKind.Replace
             ? null
             : _disk.Objection() ?? _regions.Space.ObjectionToMessages()
                 ?? (region is { } id ? ObjectionOfOthers(id) : null);

@@ -4,6 +4,7 @@ using Sampan.Etcd.Machine;
 using Sampan.GroupAccess;
 using Sampan.Health;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Hosting;
 using Sampan.Server.Parts;
 
 namespace Sampan.Server.Members;
@@ -51,6 +52,7 @@ internal sealed class UpgradeHosting : ServerPart
         var obstacle = (feature == Feature.KeyExpiry && placement.AreRegionsUpgraded)
             || (feature == Feature.RuleInheritance && placement.HasInheritance)
             || (feature == Feature.TopicSettings && _member.Queue.Store.Settings.AreExtended)
+            || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(_member.Queue.Store))
             ? null
             : await _member.Host.Features.FindObstacleAsync(feature, members, _member.Text.NameOf, cancellation)
                 .ConfigureAwait(false);

@@ -26,6 +26,7 @@ internal sealed class QueueGroups : ServerPart, IDisposable
     private const int MemoryBytesPerProducer = 2048;
 
     private readonly ServerMember _member;
+    private readonly CompactionJob _compaction;
     private StoreKafka? _kafka;
 
     /// <summary>Declares the groups. No file is created before the first topic.</summary>
@@ -35,6 +36,7 @@ internal sealed class QueueGroups : ServerPart, IDisposable
         var own = OptionsOf(member.Options, services, new QueueLog(member.Logger, time));
         Store = new QueueStore(own, member.KeyValues.Store, files, member.Options.DataPath, () => member.Host, time);
         Groups = Create(Store);
+        _compaction = new CompactionJob(Store, () => member.Host);
     }
 
     /// <summary>The queue, as request handlers use it.</summary>
@@ -56,13 +58,15 @@ internal sealed class QueueGroups : ServerPart, IDisposable
     {
         new QueueJobs(Store, _member.Host, new ExpiryAlarms(_member.Alarms.Keys, _member.Logger).ReportAsync).Start();
         _ = _member.Host.Jobs.Start("deliver delayed messages", new DelayJob(Store, _member.Logger).RunAsync);
+        _ = _member.Host.Jobs.Start("compact topics", _compaction.RunAsync);
         _kafka?.Start(_member.Host, _member.Tls);
         return Task.CompletedTask;
     }
 
     /// <inheritdoc/>
     public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka))
-        .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []).Concat(FindShortfalls().Take(1));
+        .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []).Concat(FindShortfalls().Take(1))
+        .Concat(_compaction.GetProblems() is [var first, ..] all ? [Describe(first, all.Length)] : []);
 
     /// <inheritdoc/>
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
@@ -150,6 +154,15 @@ internal sealed class QueueGroups : ServerPart, IDisposable
             topic.Name,
             $"In the topic {topic.Name}, {shortfall}.",
             $"Add replicas, or reset the setting with `sampan topics set {topic.Name} min.insync.replicas=`.");
+
+    private Problem Describe((PartitionId Partition, string Reason) first, int count) => new(
+        "topic_compaction",
+        Severity.Warning,
+        _member.Options.Name,
+        $"Member {_member.Options.Name} cannot compact partition {first.Partition.Number} of "
+        + $"{Store.Catalog.View.FindTopic(first.Partition.Topic)?.Name ?? "a deleted topic"}"
+        + $"{(count > 1 ? $" and {count - 1} more" : string.Empty)}: {first.Reason.TrimEnd('.')}.",
+        "Old values stay on disk until you remove the cause. `sampan topics` shows the sizes.");
 
     private static IReadOnlyList<HostedGroup> Create(QueueStore queue) =>
     [

@@ -15,6 +15,9 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
     private readonly HashSet<long> _dropped = [];
     private ulong _lastIndex;
 
+    /// <summary>Judges the messages of the compacted partition.</summary>
+    public CompactionChecker Compaction { get; } = new(history);
+
     /// <summary>The model of a partition.</summary>
     public PartitionModel this[PartitionId partition] => _partitions.TryGetValue(partition, out var found)
         ? found
@@ -35,6 +38,11 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
         _lastIndex = index;
         var reader = new FieldReader(command.Payload.Span);
         var kind = (QueueCommandKind)reader.Byte();
+        if (kind is QueueCommandKind.Rewrite or QueueCommandKind.Replace)
+        {
+            return;
+        }
+
         if (kind == QueueCommandKind.Move)
         {
             Moved(index, reader, QueueCommands.ResultAt(result, 0));
@@ -76,6 +84,11 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
     /// </summary>
     public long Read(string invariant, PartitionId partition, long offset, ReadOnlySpan<byte> bytes)
     {
+        if (partition == CompactionChecker.Partition)
+        {
+            return Compaction.Read(offset, bytes.ToArray());
+        }
+
         // The first batch can begin before the offset, because a trim can end within it.
         var next = bytes.IsEmpty ? offset : Math.Min(offset, RecordBatch.BaseOffset(bytes));
         while (!bytes.IsEmpty)
@@ -107,16 +120,21 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
             }
 
             var cursor = default(ReadCursor);
+            bytes.ResetWrittenCount();
             while (offset < end)
             {
-                bytes.ResetWrittenCount();
                 var read = machine.ReadBatches(partition, offset, 4096, atLeastOne: true, ref cursor, bytes);
                 if (read.LengthBytes == 0)
                 {
                     Fail(invariant, $"{replica} cannot read offset {offset} of {partition}: {read}");
                 }
 
-                offset = Read(invariant, partition, offset, bytes.WrittenSpan);
+                offset = Read(invariant, partition, offset, bytes.WrittenSpan[^read.LengthBytes..]);
+            }
+
+            if (partition == CompactionChecker.Partition)
+            {
+                Compaction.CheckAll(replica, bytes.WrittenSpan.ToArray(), status.StartOffset, end);
             }
         }
     }
@@ -139,6 +157,10 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
             if (partition.Topic == DelayChecker.SourceTopic)
             {
                 delays.Arrived(batch);
+            }
+            else if (partition == CompactionChecker.Partition)
+            {
+                Compaction.Appended(batch);
             }
         }
     }

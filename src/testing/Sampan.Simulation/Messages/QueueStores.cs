@@ -14,7 +14,6 @@ internal sealed class QueueStores
 {
     private readonly SimulationWorld _world;
     private readonly Prng _prng;
-    private readonly QueueOptions _options;
     private readonly Dictionary<StoreId, QueueProcess> _processes = [];
     private readonly Dictionary<GroupId, MessageQueueChecker> _checkers = [];
 
@@ -23,7 +22,7 @@ internal sealed class QueueStores
     {
         _world = world;
         _prng = prng;
-        _options = QueueOptions.Default with
+        Options = QueueOptions.Default with
         {
             FileBytes = 256 << prng.NextBelow(5),
             IndexIntervalBytes = 128 << prng.NextBelow(4),
@@ -41,6 +40,9 @@ internal sealed class QueueStores
 
     /// <summary>The partitions that producers and consumers use in each region.</summary>
     public static IReadOnlyList<PartitionId> Partitions { get; } = [new(1, 0), new(1, 1), new(2, 0)];
+
+    /// <summary>The sizes of files.</summary>
+    public QueueOptions Options { get; }
 
     /// <summary>Checks the delayed messages of all regions.</summary>
     public DelayChecker Delays { get; }
@@ -98,7 +100,7 @@ internal sealed class QueueStores
         var group = _world.AnyGroup(_prng);
         var disks = _world.Stores.Where(store => !store.IsDamaged).Select(store => Find(store, group))
             .OfType<SimulatedQueueRegion>().Select(region => region.Process.CopyDisk());
-        new SharedDamage(group, _options, _checkers[group], _prng).Run(disks);
+        new SharedDamage(group, Options, _checkers[group], _prng).Run(disks);
     }
 
     private static PartitionId DrawOther(Prng prng) => new(3 + prng.NextBelow(8), 0);
@@ -129,7 +131,7 @@ internal sealed class QueueStores
         }
 
         // The former one is not disposed: its process was killed.
-        var next = _processes[id] = new QueueProcess(store, process, _options, _prng.Fork());
+        var next = _processes[id] = new QueueProcess(store, process, Options, _prng.Fork());
         PlanCheckpoints(store, next);
         foreach (var group in _world.GroupIds)
         {

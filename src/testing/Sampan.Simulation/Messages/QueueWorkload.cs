@@ -1,6 +1,7 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Queue.Machine;
+using Sampan.Simulation.Checks;
 using Sampan.Simulation.Stores;
 using Sampan.Simulation.Workloads;
 
@@ -19,6 +20,7 @@ internal sealed class QueueWorkload : IFinishingClients
     private readonly List<SimulatedProducer> _producers = [];
     private readonly List<SimulatedConsumer> _consumers = [];
     private readonly List<SimulatedDelays> _delays = [];
+    private readonly SimulatedCompaction _compaction;
     private bool _hasEnded;
 
     /// <summary>Creates the clients.</summary>
@@ -34,6 +36,10 @@ internal sealed class QueueWorkload : IFinishingClients
             _producers.Add(new SimulatedProducer(this, group, partition, id: i, prng.Fork()));
             _consumers.Add(new SimulatedConsumer(this, group, partition, prng.Fork()));
         }
+
+        var compacted = world.AnyGroup(prng);
+        _compaction = new SimulatedCompaction(this, compacted, prng.Fork());
+        _consumers.Add(new SimulatedConsumer(this, compacted, CompactionChecker.Partition, prng.Fork()));
 
         // Two sources deliver to the same partitions.
         for (var i = 0; i < 2; i++)
@@ -64,6 +70,8 @@ internal sealed class QueueWorkload : IFinishingClients
         _consumers.ForEach(consumer => Repeat(consumer.Act, millisecondsMax: 60));
         _delays.ForEach(delays => Repeat(delays.Send, millisecondsMax: 150));
         _delays.ForEach(delays => Repeat(delays.Act, millisecondsMax: 60));
+        Repeat(_compaction.Send, millisecondsMax: 40);
+        Repeat(_compaction.Act, millisecondsMax: 80);
         Repeat(TrimByRetention, millisecondsMax: 200);
         Repeat(Stores.MaybeDamage, millisecondsMax: 1000);
         Repeat(Stores.DamageAllReplicas, millisecondsMax: 1000);

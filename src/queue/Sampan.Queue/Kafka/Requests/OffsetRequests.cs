@@ -131,7 +131,8 @@ internal sealed class OffsetRequests(QueueStore store)
     }
 
     // A new consumer begins after a leading gap, because kafka-python 2.0 cannot read a batch without messages.
-    private static long EarliestOf(in PartitionStatus status) => (status.Gaps ?? [])
+    private static long EarliestOf(PartitionStatus status) => (status.Gaps ?? [])
+        .TakeWhile(gap => gap.StartOffset != status.CompactedFrom)
         .Aggregate(status.StartOffset, (first, gap) => gap.StartOffset == first ? gap.EndOffset : first);
 
     // The highest timestamp of a status can be that of a deleted message, which stays in its file.

@@ -1,0 +1,195 @@
+using System.Globalization;
+using Sampan.Composition;
+using Sampan.Health;
+using Sampan.Io;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Compaction;
+using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Records;
+using Sampan.Regions.Storage;
+
+namespace Sampan.Queue.Hosting;
+
+/// <summary>
+/// Compacts the partitions that this member leads. It works on one partition and has one command in the log at a time,
+/// which limits its memory and the delay of other writes. Any thread can read the problems.
+/// </summary>
+internal sealed class CompactionJob(QueueStore queue, Func<StoreHost> host)
+{
+    // One such failure is normal while a leader changes.
+    private const int TransientFailuresMax = 3;
+
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(15);
+
+    // Guards the failures.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<PartitionId, Failure> _failures = [];
+
+    /// <summary>Whether a replica of this member has the format of compactions.</summary>
+    public static bool IsInUse(QueueStore queue) => queue.Machines.Machines.Any(one => one.State.HasCompactions);
+
+    /// <summary>Returns the rules of a topic; null if it is not compacted.</summary>
+    public static CompactionRules? RulesOf(Topic? topic)
+    {
+        // Each delayed message must be delivered, also if a later one has its key.
+        if (topic is null || DelayedTopic.Is(topic.Name)
+            || !topic.GetSetting(TopicSettings.CleanupPolicy).Contains("compact", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        return new()
+        {
+            LagMsMin = Number("min.compaction.lag.ms"),
+            LagMsMax = Number("max.compaction.lag.ms"),
+            TombstoneRetentionMs = Number("delete.retention.ms"),
+            DirtyRatio = double.Parse(topic.GetSetting("min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
+            FileAgeMs = Number("segment.ms"),
+            FileBytes = Number("segment.bytes"),
+            RetentionMs = topic.RetentionMs ?? long.MaxValue,
+        };
+
+        long Number(string name) => long.Parse(topic.GetSetting(name), CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Returns the partitions whose compaction fails, ordered by ID.</summary>
+    public (PartitionId Partition, string Reason)[] GetProblems()
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. _failures.Where(one => one.Value.Count >= TransientFailuresMax).OrderBy(one => one.Key)
+                    .Select(one => (one.Key, one.Value.Reason)),
+            ];
+        }
+    }
+
+    /// <summary>A job of the store. A changed setting takes effect at once.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
+        while (true)
+        {
+            var changed = queue.Catalog.Changes.Next;
+            await CheckAsync(stopping).ConfigureAwait(false);
+
+            // Thousands of new topics must not cause as many checks.
+            await Task.Delay(TimeSpan.FromSeconds(1), queue.Time, stopping).ConfigureAwait(false);
+            await ChangeSignal.WaitAsync(changed, _interval, queue.Time, stopping).ConfigureAwait(false);
+        }
+    }
+
+    private async Task CheckAsync(CancellationToken stopping)
+    {
+        var options = new CompactionOptions
+        {
+            Files = queue.Options.Files,
+            Time = queue.Time,
+            Expand = Decompression.Expand,
+            Compress = Compression.Compress,
+            HashKey = (RandomBits.Next(), RandomBits.Next()),
+        };
+        var allowed = new Lazy<Task>(() => RequireFeatureAsync(stopping));
+        var relevant = new HashSet<PartitionId>();
+        foreach (var machine in queue.Machines.Machines)
+        {
+            foreach (var status in machine.GetPartitions())
+            {
+                var (id, last) = (status.Partition, FindFailure(status.Partition));
+                var rules = RulesOf(queue.Catalog.View.FindTopic(id.Topic));
+                var run = new CompactionRun(machine, id, rules, options);
+                if (run.IsDue && queue.Leads(machine.Group))
+                {
+                    relevant.Add(id);
+                    await TryAsync(id, run, CompactAsync(machine, id, (run, rules), allowed, stopping))
+                        .ConfigureAwait(false);
+                }
+                else if (rules is not null && last?.UnreadableOffset >= status.StartOffset)
+                {
+                    relevant.Add(id);
+                }
+            }
+        }
+
+        lock (_gate)
+        {
+            _failures.Keys.Except(relevant).ToList().ForEach(id => _failures.Remove(id));
+        }
+    }
+
+    private Failure? FindFailure(PartitionId id)
+    {
+        lock (_gate)
+        {
+            return _failures.GetValueOrDefault(id);
+        }
+    }
+
+    private async Task TryAsync(PartitionId id, CompactionRun run, Task compaction)
+    {
+        var last = FindFailure(id);
+        var failure = new Failure(string.Empty, Count: 0);
+        try
+        {
+            await compaction.ConfigureAwait(false);
+            failure = run.Unreadable is var (offset, reason)
+                ? new($"the batch at offset {offset} stays, because {reason}", TransientFailuresMax, offset)
+                : last?.UnreadableOffset is not null && !run.IsComplete ? last : failure;
+        }
+        catch (Exception thrown) when (
+            thrown is RaftException or StorageDamagedException or FileSystemException or InvalidDataException)
+        {
+            var isTransient = thrown is RaftException { Code: not RaftErrorCode.UnknownCommand };
+            failure = new(thrown.Message, isTransient ? (last?.Count ?? 0) + 1 : TransientFailuresMax);
+        }
+
+        lock (_gate)
+        {
+            _failures[id] = failure;
+        }
+    }
+
+    private async Task CompactAsync(
+        QueueMachine machine,
+        PartitionId id,
+        (CompactionRun Run, CompactionRules? Rules) plan,
+        Lazy<Task> allowed,
+        CancellationToken stopping)
+    {
+        await allowed.Value.ConfigureAwait(false);
+        using var commands = plan.Run.Run().TakeWhile(_ => !stopping.IsCancellationRequested).OfType<byte[]>()
+            .GetEnumerator();
+        while (await FlushWorker.RunAsync("queue-compaction", commands.MoveNext, queue.Time).ConfigureAwait(false))
+        {
+            // This member may not know yet that the topic must now keep its messages.
+            var view = QueueCommands.KindOf(commands.Current) == QueueCommandKind.Replace
+                ? await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false)
+                : queue.Catalog.View;
+            if (RulesOf(view.FindTopic(id.Topic)) != plan.Rules || !queue.Leads(machine.Group)
+                || (await queue.ProposeAsync(machine.Group, commands.Current, stopping).ConfigureAwait(false)).IsEmpty)
+            {
+                return;
+            }
+        }
+
+        stopping.ThrowIfCancellationRequested();
+    }
+
+    // After the first compaction, no member can return to an earlier release, so one that is down is no obstacle.
+    private async Task RequireFeatureAsync(CancellationToken stopping)
+    {
+        var members = queue.Catalog.Status?.Configuration ?? Configuration.Empty;
+        if (!IsInUse(queue) && await host().Features
+            .FindObstacleAsync(Feature.TopicCompaction, members, queue.Regions.Replicas.State.NameOf, stopping)
+            .ConfigureAwait(false) is { } obstacle)
+        {
+            throw obstacle;
+        }
+    }
+
+    private sealed record Failure(string Reason, int Count, long? UnreadableOffset = null);
+}
