@@ -1,6 +1,7 @@
 # Three members on one machine, for tests. `podman compose up` or `docker compose up`, after the image was built
 # (Containerfile). Only this machine reaches them, at 127.0.0.1:2379, :22379 and :32379; the web page is at
 # http://127.0.0.1:2379/ui/. Other containers use a:2379, b:22379 and c:32379.
+# Kafka clients use 127.0.0.1:19092 on this machine, and a:9092 in other containers.
 name: sampan
 
 x-member: &member
@@ -12,6 +13,7 @@ x-member: &member
 x-settings: &settings
   SAMPAN_LISTEN_PEER_URLS: http://0.0.0.0:2380
   SAMPAN_INITIAL_CLUSTER: a=http://a:2380,b=http://b:2380,c=http://c:2380
+  SAMPAN_LISTEN_KAFKA_ADDRESS: 0.0.0.0:9092,host=0.0.0.0:9093
   SAMPAN_ENABLE_UI: "true"
 
 services:
@@ -23,7 +25,8 @@ services:
       SAMPAN_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
       SAMPAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:2379
       SAMPAN_INITIAL_ADVERTISE_PEER_URLS: http://a:2380
-    ports: ["127.0.0.1:2379:2379"]
+      SAMPAN_ADVERTISE_KAFKA_ADDRESS: a:9092,host=127.0.0.1:19092
+    ports: ["127.0.0.1:2379:2379", "127.0.0.1:19092:9093"]
     volumes: ["a:/var/lib/sampan"]
   b:
     <<: *member
@@ -33,7 +36,8 @@ services:
       SAMPAN_LISTEN_CLIENT_URLS: http://0.0.0.0:22379
       SAMPAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:22379
       SAMPAN_INITIAL_ADVERTISE_PEER_URLS: http://b:2380
-    ports: ["127.0.0.1:22379:22379"]
+      SAMPAN_ADVERTISE_KAFKA_ADDRESS: b:9092,host=127.0.0.1:29092
+    ports: ["127.0.0.1:22379:22379", "127.0.0.1:29092:9093"]
     volumes: ["b:/var/lib/sampan"]
   c:
     <<: *member
@@ -43,7 +47,8 @@ services:
       SAMPAN_LISTEN_CLIENT_URLS: http://0.0.0.0:32379
       SAMPAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:32379
       SAMPAN_INITIAL_ADVERTISE_PEER_URLS: http://c:2380
-    ports: ["127.0.0.1:32379:32379"]
+      SAMPAN_ADVERTISE_KAFKA_ADDRESS: c:9092,host=127.0.0.1:39092
+    ports: ["127.0.0.1:32379:32379", "127.0.0.1:39092:9093"]
     volumes: ["c:/var/lib/sampan"]
 
 volumes:

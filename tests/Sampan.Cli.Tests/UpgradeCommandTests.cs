@@ -15,7 +15,8 @@ public sealed class UpgradeCommandTests : IDisposable
         await using var store = await RunningStore.StartAsync(Path.Combine(_folder, "data"));
         Assert.EndsWith(
             "finish`.\nkey-expiry: allowed\nproducer-expiry: allowed\nclock-offsets: allowed\n"
-            + "rule-inheritance: allowed\ntopic-settings: allowed\ntopic-compaction: allowed\n",
+            + "rule-inheritance: allowed\ntopic-settings: allowed\ntopic-compaction: allowed\n"
+            + "consumer-protocol: allowed\nkafka-listeners: allowed\n",
             await RunAsync("upgrade hold"),
             Ordinal);
         Assert.StartsWith("New formats are not held back.", await RunAsync("upgrade finish"), Ordinal);

@@ -13,7 +13,7 @@ internal static class FuzzTargets
         FileTargets.Manifest, FileTargets.Identity, FileTargets.EtcdSnapshot,
         RequestTargets.Grpc, RequestTargets.Command, RequestTargets.Query,
         QueueTargets.State, QueueTargets.Compaction,
-        KafkaTargets.Request, KafkaTargets.Batch,
+        KafkaTargets.Request, KafkaTargets.Batch, KafkaTargets.Assignment,
     ];
 
     /// <summary>Returns the target with this name; null if there is none.</summary>

@@ -72,4 +72,7 @@ internal sealed class CatalogState
 
     /// <summary>Keeps a release that would ignore a setting of this topic from reading the state.</summary>
     public void RaiseFormatFor(Topic topic) => Format = Math.Max(Format, topic.HasExtendedSettings ? 2 : 1);
+
+    /// <summary>Precedes a change that format 1 cannot store. The format never goes back.</summary>
+    public void UseLatestFormat() => (Format, Version) = (KnownFormat, Format == KnownFormat ? Version : Version + 1);
 }

@@ -10,6 +10,7 @@ internal sealed class CatalogView
     private CatalogView(CatalogState state)
     {
         Version = state.Version;
+        Format = state.Format;
         LastTopicId = state.LastTopicId;
         Members = [.. state.Members.Values.OrderBy(member => member.KafkaId)];
         Topics = [.. state.Topics.Values];
@@ -21,6 +22,9 @@ internal sealed class CatalogView
 
     /// <summary>The view of a catalog without members and topics.</summary>
     public static CatalogView Empty { get; } = new(new CatalogState());
+
+    /// <inheritdoc cref="CatalogState.Format"/>
+    public int Format { get; }
 
     /// <summary>Is higher in a later view.</summary>
     public long Version { get; }

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Kafka;
 using Sampan.Queue.Kafka.Connections;
 using Sampan.Queue.Machine;
@@ -69,6 +70,23 @@ internal static class KafkaTargets
 
         // The output grows by doubling.
         FixedBytes = (2 * ExpandedBytes.SizeBytesMax) + (1 << 20),
+    };
+
+    /// <summary>The assignment or subscription of a classic consumer whose group changes its protocol.</summary>
+    public static FuzzTarget Assignment { get; } = new()
+    {
+        Name = "kafka-assignment",
+        Decode = bytes => (ClassicFormat.ReadAssignment(bytes), ClassicFormat.ReadOwned(bytes)) is (null, null)
+            ? null
+            : () => [],
+        Seeds = () =>
+        {
+            var assigned = ClassicFormat.WriteAssignment([new("a", 0, [1, 2]), new("b", 0, [])]);
+            return [assigned, [0, 1, .. ClassicFormat.WriteSubscription(["a"]).Skip(2), .. assigned.Skip(2)]];
+        },
+
+        // Each topic becomes an object.
+        FixedBytes = 4 << 20,
     };
 
     private static Task ReadEachKind(KafkaCall call, CancellationToken cancellation)

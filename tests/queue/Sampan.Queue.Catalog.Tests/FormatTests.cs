@@ -32,6 +32,31 @@ public sealed class FormatTests
          "LastTopicId":86400000,"LastProducerId":0,"FirstProducerId":0,"DeletedTopics":[],"RefusedTopics":["b"]}
         """;
 
+    private const string Shares = """
+        {"Revision":3,"Generation":5,"ProtocolType":"consumer","Protocol":"range","Members":[
+          {"Id":"m","InstanceId":null,"ClientId":"app","ClientHost":"10.0.0.9","SessionTimeoutMs":45000,
+           "RebalanceTimeoutMs":300000,"Protocols":[],"Assignment":"","Share":{"Epoch":4,"PreviousEpoch":2,
+           "IsAway":false,"Topics":["a"],"Pattern":"b.*","Matches":["b"],"Assignor":"range","Rack":"r",
+           "Assigned":[{"Topic":"a","Id":7,"Partitions":[0]}],"Revoking":[{"Topic":"b","Id":8,"Partitions":[1]}]}}]}
+        """;
+
+    private const string SharesState = $$"""
+        {"Format":2,"Members":{"9":{"Store":9,"KafkaId":0,"Host":"a","Port":1,
+           "Listeners":[{"Name":"host","Host":"b","Port":2}]} },"Topics":{},
+         "Consumers":{"Groups":{"g":{"Membership":{{Shares}},"UsedAt":"1970-01-02T00:00:00+00:00","Offsets":{} } },
+           "OffsetCount":0,"MetadataLength":0},
+         "Version":3,"NextKafkaId":1,"LastTopicId":0,"LastProducerId":0,"FirstProducerId":90596966400000,
+         "DeletedTopics":[]}
+        """;
+
+    private static readonly (string Name, string Json)[] _sharesLog =
+    [
+        ("set-member", """{"Store":9,"Host":"a","Port":1}"""),
+        ("set-listeners", """{"Store":9,"Listeners":[{"Name":"host","Host":"b","Port":2}]}"""),
+        ("save-shares", $$"""{"Group":"g","Membership":{{Shares}}}"""),
+        ("commit-member-offsets", """{"Group":"g","MemberId":"m","Epoch":4,"Topics":[]}"""),
+    ];
+
     private static readonly (string Name, string Json)[] _log =
     [
         ("set-member", """{"Store":900,"Host":"a","Port":9092}"""),
@@ -75,12 +100,13 @@ public sealed class FormatTests
     [Theory]
     [InlineData(1, State)]
     [InlineData(2, ExtendedState)]
+    [InlineData(2, SharesState)]
     public void The_commands_of_a_format_lead_to_its_state(int format, string expected)
     {
         var commands = CatalogCommands.CreateSet();
         var state = new CatalogState();
         var context = new CommandContext(default, DateTimeOffset.UnixEpoch.AddDays(1));
-        foreach (var (name, json) in format == 1 ? _log : _extendedLog)
+        foreach (var (name, json) in format == 1 ? _log : expected is SharesState ? _sharesLog : _extendedLog)
         {
             var type = commands.Find(System.Text.Encoding.UTF8.GetBytes(name), isCommand: true);
             Assert.NotNull(type);
@@ -91,7 +117,7 @@ public sealed class FormatTests
         }
 
         Assert.Equal(Compact(expected), Compact(JsonSerializer.Serialize(state, TestCatalog.StateJson)));
-        var tested = _log.Concat(_extendedLog).Select(entry => entry.Name);
+        var tested = _log.Concat(_extendedLog).Concat(_sharesLog).Select(entry => entry.Name);
         Assert.Empty(commands.CommandNames.Except(tested, StringComparer.Ordinal));
     }
 

@@ -62,13 +62,19 @@ internal sealed class TestCatalog
 
     public void Save()
     {
-        foreach (var save in Coordinator.Output.Saves)
+        while (Coordinator.Output.Saves is [var save, ..])
         {
-            Apply(save);
+            Coordinator.Output.Saves.RemoveAt(0);
+            Apply(save.ToProposal());
             Coordinator.Saved(save, Now);
         }
+    }
 
-        Coordinator.Output.Saves.Clear();
+    public long Send(MemberHeartbeat request)
+    {
+        Coordinator.View = CatalogView.Of(State, Coordinator.View);
+        Coordinator.Heartbeat(++_lastTicket, request, Now);
+        return _lastTicket;
     }
 
     public long Join(Consumer consumer, bool getsIdFirst = false, string group = Group, string type = "consumer")

@@ -23,7 +23,16 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The commands and the state with which a queue region compacts partitions by key.</summary>
     public static readonly Feature TopicCompaction = new("topic-compaction", "the compaction of topics");
 
+    /// <summary>The commands of consumer groups whose partitions the coordinator assigns.</summary>
+    public static readonly Feature ConsumerProtocol = new("consumer-protocol", "group.protocol=consumer");
+
+    /// <summary>The command that stores the named listeners of a member.</summary>
+    public static readonly Feature KafkaListeners = new("kafka-listeners", "several Kafka listeners");
+
     /// <summary>The features of this release, the oldest first.</summary>
     public static IReadOnlyList<Feature> All =>
-        [KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction];
+    [
+        KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,
+        ConsumerProtocol, KafkaListeners,
+    ];
 }

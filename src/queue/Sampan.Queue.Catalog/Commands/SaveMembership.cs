@@ -10,6 +10,10 @@ namespace Sampan.Queue.Catalog.Commands;
 /// <param name="Membership">The members and their assignments.</param>
 internal sealed record SaveMembership(string Group, Membership Membership) : ICommand<CatalogState, bool>
 {
+    /// <summary>Returns the command to propose: this one, unless the membership needs a later format.</summary>
+    public ICommand<CatalogState, bool> ToProposal() =>
+        Array.Exists(Membership.Members, member => member.Share is not null) ? new SaveShares(Group, Membership) : this;
+
     /// <inheritdoc/>
     public bool Apply(CatalogState state, CommandContext context)
     {

@@ -1,7 +1,9 @@
+using System.Text.Json.Serialization;
+
 namespace Sampan.Queue.Catalog.Consumers;
 
 /// <summary>A member of a consumer group. The object never changes.</summary>
-/// <param name="Id">The member ID, which the coordinator chose.</param>
+/// <param name="Id">The member ID, which is unique in the group.</param>
 /// <param name="InstanceId">The setting <c>group.instance.id</c> of a static member, otherwise null.</param>
 /// <param name="ClientId">The setting <c>client.id</c>.</param>
 /// <param name="ClientHost">The address from which it connected.</param>
@@ -22,13 +24,27 @@ internal sealed record Consumer(
     /// <summary>An upper bound for the JSON of a member ID, with the names of all fields and their numbers.</summary>
     public const int FixedBytes = 320;
 
+    /// <summary>What the coordinator has assigned to it; null if a member assigns. It needs format 2.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public MemberShare? Share { get; init; }
+
+    /// <summary>Whether it uses JoinGroup and SyncGroup, and not the consumer protocol (KIP-848).</summary>
+    public bool IsClassic() => Protocols.Length > 0;
+
+    /// <summary>Says why it is expelled, with the setting of that time limit.</summary>
+    public string DescribeTimeout(bool isSilent) => !isSilent
+        ? $"delayed a rebalance for {RebalanceTimeoutMs} ms (max.poll.interval.ms)"
+        : $"sent no heartbeat for {SessionTimeoutMs} ms "
+            + (IsClassic() ? "(session.timeout.ms)" : "(kafka-session-timeout)");
+
     /// <summary>Returns the protocol with this name, or null if the consumer does not support it.</summary>
     public ConsumerProtocol? FindProtocol(string name) =>
         Array.Find(Protocols, protocol => string.Equals(protocol.Name, name, StringComparison.Ordinal));
 
     /// <summary>Returns an upper bound for the length of its JSON.</summary>
     public long CountBytes() => FixedBytes + BytesOf(InstanceId) + BytesOf(ClientId) + BytesOf(ClientHost)
-        + BytesOf(Assignment) + Protocols.Sum(protocol => 32 + BytesOf(protocol.Name) + BytesOf(protocol.Metadata));
+        + BytesOf(Assignment) + Protocols.Sum(protocol => 32 + BytesOf(protocol.Name) + BytesOf(protocol.Metadata))
+        + (Share is null ? 0 : BytesOf(Id) + Share.CountBytes());
 
     /// <summary>Returns an upper bound for the length of a text in JSON, which escapes many characters.</summary>
     public static long BytesOf(string? text) =>

@@ -30,4 +30,13 @@ internal sealed record ConsumerAnswer(long Ticket, ConsumerError Error)
 
     /// <summary>After a sync, the partitions of the member.</summary>
     public ReadOnlyMemory<byte> Assignment { get; init; }
+
+    /// <summary>In the consumer protocol, the partitions of the member; null if it knows them.</summary>
+    public AssignedTopic[]? Assigned { get; init; }
+
+    /// <summary>In the consumer protocol, whether the member has exactly the partitions that it is to get.</summary>
+    public bool IsSettled { get; init; }
+
+    /// <summary>In the consumer protocol, the explanation of an error.</summary>
+    public string? Message { get; init; }
 }

@@ -13,7 +13,7 @@ internal sealed class ConsumerCoordinator
     private const int IdPrefixLengthMax = 48;
 
     // Empty groups stay until the catalog has deleted them, so that their generations and revisions continue.
-    private readonly SortedDictionary<string, LiveGroup> _groups = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ILiveGroup> _groups = new(StringComparer.Ordinal);
     private readonly ulong _run;
     private long _lastId;
     private long _bytes;
@@ -27,7 +27,9 @@ internal sealed class ConsumerCoordinator
         _run = run;
         foreach (var (name, membership) in stored)
         {
-            _groups.Add(name, new LiveGroup(name, membership, Output, now));
+            _groups[name] = membership.IsClassic()
+                ? new LiveGroup(name, membership, Output, now)
+                : new AssigningGroup(name, membership, this, now);
         }
 
         _bytes = _groups.Values.Sum(group => group.Bytes);
@@ -35,6 +37,9 @@ internal sealed class ConsumerCoordinator
 
     /// <summary>What the host has to do.</summary>
     public CoordinatorOutput Output { get; } = new();
+
+    /// <summary>The topics whose partitions it assigns. The host sets it before each call.</summary>
+    public CatalogView View { get; set; } = CatalogView.Empty;
 
     /// <summary>The number of consumer groups in memory, including empty ones.</summary>
     public int Count => _groups.Count;
@@ -55,10 +60,7 @@ internal sealed class ConsumerCoordinator
         }
 
         _groups.TryAdd(request.Group, new LiveGroup(request.Group, Membership.None, Output, now));
-        var client = string.Concat(request.Consumer.ClientId
-            .Where(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '.' or '_')
-            .Take(IdPrefixLengthMax));
-        var id = string.Create(CultureInfo.InvariantCulture, $"{client}-{_run:x}-{++_lastId}");
+        var id = CreateId(request.Consumer);
         Change(request.Group, ticket, group => group.Join(ticket, request, id, FreeBytes, now));
     }
 
@@ -73,6 +75,48 @@ internal sealed class ConsumerCoordinator
     /// <summary>Handles Heartbeat.</summary>
     public ConsumerError Heartbeat(MemberClaim member, Instant now) =>
         _groups.GetValueOrDefault(member.Group)?.Heartbeat(member, now) ?? ConsumerError.UnknownMemberId;
+
+    /// <summary>Handles ConsumerGroupHeartbeat. The answer comes when the catalog has stored what it says.</summary>
+    public void Heartbeat(long ticket, MemberHeartbeat request, Instant now)
+    {
+        if (request.FindProblem() is var (error, message))
+        {
+            Output.Refuse(ticket, request, error, message);
+            return;
+        }
+
+        if (request.Consumer.Id.Length == 0)
+        {
+            request = request with { Consumer = request.Consumer with { Id = CreateId(request.Consumer) } };
+        }
+
+        var known = _groups.GetValueOrDefault(request.Group);
+        if (known is AssigningGroup group)
+        {
+            Change(request.Group, group, _ => group.Heartbeat(ticket, request, FreeBytes, now));
+        }
+        else if (request.Epoch != MemberHeartbeat.Joins)
+        {
+            Output.Refuse(ticket, request, ConsumerError.UnknownMemberId);
+        }
+        else if (known is null && (request.IsCatalogFull || Count >= ConsumerLimits.GroupsMax))
+        {
+            Output.Refuse(ticket, request, ConsumerError.GroupMaxSizeReached);
+        }
+        else
+        {
+            JoinClassic(ticket, request, known as LiveGroup ?? new(request.Group, Membership.None, Output, now), now);
+        }
+    }
+
+    /// <summary>Returns a consumer group whose partitions the coordinator assigns, or null.</summary>
+    public AssigningGroup? FindAssigning(string name) => _groups.GetValueOrDefault(name) as AssigningGroup;
+
+    /// <summary>Returns the command for a commit that <see cref="CheckCommit"/> has just allowed.</summary>
+    public ICommand<CatalogState, ConsumerError[]> PlanCommit(MemberClaim member, TopicOffsets[] topics) =>
+        _groups.GetValueOrDefault(member.Group)?.FindConsumer(member.MemberId)?.Share is null
+            ? new CommitOffsets(member.Group, member.Generation, topics)
+            : new CommitMemberOffsets(member.Group, member.MemberId, member.Generation, topics);
 
     /// <summary>Decides whether the host may propose <see cref="CommitOffsets"/> for a caller.</summary>
     public ConsumerError CheckCommit(MemberClaim member, Instant now) =>
@@ -111,8 +155,17 @@ internal sealed class ConsumerCoordinator
         _groups.GetValueOrDefault(save.Group)?.Revision == save.Membership.Revision;
 
     /// <summary>Reports that a command of <see cref="CoordinatorOutput.Saves"/> was applied.</summary>
-    public void Saved(SaveMembership save, Instant now) =>
-        _groups.GetValueOrDefault(save.Group)?.Saved(save.Membership.Revision, now);
+    public void Saved(SaveMembership save, Instant now)
+    {
+        if (_groups.TryGetValue(save.Group, out var group))
+        {
+            Change(save.Group, group, live => live.Saved(save.Membership.Revision, now));
+            if (group is AssigningGroup { HasEnded: true })
+            {
+                _groups[save.Group] = new LiveGroup(save.Group, group.ToMembership(), Output, now);
+            }
+        }
+    }
 
     /// <summary>Forgets a consumer group that the catalog deleted, unless it was used again since.</summary>
     public void Forget(string name, long revision)
@@ -121,6 +174,31 @@ internal sealed class ConsumerCoordinator
         {
             _groups.Remove(name);
         }
+    }
+
+    private string CreateId(Consumer consumer)
+    {
+        var client = string.Concat(consumer.ClientId
+            .Where(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '.' or '_')
+            .Take(IdPrefixLengthMax));
+        return string.Create(CultureInfo.InvariantCulture, $"{client}-{_run:x}-{++_lastId}");
+    }
+
+    // The first member of the consumer protocol joins. If it is refused, the classic members notice nothing.
+    private void JoinClassic(long ticket, MemberHeartbeat request, LiveGroup classic, Instant now)
+    {
+        if (AssigningGroup.TryConvert(request.Group, classic, this, now) is not { } group)
+        {
+            const string Reason = "the group has classic members with their own assignor: stop them first";
+            Output.Refuse(ticket, request, ConsumerError.UnsupportedAssignor, Reason);
+            return;
+        }
+
+        Change(request.Group, classic, _ =>
+        {
+            group.Heartbeat(ticket, request, FreeBytes + classic.Bytes - group.Bytes, now);
+            _groups[request.Group] = group.Replace(classic, now);
+        });
     }
 
     private ConsumerError CheckJoin(JoinRequest request) => request.Consumer switch
@@ -137,7 +215,7 @@ internal sealed class ConsumerCoordinator
         _ => ConsumerError.None,
     };
 
-    private void Change(string name, long ticket, Action<LiveGroup> change)
+    private void Change(string name, long ticket, Action<ILiveGroup> change)
     {
         if (_groups.TryGetValue(name, out var group))
         {
@@ -149,11 +227,12 @@ internal sealed class ConsumerCoordinator
         }
     }
 
-    private void Change(string name, LiveGroup group, Action<LiveGroup> change)
+    private void Change(string name, ILiveGroup group, Action<ILiveGroup> change)
     {
         var before = group.Bytes;
         change(group);
-        _bytes += group.Bytes - before;
+        FindAssigning(name)?.Flush();
+        _bytes += _groups[name].Bytes - before;
 
         // A group that never had a member is not in the catalog, so no deletion would remove it here.
         Forget(name, revision: 0);

@@ -15,6 +15,9 @@ internal enum ConsumerError : short
     /// <summary>The text of an offset is too long.</summary>
     OffsetMetadataTooLarge = 12,
 
+    /// <summary>The coordinator cannot answer yet. The consumer retries the request.</summary>
+    CoordinatorLoadInProgress = 14,
+
     /// <summary>The catalog did not answer. The consumer retries the request.</summary>
     CoordinatorNotAvailable = 15,
 
@@ -48,6 +51,12 @@ internal enum ConsumerError : short
     /// <summary>The user lacks the right for the consumer group.</summary>
     GroupAuthorizationFailed = 30,
 
+    /// <summary>The cluster cannot use the consumer protocol yet.</summary>
+    UnsupportedVersion = 35,
+
+    /// <summary>The fields of the request contradict each other.</summary>
+    InvalidRequest = 42,
+
     /// <summary>The consumer group has members.</summary>
     NonEmptyGroup = 68,
 
@@ -65,4 +74,19 @@ internal enum ConsumerError : short
 
     /// <summary>A member of the consumer group reads the topic.</summary>
     GroupSubscribedToTopic = 86,
+
+    /// <summary>The member has an outdated epoch. It must give up its partitions and join again.</summary>
+    FencedMemberEpoch = 110,
+
+    /// <summary>The member with this instance ID has not stopped.</summary>
+    UnreleasedInstanceId = 111,
+
+    /// <summary>The coordinator cannot assign the partitions in this way.</summary>
+    UnsupportedAssignor = 112,
+
+    /// <summary>A commit has an outdated epoch.</summary>
+    StaleMemberEpoch = 113,
+
+    /// <summary>The regular expression of a subscription is not valid.</summary>
+    InvalidRegularExpression = 128,
 }

@@ -25,4 +25,22 @@ internal sealed class CoordinatorOutput
             Events.Add(new(ConsumerGroupEventKind.JoinRefused, request.Group, request.Consumer, error.ToString()));
         }
     }
+
+    /// <summary>Answers a heartbeat of the consumer protocol with an error.</summary>
+    public void Refuse(long ticket, MemberHeartbeat request, ConsumerError error, string? message = null)
+    {
+        message ??= error switch
+        {
+            ConsumerError.GroupMaxSizeReached => $"a cluster has at most {ConsumerLimits.GroupsMax} consumer groups, "
+                + $"each with {ConsumerLimits.MembersMax} members in {ConsumerLimits.GroupBytesMax} bytes",
+            ConsumerError.UnreleasedInstanceId or ConsumerError.FencedInstanceId =>
+                "another member has this group.instance.id, until it leaves or its session expires",
+            _ => null,
+        };
+        Answers.Add(new ConsumerAnswer(ticket, error) { Message = message });
+        if (message is not null)
+        {
+            Events.Add(new(ConsumerGroupEventKind.JoinRefused, request.Group, request.Consumer, $"{error}: {message}"));
+        }
+    }
 }

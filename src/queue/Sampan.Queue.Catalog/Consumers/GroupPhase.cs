@@ -14,4 +14,7 @@ internal enum GroupPhase
 
     /// <summary>The members have their partitions.</summary>
     Stable = 3,
+
+    /// <summary>Some partitions are moving, while the members read the others (KIP-848).</summary>
+    Reconciling = 4,
 }

@@ -8,7 +8,7 @@ namespace Sampan.Queue.Catalog.Consumers;
 /// brings the assignments, and the catalog stores them. Only then does a member learn its partitions, so a later
 /// coordinator knows every assignment that is in use.
 /// </summary>
-internal sealed partial class LiveGroup
+internal sealed partial class LiveGroup : ILiveGroup
 {
     private readonly string _name;
     private readonly CoordinatorOutput _output;
@@ -43,6 +43,11 @@ internal sealed partial class LiveGroup
         _members.AddRange(stored.Members.Select(consumer => new LiveMember(consumer) { IsOnlyStored = true }));
         _members.ForEach(member => member.Renew(now));
         Phase = _members.Count == 0 ? GroupPhase.Empty : GroupPhase.Stable;
+        if (_members.Find(member => member.Consumer.Share is not null) is { } first)
+        {
+            // Until a member has joined again, it keeps the share and the epoch that the coordinator gave it.
+            BeginRebalance(first.Consumer, "remains after the members of the consumer protocol", now);
+        }
     }
 
     /// <summary>What the group is doing.</summary>
@@ -63,6 +68,21 @@ internal sealed partial class LiveGroup
     /// <summary>Returns the present members, whether or not the catalog has them.</summary>
     public Membership ToMembership() =>
         new(Revision, _generation, _protocolType, _protocol, [.. _members.Select(member => member.Consumer)]);
+
+    /// <inheritdoc/>
+    public Consumer? FindConsumer(string id) => FindMember(id)?.Consumer;
+
+    /// <summary>Answers the members that wait for others, and returns the answers that wait for the catalog.</summary>
+    public List<(long Revision, ConsumerAnswer Answer)> End(Instant now)
+    {
+        // A join succeeds, because a new member must learn its ID. Its sync goes to the group that continues.
+        AnswerWaiting(
+            (member, ticket) => Phase == GroupPhase.PreparingRebalance
+                ? AssignmentOf(member, ticket) with { Protocol = member.Consumer.Protocols[0].Name }
+                : new ConsumerAnswer(ticket, ConsumerError.RebalanceInProgress),
+            now);
+        return _held;
+    }
 
     /// <summary>Renews the session of a member, and tells it whether it must join again.</summary>
     public ConsumerError Heartbeat(MemberClaim claim, Instant now) =>
@@ -137,7 +157,7 @@ internal sealed partial class LiveGroup
         if (_members.FindAll(member => member.Ticket is null && (isOverdue || member.ExpiresAt <= now))
             is { Count: > 0 } late)
         {
-            Expel(late, member => ReasonOfTimeout(member, now), now);
+            Expel(late, member => member.Consumer.DescribeTimeout(isSilent: member.ExpiresAt <= now), now);
         }
 
         if (_gathersUntil is not null)
@@ -192,7 +212,7 @@ internal sealed partial class LiveGroup
             return error;
         }
 
-        if (claim.Generation != _generation)
+        if (claim.Generation != (FindConsumer(claim.MemberId)?.Share?.Epoch ?? _generation))
         {
             return ConsumerError.IllegalGeneration;
         }
@@ -229,10 +249,6 @@ internal sealed partial class LiveGroup
         Revision++;
         _output.Saves.Add(new SaveMembership(_name, ToMembership()));
     }
-
-    private static string ReasonOfTimeout(LiveMember member, Instant now) => member.ExpiresAt <= now
-        ? $"sent no heartbeat for {member.Consumer.SessionTimeoutMs} ms (session.timeout.ms)"
-        : $"delayed a rebalance for {member.Consumer.RebalanceTimeoutMs} ms (max.poll.interval.ms)";
 
     private void Expel(List<LiveMember> members, Func<LiveMember, string> reason, Instant now)
     {

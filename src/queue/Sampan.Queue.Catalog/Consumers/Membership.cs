@@ -12,6 +12,9 @@ internal sealed record Membership(
     /// <summary>The membership of a consumer group that never had a member.</summary>
     public static Membership None { get; } = new(0, 0, string.Empty, string.Empty, []);
 
+    /// <summary>Whether no member uses the consumer protocol (KIP-848).</summary>
+    public bool IsClassic() => Array.TrueForAll(Members, member => member.Share is null || member.IsClassic());
+
     /// <summary>Returns the topics that the members read, or null if a member's metadata does not tell.</summary>
     public SortedSet<string>? FindTopics()
     {
@@ -19,7 +22,7 @@ internal sealed record Membership(
         foreach (var member in Members)
         {
             if (ProtocolType is not ConsumerProtocol.ConsumerType
-                || member.FindProtocol(Protocol)?.FindTopics() is not { } own)
+                || (member.Share?.ListTopics() ?? member.FindProtocol(Protocol)?.FindTopics()) is not { } own)
             {
                 return null;
             }

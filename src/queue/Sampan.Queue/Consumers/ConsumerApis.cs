@@ -13,8 +13,8 @@ internal static class ConsumerApis
         var groups = new GroupHandlers(host);
         return
         [
-            new(8, 2, 8, 8, offsets.OffsetCommitAsync),
-            new(9, 1, 8, 6, offsets.OffsetFetchAsync),
+            new(8, 2, 9, 8, offsets.OffsetCommitAsync),
+            new(9, 1, 9, 6, offsets.OffsetFetchAsync),
             new(10, 0, 4, 3, groups.FindCoordinatorAsync),
             new(11, 0, 9, 6, members.JoinGroupAsync),
             new(12, 0, 4, 4, members.HeartbeatAsync),

@@ -6,6 +6,10 @@ namespace Sampan.Queue.Consumers;
 /// <summary>Fields that several requests of consumer groups have.</summary>
 internal static class ConsumerFields
 {
+    // Bits of Kafka's operations.
+    private const int ReadAndDelete = (1 << 3) | (1 << 6);
+    private const int Describe = 1 << 8;
+
     /// <summary>Reads the group, the generation, the member ID and, in later versions, the instance ID.</summary>
     public static MemberClaim ReadMember(this KafkaCall call, int instanceFrom) => new(
         call.Request.ReadString(),
@@ -34,6 +38,15 @@ internal static class ConsumerFields
             call.Response.WriteString(value);
         }
     }
+
+    /// <summary>Writes what the caller may do with a group that it may see, or that this is not computed.</summary>
+    public static void WriteOperations(this KafkaCall call, string group, bool isWanted) => call.Response.WriteInt32(
+        isWanted ? Describe | (call.Rights.MayUseGroup(group) ? ReadAndDelete : 0) : int.MinValue);
+
+    /// <summary>Whether the caller may see all topics that the coordinator assigns in a group.</summary>
+    public static bool MaySeeShares(this KafkaCall call, Membership group) => group.Members.All(member =>
+        member.Share is not { } share
+        || share.ListTopics().Concat(share.Assigned.Select(topic => topic.Topic)).All(call.Rights.MaySee));
 
     /// <summary>Writes an error code.</summary>
     public static void WriteError(this KafkaWriter response, ConsumerError error) =>

@@ -53,6 +53,12 @@ internal sealed class CoordinatorHost(CatalogAccess catalog, QueueStoreOptions o
         }
     }
 
+    /// <summary>Whether a group is new and has no room. The coordinator lacks groups that only have offsets.</summary>
+    public async ValueTask<bool> IsFullForAsync(string group, CancellationToken cancellation) =>
+        catalog.Use.Groups.Used >= ConsumerLimits.GroupsMax && await catalog
+            .ReadAsync(state => state.Consumers.Find(group) is null, ReadConsistency.Local, cancellation)
+            .ConfigureAwait(false);
+
     private (CoordinatorTerm? Current, Task Next) GetCurrent()
     {
         lock (_gate)

@@ -63,6 +63,7 @@ internal sealed class CoordinatorTerm
     {
         lock (_gate)
         {
+            _coordinator.View = _catalog.View;
             var result = call(_coordinator, new Instant(_time.GetElapsedTime(_startTimestamp).Ticks));
             var output = _coordinator.Output;
             foreach (var answer in output.Answers)
@@ -173,7 +174,7 @@ internal sealed class CoordinatorTerm
         {
             try
             {
-                await ProposeAsync(save, _term.Ended).ConfigureAwait(false);
+                await ProposeAsync(save.ToProposal(), _term.Ended).ConfigureAwait(false);
                 Change((coordinator, now) => coordinator.Saved(save, now));
                 return;
             }

@@ -94,10 +94,10 @@ internal sealed class GroupCapacity(
 
     /// <summary>Stores offsets if there is room. Throws a <see cref="RaftException"/> if the proposal fails.</summary>
     public async Task<(ConsumerError Error, ConsumerError[] Outcomes)> CommitAsync(
-        CommitOffsets command, CancellationToken cancellation)
+        string group, ICommand<Catalog.CatalogState, ConsumerError[]> command, CancellationToken cancellation)
     {
         if (catalog.Use is { IsNearlyFull: true } use
-            && await ReadAsync(table => use.ObjectionToCommit(table, command.Group), cancellation).ConfigureAwait(false)
+            && await ReadAsync(table => use.ObjectionToCommit(table, group), cancellation).ConfigureAwait(false)
                 is { } objection)
         {
             Report(objection);
@@ -106,12 +106,12 @@ internal sealed class GroupCapacity(
 
         lock (_gate)
         {
-            if (_marked.Contains(command.Group))
+            if (_marked.Contains(group))
             {
                 return (ConsumerError.CoordinatorNotAvailable, []);
             }
 
-            _committing.Add(command.Group);
+            _committing.Add(group);
         }
 
         try
@@ -130,12 +130,12 @@ internal sealed class GroupCapacity(
         {
             lock (_gate)
             {
-                _committing.Remove(command.Group);
+                _committing.Remove(group);
             }
         }
 
         void Report(string reason) =>
-            events.OnGroupEvent(new(ConsumerGroupEventKind.CommitRefused, command.Group, Consumer: null, reason));
+            events.OnGroupEvent(new(ConsumerGroupEventKind.CommitRefused, group, Consumer: null, reason));
     }
 
     private async Task DeleteAsync(

@@ -12,13 +12,6 @@ internal sealed class GroupHandlers(CoordinatorHost host)
     private const sbyte GroupKey = 0;
     private const sbyte TransactionKey = 1;
 
-    // The type of a consumer group that uses JoinGroup and SyncGroup.
-    private const string Classic = "classic";
-
-    // Bits of Kafka's operations.
-    private const int ReadAndDelete = (1 << 3) | (1 << 6);
-    private const int Describe = 1 << 8;
-
     /// <summary>Answers FindCoordinator with the leader of the catalog.</summary>
     public async Task FindCoordinatorAsync(KafkaCall call, CancellationToken cancellation)
     {
@@ -27,7 +20,7 @@ internal sealed class GroupHandlers(CoordinatorHost host)
         var type = call.Version >= 1 ? request.ReadInt8() : GroupKey;
         var keys = call.Version >= 4 ? request.ReadValues(request.ReadString) : [key];
         var leader = type == GroupKey && keys.Exists(call.Rights.MaySeeGroup)
-            ? await host.FindCoordinatorAsync(cancellation).ConfigureAwait(false)
+            ? (await host.FindCoordinatorAsync(cancellation).ConfigureAwait(false))?.Through(call.Listener)
             : null;
         call.WriteThrottleTime(from: 1);
         if (call.Version < 4)
@@ -73,9 +66,7 @@ internal sealed class GroupHandlers(CoordinatorHost host)
             WriteMembers(call, phase, members ?? Membership.None);
             if (call.Version >= 3)
             {
-                response.WriteInt32(!wantsOperations || error != ConsumerError.None
-                    ? int.MinValue
-                    : Describe | (call.Rights.MayUseGroup(name) ? ReadAndDelete : 0));
+                call.WriteOperations(name, wantsOperations && error == ConsumerError.None);
             }
         });
     }
@@ -86,8 +77,8 @@ internal sealed class GroupHandlers(CoordinatorHost host)
         var (request, response) = (call.Request, call.Response);
         var states = (call.Version >= 4 ? request.ReadValues(request.ReadString) : [])
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var types = call.Version >= 5 ? request.ReadValues(request.ReadString) : [];
-        var wantsClassic = types.Count == 0 || types.Contains(Classic, StringComparer.OrdinalIgnoreCase);
+        var types = (call.Version >= 5 ? request.ReadValues(request.ReadString) : [])
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
         var stored = await ReadStoredAsync(cancellation).ConfigureAwait(false);
         var term = await host.FindAsync(cancellation).ConfigureAwait(false);
         var groups = stored is null || term is null ? [] : term.Call((coordinator, _) => stored.Keys
@@ -95,9 +86,11 @@ internal sealed class GroupHandlers(CoordinatorHost host)
             .Select(name => (
                 Name: name,
                 (coordinator.FindMembers(name) ?? stored[name]).ProtocolType,
+                Type: coordinator.FindAssigning(name) is null ? "classic" : "consumer",
                 State: coordinator.GetPhase(name).ToString()))
             .ToList());
-        groups.RemoveAll(group => !wantsClassic || !call.Rights.MaySeeGroup(group.Name)
+        groups.RemoveAll(group => (types.Count > 0 && !types.Contains(group.Type))
+            || !call.Rights.MaySeeGroup(group.Name)
             || (states.Count > 0 && !states.Contains(group.State)));
         call.WriteThrottleTime(from: 1);
         response.WriteError(stored is null ? KafkaError.CoordinatorNotAvailable
@@ -108,7 +101,7 @@ internal sealed class GroupHandlers(CoordinatorHost host)
             response.WriteString(group.Name);
             response.WriteString(group.ProtocolType);
             call.WriteString(group.State, from: 4);
-            call.WriteString(Classic, from: 5);
+            call.WriteString(group.Type, from: 5);
         });
     }
 
@@ -160,11 +153,11 @@ internal sealed class GroupHandlers(CoordinatorHost host)
         response.WriteInt32(member?.Port ?? -1);
     }
 
-    // During a rebalance, the protocol and the assignments are not settled, so they are left empty.
+    // During a classic rebalance, the protocol and the assignments are not settled, so they are left empty.
     private static void WriteMembers(KafkaCall call, GroupPhase phase, Membership membership)
     {
         var response = call.Response;
-        var isStable = phase == GroupPhase.Stable;
+        var isStable = phase is GroupPhase.Stable or GroupPhase.Reconciling && call.MaySeeShares(membership);
         response.WriteString(membership.ProtocolType);
         response.WriteString(isStable ? membership.Protocol : string.Empty);
         response.WriteStructs(phase == GroupPhase.Empty ? [] : membership.Members, member =>
@@ -173,8 +166,11 @@ internal sealed class GroupHandlers(CoordinatorHost host)
             call.WriteString(member.InstanceId, from: 4);
             response.WriteString(member.ClientId);
             response.WriteString(member.ClientHost);
-            response.WriteBytes(isStable ? member.FindProtocol(membership.Protocol)?.Metadata : null);
-            response.WriteBytes(isStable ? member.Assignment : null);
+            var (subscription, assignment) = member.Share is { } share
+                ? (ClassicFormat.WriteSubscription(share.ListTopics()), ClassicFormat.WriteAssignment(share.Assigned))
+                : (member.FindProtocol(membership.Protocol)?.Metadata, member.Assignment);
+            response.WriteBytes(isStable ? subscription : null);
+            response.WriteBytes(isStable ? assignment : null);
         });
     }
 

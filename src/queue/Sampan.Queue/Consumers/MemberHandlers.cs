@@ -1,5 +1,4 @@
 using Sampan.Base;
-using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Kafka;
 
@@ -12,15 +11,7 @@ internal sealed class MemberHandlers(CoordinatorHost host, TimeSpan initialDelay
     public async Task JoinGroupAsync(KafkaCall call, CancellationToken cancellation)
     {
         var join = ReadJoin(call);
-        if (host.Catalog.Use.Groups.Used >= ConsumerLimits.GroupsMax)
-        {
-            // The coordinator does not know the groups that have only committed offsets.
-            var isNew = await host.Catalog
-                .ReadAsync(state => state.Consumers.Find(join.Group) is null, ReadConsistency.Local, cancellation)
-                .ConfigureAwait(false);
-            join = join with { IsCatalogFull = isNew };
-        }
-
+        join = join with { IsCatalogFull = await host.IsFullForAsync(join.Group, cancellation).ConfigureAwait(false) };
         var answer = await AskAsync(
             call, join.Group, (coordinator, ticket, now) => coordinator.Join(ticket, join, now), cancellation)
             .ConfigureAwait(false);

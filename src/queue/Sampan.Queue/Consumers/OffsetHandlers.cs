@@ -66,8 +66,14 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
             response.WriteTags();
         }
 
-        (string Name, List<TopicPartitions>? Topics) ReadGroup() => (request.ReadString(), request.ReadNullableStructs(
-            () => new TopicPartitions(request.ReadString(), [.. request.ReadValues(request.ReadInt32)])));
+        (string Name, List<TopicPartitions>? Topics) ReadGroup()
+        {
+            // The member and its epoch do not matter for a read, which any other caller may also send.
+            var group = request.ReadString();
+            _ = call.Version >= 9 ? (request.ReadNullableString(), request.ReadInt32()) : default;
+            return (group, request.ReadNullableStructs(
+                () => new TopicPartitions(request.ReadString(), [.. request.ReadValues(request.ReadInt32)])));
+        }
     }
 
     /// <summary>Answers OffsetDelete.</summary>
@@ -153,7 +159,8 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
             return (error, []);
         }
 
-        error = term.Call((coordinator, now) => coordinator.CheckCommit(member, now));
+        (error, var command) = term.Call(
+            (coordinator, now) => (coordinator.CheckCommit(member, now), coordinator.PlanCommit(member, topics)));
         if (error != ConsumerError.None || topics.Length == 0)
         {
             return (error, []);
@@ -167,8 +174,7 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
 
         try
         {
-            var command = new CommitOffsets(member.Group, member.Generation, topics);
-            return await term.Capacity.CommitAsync(command, cancellation).ConfigureAwait(false);
+            return await term.Capacity.CommitAsync(member.Group, command, cancellation).ConfigureAwait(false);
         }
         catch (RaftException exception)
         {

@@ -1,5 +1,6 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
@@ -43,6 +44,9 @@ internal sealed class CatalogAccess
 
     /// <summary>The group of the catalog.</summary>
     public static GroupId Id => new(2);
+
+    /// <summary>Returns the name of a store, for a message.</summary>
+    public required Func<ulong, string> NameOf { get; init; }
 
     /// <summary>Declares the group to the store.</summary>
     public GroupRange Range { get; }
@@ -121,6 +125,23 @@ internal sealed class CatalogAccess
         ICommand<CatalogState, TResult> command, ulong? term, CancellationToken cancellation) =>
         _client.Value.ProposeAsync(command, term, cancellation);
 
+    /// <summary>Returns why the catalog cannot begin to use format 2 for a feature; null if it can, or has.</summary>
+    public async Task<RaftException?> FindFormatObstacleAsync(Feature feature, CancellationToken cancellation)
+    {
+        try
+        {
+            var members = new LocalChannel(Id, _host()).Group.Status.Configuration;
+            return View.Format > 1
+                ? null
+                : await _host().Features.FindObstacleAsync(feature, members, NameOf, cancellation)
+                    .ConfigureAwait(false);
+        }
+        catch (RaftException failure)
+        {
+            return failure;
+        }
+    }
+
     /// <summary>Runs work in each term in which this store leads the catalog. Waits until the catalog exists.</summary>
     public async Task LeadAsync(Func<LeaderTerm, Task> work, CancellationToken stopping)
     {
@@ -151,6 +172,13 @@ internal sealed class CatalogAccess
             {
                 await SetAddressAsync(stopping).ConfigureAwait(false);
                 _registered.TrySetResult();
+            }
+
+            if (View.FindMember(_options.StoreId) is { } own && !_options.Listeners.SequenceEqual(own.Listeners ?? [])
+                && await FindFormatObstacleAsync(Feature.KafkaListeners, stopping).ConfigureAwait(false) is null)
+            {
+                await ProposeAsync(new SetListeners(own.Store, _options.Listeners), term: null, stopping)
+                    .ConfigureAwait(false);
             }
 
             // A member registers after it has joined, so the configuration must be read after the view.

@@ -46,7 +46,7 @@ internal sealed class QueueStore
         _host = host;
         _retries = new RequestRetries(options.RequestTimeout, time);
         _leaderless = new LeaderlessRegions(options.ElectionTimeout, time);
-        Catalog = new CatalogAccess(options, host, time);
+        Catalog = new CatalogAccess(options, host, time) { NameOf = store => regions.Replicas.State.NameOf(store) };
         Consumers = new CoordinatorHost(Catalog, options, time);
         Disk = new DiskWait(time, warning => host().Events.OnRemark(warning));
         Machines = new QueueMachineFactory(

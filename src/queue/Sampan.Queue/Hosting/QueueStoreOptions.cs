@@ -15,6 +15,12 @@ internal sealed record QueueStoreOptions
     /// <summary>The address at which Kafka clients reach this member; null if it serves none.</summary>
     public required DnsEndPoint? Address { get; init; }
 
+    /// <summary>The further addresses of this member, for clients in other networks.</summary>
+    public Catalog.KafkaListener[] Listeners { get; init; } = [];
+
+    /// <summary>The time without a heartbeat after which a member of the consumer protocol is removed.</summary>
+    public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(45);
+
     /// <summary>The partitions of a topic that is created on first use; 0: no topic is created that way.</summary>
     public required int DefaultPartitions { get; init; }
 

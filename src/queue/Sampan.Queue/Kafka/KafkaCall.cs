@@ -29,6 +29,9 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
     /// <summary>The IP address of the client.</summary>
     public string ClientHost { get; init; } = string.Empty;
 
+    /// <summary>The name of the listener that the client came through; empty for the first one.</summary>
+    public string Listener { get; init; } = string.Empty;
+
     /// <summary>Where the connection's last fetch of each partition ended.</summary>
     public Dictionary<PartitionId, ReadCursor> Cursors { get; init; } = [];
 

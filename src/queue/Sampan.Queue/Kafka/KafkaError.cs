@@ -173,4 +173,19 @@ internal enum KafkaError : short
 
     /// <summary>No topic has this ID.</summary>
     UnknownTopicId = 100,
+
+    /// <summary>The member has an outdated epoch. It must give up its partitions and join again.</summary>
+    FencedMemberEpoch = 110,
+
+    /// <summary>The member with this instance ID has not stopped.</summary>
+    UnreleasedInstanceId = 111,
+
+    /// <summary>The coordinator cannot assign the partitions in this way.</summary>
+    UnsupportedAssignor = 112,
+
+    /// <summary>A commit has an outdated epoch.</summary>
+    StaleMemberEpoch = 113,
+
+    /// <summary>The regular expression of a subscription is not valid.</summary>
+    InvalidRegularExpression = 128,
 }

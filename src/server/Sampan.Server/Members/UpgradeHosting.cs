@@ -53,6 +53,8 @@ internal sealed class UpgradeHosting : ServerPart
             || (feature == Feature.RuleInheritance && placement.HasInheritance)
             || (feature == Feature.TopicSettings && _member.Queue.Store.Settings.AreExtended)
             || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(_member.Queue.Store))
+            || ((feature == Feature.ConsumerProtocol || feature == Feature.KafkaListeners)
+                && _member.Queue.Store.Catalog.View.Format > 1)
             ? null
             : await _member.Host.Features.FindObstacleAsync(feature, members, _member.Text.NameOf, cancellation)
                 .ConfigureAwait(false);

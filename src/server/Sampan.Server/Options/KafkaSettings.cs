@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using Sampan.Base;
 using Sampan.Discovery.Server;
+using Sampan.Queue.Catalog;
 
 namespace Sampan.Server.Options;
 
@@ -38,21 +39,51 @@ public static class KafkaSettings
     /// <summary>The setting that refuses topics which ask for more replicas than the cluster has.</summary>
     internal const string RequireReplicas = "kafka-require-replicas";
 
+    /// <summary>The setting with the session timeout of consumers with <c>group.protocol=consumer</c>.</summary>
+    internal const string SessionTimeout = "kafka-session-timeout";
+
+    private const string Example = "10.0.0.1:9092,outside=10.0.0.1:19092";
     private const string RequestLimit = "max-request-bytes";
 
     // Batches of 1 MiB, the commands that move delayed messages, and large consumer groups must fit into a log entry.
     private const int RequestBytesMin = 1_572_864;
 
-    /// <summary>Returns the address at which the member listens; null if it is not given.</summary>
-    internal static IPEndPoint? ReadEndpoint(Settings settings, IEnumerable<IPEndPoint> others) =>
-        settings[Listen].Length == 0 ? null
-        : !ListenAddress.TryParse(settings[Listen], out var endpoint) ? throw settings.Wrong(
-            Listen, "an IP address of this machine or localhost, and a port, as in 127.0.0.1:9092")
-        : others.Any(other => SettingReader.AreSame(other, endpoint)) ? throw settings.Wrong(
-            Listen, "an address with a different port than the client, peer and metrics URLs")
-        : Quantities.ParseBytes(settings[RequestLimit]) < RequestBytesMin
+    /// <summary>Returns the listeners, beginning with the one without a name; none if no address is given.</summary>
+    internal static List<NamedListener> ReadListeners(Settings settings, IReadOnlyList<IPEndPoint> others)
+    {
+        var (listeners, advertised) = (new List<NamedListener>(), Split(settings, Advertise));
+        foreach (var (name, text) in Split(settings, Listen))
+        {
+            if (!ListenAddress.TryParse(text, out var endpoint))
+            {
+                throw settings.Wrong(
+                    Listen, "an IP address of this machine or localhost, and a port, as in 127.0.0.1:9092");
+            }
+
+            if (others.Concat(listeners.Select(one => one.Endpoint)).Any(one => SettingReader.AreSame(one, endpoint)))
+            {
+                throw settings.Wrong(
+                    Listen,
+                    "an address with a different port than the client, peer and metrics URLs and other listeners");
+            }
+
+            listeners.Add(new(name, endpoint, advertised.Remove(name, out var own) ? ReadHost(settings, own) : null));
+        }
+
+        return listeners is [{ Name.Length: > 0 }, ..]
+            ? throw settings.Wrong(Listen, $"a list with one address that has no name, as in {Example}")
+            : advertised.Count > 0
+            ? throw settings.Wrong(Advertise, $"given only together with --{Listen}, and only for the names there")
+            : listeners.Count > 0 && Quantities.ParseBytes(settings[RequestLimit]) < RequestBytesMin
             ? throw settings.Wrong(RequestLimit, $"at least {RequestBytesMin} on a member with --{Listen}")
-        : endpoint;
+            : listeners;
+    }
+
+    /// <summary>Returns the session timeout, which must allow several heartbeats.</summary>
+    internal static TimeSpan ReadSessionTimeout(Settings settings) =>
+        Quantities.ParseDuration(settings[SessionTimeout]) is { TotalSeconds: >= 3, TotalMinutes: <= 30 } time
+            ? time
+            : throw settings.Wrong(SessionTimeout, "a time such as 45s, from 3s to 30m");
 
     /// <summary>Returns the retention of groups. The lower limit also refuses 6M, which can mean months.</summary>
     internal static TimeSpan ReadGroupRetention(Settings settings) =>
@@ -60,37 +91,20 @@ public static class KafkaSettings
             ? time
             : throw settings.Wrong(GroupRetention, "a time such as 12h or 30d, from 1h to 36500d");
 
-    /// <summary>Returns the address to which clients connect; null if it is not given.</summary>
-    internal static DnsEndPoint? ReadAdvertised(Settings settings)
-    {
-        var text = settings[Advertise];
-        if (text.Length == 0)
-        {
-            return null;
-        }
-
-        if (settings[Listen].Length == 0)
-        {
-            throw settings.Wrong(Advertise, $"given only together with --{Listen}");
-        }
-
-        return Uri.TryCreate($"kafka://{text}", UriKind.Absolute, out var url) && url.Port > 0
-            && text.AsSpan().IndexOfAny("/@?# ") < 0 && !SettingReader.IsWildcard(url)
-            ? new DnsEndPoint(url.IdnHost, url.Port)
-            : throw settings.Wrong(Advertise, "a host that clients can reach and a port, as in sampan1.example:9092");
-    }
-
     /// <summary>
     /// Returns the address that the cluster gives to clients; null if the member has no port for them. A member that
     /// listens on all its addresses has the host of its first client URL.
     /// </summary>
-    internal static DnsEndPoint? AddressOf(ServerOptions options) => options.KafkaEndpoint is not { } listen
-        ? null
-        : options.KafkaAdvertised ?? new DnsEndPoint(
-            listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any)
-                ? new Uri(options.ClientUrls[0]).IdnHost
-                : listen.Address.ToString(),
-            listen.Port);
+    internal static DnsEndPoint? AddressOf(ServerOptions options) =>
+        options.KafkaEndpoint is { } listen ? options.KafkaAdvertised ?? DefaultOf(options, listen) : null;
+
+    /// <summary>Returns the addresses that the cluster gives to the clients of the named listeners.</summary>
+    internal static KafkaListener[] ListenersOf(ServerOptions options) =>
+    [
+        .. from listener in options.KafkaListeners
+           let address = listener.Advertised ?? DefaultOf(options, listener.Endpoint)
+           select new KafkaListener(listener.Name, address.Host, address.Port),
+    ];
 
     /// <summary>Returns the loopback address with a port, as a setting.</summary>
     public static string Loopback(int port) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
@@ -116,6 +130,37 @@ public static class KafkaSettings
         {
             listeners.ForEach(socket => socket.Dispose());
         }
+    }
+
+    private static DnsEndPoint DefaultOf(ServerOptions options, IPEndPoint listen) => new(
+        listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any)
+            ? new Uri(options.ClientUrls[0]).IdnHost
+            : listen.Address.ToString(),
+        listen.Port);
+
+    private static DnsEndPoint ReadHost(Settings settings, string text) =>
+        Uri.TryCreate($"kafka://{text}", UriKind.Absolute, out var url) && url is { Port: > 0, IdnHost.Length: <= 255 }
+            && text.AsSpan().IndexOfAny("/@?# ") < 0 && !SettingReader.IsWildcard(url)
+            ? new DnsEndPoint(url.IdnHost, url.Port)
+            : throw settings.Wrong(Advertise, "a host that clients can reach and a port, as in sampan1.example:9092");
+
+    // Returns the addresses of a setting by their names.
+    private static SortedDictionary<string, string> Split(Settings settings, string setting)
+    {
+        var addresses = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var part in settings[setting] is { Length: > 0 } text ? text.Split(',') : [])
+        {
+            var fields = part.Split('=', 2, StringSplitOptions.TrimEntries);
+            if ((fields is [var name, _] && Topic.FindNameProblem(name) is not null)
+                || !addresses.TryAdd(fields.Length == 2 ? fields[0] : string.Empty, fields[^1]))
+            {
+                throw settings.Wrong(
+                    setting,
+                    $"a list whose further addresses have different names of letters and digits, as in {Example}");
+            }
+        }
+
+        return addresses;
     }
 
     private static Socket? TryListen(int port)

@@ -67,6 +67,12 @@ public sealed record ServerOptions
     /// <summary>The address at which Kafka clients reach this member; null: other options determine it.</summary>
     public DnsEndPoint? KafkaAdvertised { get; init; }
 
+    /// <summary>The further ports for Kafka clients.</summary>
+    internal IReadOnlyList<NamedListener> KafkaListeners { get; init; } = [];
+
+    /// <summary>The session timeout of consumers with <c>group.protocol=consumer</c>.</summary>
+    internal TimeSpan KafkaSessionTimeout { get; init; } = TimeSpan.FromSeconds(45);
+
     /// <summary>The partitions of a topic that is created on first use; 0: no topic is created that way.</summary>
     public int KafkaDefaultPartitions { get; init; } = 3;
 
@@ -222,6 +228,7 @@ public sealed record ServerOptions
         var (clientUrls, self) = (reader.Urls("listen-client-urls"), SelfOf(members, name));
         var tls = new TlsReader(settings, reader);
         var metrics = MetricsUrls.Read(settings, reader, [.. peers, .. clients], clientUrls.Exists(TlsReader.IsTls));
+        var kafka = KafkaSettings.ReadListeners(settings, [.. peers, .. clients, .. metrics.All]);
         return new ServerOptions
         {
             Name = name,
@@ -233,14 +240,6 @@ public sealed record ServerOptions
             TlsMetricsEndpoints = metrics.Tls,
             DnsEndpoint = DnsAddress.Read(settings),
             ConsulEndpoint = ConsulAddress.Read(settings, clientUrls),
-            KafkaEndpoint = KafkaSettings.ReadEndpoint(settings, [.. peers, .. clients, .. metrics.All]),
-            KafkaAdvertised = KafkaSettings.ReadAdvertised(settings),
-            KafkaGroupRetention = KafkaSettings.ReadGroupRetention(settings),
-            KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
-            KafkaRequiresReplicas = reader.Switch(KafkaSettings.RequireReplicas),
-            KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
-            KafkaRebalanceDelay =
-                TimeSpan.FromMilliseconds(reader.Milliseconds(KafkaSettings.RebalanceDelay, 0, 60_000)),
             ClientTls = tls.Clients(clientUrls),
             AreCertificatesUsers = reader.Switch("client-cert-auth"),
             PeerTls = tls.Peers(reader.Urls("listen-peer-urls"), members, self),
@@ -278,7 +277,7 @@ public sealed record ServerOptions
             Jwt = JwtSettings.Read(settings),
             IgnoredVariables = settings.Ignored,
             QuotaBytes = quota == 0 ? MemoryBudget.OfProcess().QuotaBytes : quota < 0 ? long.MaxValue : quota,
-        };
+        }.WithKafka(settings, reader, kafka);
     }
 
     /// <summary>
@@ -475,4 +474,18 @@ public sealed record ServerOptions
     // etcd's default is the largest number of 32 bits.
     private static int StreamsOf(SettingReader reader) =>
         (int)Math.Min(reader.Number("max-concurrent-streams", 1, uint.MaxValue), StreamsMax);
+
+    private ServerOptions WithKafka(Settings settings, SettingReader reader, List<NamedListener> kafka) => this with
+    {
+        KafkaEndpoint = kafka.FirstOrDefault()?.Endpoint,
+        KafkaAdvertised = kafka.FirstOrDefault()?.Advertised,
+        KafkaListeners = [.. kafka.Skip(1)],
+        KafkaSessionTimeout = KafkaSettings.ReadSessionTimeout(settings),
+        KafkaGroupRetention = KafkaSettings.ReadGroupRetention(settings),
+        KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
+        KafkaRequiresReplicas = reader.Switch(KafkaSettings.RequireReplicas),
+        KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
+        KafkaRebalanceDelay =
+            TimeSpan.FromMilliseconds(reader.Milliseconds(KafkaSettings.RebalanceDelay, 0, 60_000)),
+    };
 }

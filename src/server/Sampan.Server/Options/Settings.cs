@@ -67,12 +67,19 @@ public sealed class Settings
         new()
         {
             Name = KafkaSettings.Listen, Default = "",
-            Help = "Address for Kafka clients of the message queue, such as 127.0.0.1:9092; none by default.",
+            Help = "Address for Kafka clients of the message queue, such as 127.0.0.1:9092; none by default. "
+                + "Further listeners follow as ,NAME=ADDRESS.",
         },
         new()
         {
             Name = KafkaSettings.Advertise, Default = "",
-            Help = "Host and port at which Kafka clients reach this member; by default, the listen address.",
+            Help = "Host and port at which Kafka clients reach this member; by default, the listen address. "
+                + "Further listeners follow as ,NAME=HOST:PORT.",
+        },
+        new()
+        {
+            Name = KafkaSettings.SessionTimeout, Default = "45s",
+            Help = "Time without a heartbeat after which a consumer with group.protocol=consumer loses its partitions.",
         },
         new()
         {

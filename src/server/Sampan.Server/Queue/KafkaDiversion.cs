@@ -20,11 +20,16 @@ internal sealed class KafkaDiversion(StoreHost host)
     private long _leaderlessChecks;
     private string? _reason;
 
-    /// <summary>Adds a new connection, or returns why it is refused.</summary>
-    public string? TryAdd(Socket socket)
+    /// <summary>Adds a new connection of any listener, or returns why it is refused.</summary>
+    public string? TryAdd(Socket socket, int connectionsMax)
     {
         lock (_gate)
         {
+            if (_open.Count >= connectionsMax)
+            {
+                return $"the member has its limit of {connectionsMax} Kafka connections";
+            }
+
             if (_reason is null)
             {
                 _open.Add(socket);

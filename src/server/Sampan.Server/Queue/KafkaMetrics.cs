@@ -108,6 +108,7 @@ internal sealed class KafkaMetrics(TimeProvider time)
         14 => "SyncGroup",
         22 => "InitProducerId",
         23 => "OffsetForLeaderEpoch",
+        68 => "ConsumerGroupHeartbeat",
         _ => "Administration",
     };
 }

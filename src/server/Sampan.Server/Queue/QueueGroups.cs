@@ -65,6 +65,7 @@ internal sealed class QueueGroups : ServerPart, IDisposable
 
     /// <inheritdoc/>
     public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka))
+        .Concat(FindMissingListeners(Store))
         .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []).Concat(FindShortfalls().Take(1))
         .Concat(_compaction.GetProblems() is [var first, ..] all ? [Describe(first, all.Length)] : []);
 
@@ -126,6 +127,8 @@ internal sealed class QueueGroups : ServerPart, IDisposable
         StoreId = options.Self.Id,
         ClusterId = options.ClusterId,
         Address = KafkaSettings.AddressOf(options),
+        Listeners = KafkaSettings.ListenersOf(options),
+        SessionTimeout = options.KafkaSessionTimeout,
         DefaultPartitions = options.KafkaDefaultPartitions,
         ProducersMax = options.KafkaProducersMax > 0
             ? options.KafkaProducersMax
@@ -143,6 +146,19 @@ internal sealed class QueueGroups : ServerPart, IDisposable
 
     /// <summary>Whether a group belongs to the queue.</summary>
     public static bool Has(GroupId group) => group == CatalogAccess.Id || RegionNumber.IsQueue(RegionNumber.Of(group));
+
+    /// <summary>Returns a problem for each member that the clients of a listener cannot reach.</summary>
+    public static IEnumerable<Problem> FindMissingListeners(QueueStore queue) =>
+        from listener in queue.Options.Listeners
+        from other in queue.Catalog.View.Members
+        where other.Through(listener.Name) is null
+        let name = queue.Catalog.NameOf(other.Store)
+        select new Problem(
+            "listener_missing",
+            Severity.Warning,
+            name,
+            $"Member {name} has not announced the Kafka listener {listener.Name}, whose clients need all members.",
+            $"Add it to that member's {KafkaSettings.Listen}. `sampan upgrade status` must allow kafka-listeners.");
 
     private IEnumerable<Problem> FindShortfalls() =>
         from topic in Store.Catalog.View.Topics

@@ -65,7 +65,7 @@ internal sealed class QueueLog(ILogger logger, TimeProvider time) : IQueueEvents
                 Log.ConsumerExpelled(logger, group, consumer, detail);
                 break;
             case ConsumerGroupEventKind.JoinRefused:
-                Log.ConsumerRefused(logger, group, consumer, detail);
+                Log.ConsumerRefused(logger, group, consumer, PlainText.Line(happened.Detail));
                 break;
             case ConsumerGroupEventKind.CommitRefused:
                 Log.CommitRefused(logger, group, happened.Detail);

@@ -34,7 +34,7 @@ internal sealed class StoreKafka : IDisposable
     private static readonly TimeSpan _acceptPause = TimeSpan.FromMilliseconds(100);
 
     private readonly ServerOptions _options;
-    private readonly IPEndPoint _endpoint;
+    private readonly NamedListener[] _listeners;
     private readonly KafkaUsers _users;
     private readonly KafkaService _service;
     private readonly long _responsesBytesMax;
@@ -56,7 +56,8 @@ internal sealed class StoreKafka : IDisposable
         long memoryBytes,
         ILogger logger)
     {
-        (_options, _endpoint, _users, _logger) = (options, endpoint, users, logger);
+        (_options, _users, _logger) = (options, users, logger);
+        _listeners = [new(string.Empty, endpoint, options.KafkaAdvertised), .. options.KafkaListeners];
         _refusals = new RateLimitedLog(queue.Time, count => Log.KafkaClientsRefused(logger, count, _lastRefusal));
         _failures = new RateLimitedLog(queue.Time, count => Log.KafkaRequestsFailed(logger, count, _lastFailure));
         var budgetBytes = _responsesBytesMax = Math.Min(BudgetBytesMax, memoryBytes / MemoryShare);
@@ -80,7 +81,8 @@ internal sealed class StoreKafka : IDisposable
     ];
 
     /// <summary>Takes the address. Throws <see cref="ServerFailedException"/> if that fails.</summary>
-    public void Listen() => _sockets.Listen([_endpoint], "Kafka client", "listen-kafka-address");
+    public void Listen() =>
+        _sockets.Listen([.. _listeners.Select(one => one.Endpoint)], "Kafka client", KafkaSettings.Listen);
 
     /// <summary>Begins to answer, in a job that closes all connections when the store stops.</summary>
     public void Start(StoreHost host, ClientTls? clientTls)
@@ -88,8 +90,11 @@ internal sealed class StoreKafka : IDisposable
         var tls = _options.TlsClientEndpoints.Count > 0 ? clientTls : null;
         var diversion = new KafkaDiversion(host);
         host.Jobs.StartPeriodic("send Kafka clients elsewhere", host.Disk.Interval, diversion.CheckAsync);
-        _ = host.Jobs.Start("answer Kafka clients", stopping => AcceptAsync(host, diversion, tls, stopping));
-        Log.ServesKafka(_logger, tls is null ? $"{_endpoint}" : $"{_endpoint} (TLS)");
+        _ = host.Jobs.Start(
+            "answer Kafka clients",
+            stopping => Task.WhenAll(_listeners.Select(port => AcceptAsync(port, host, diversion, tls, stopping))));
+        var addresses = string.Join(", ", _listeners.Select(one => one.Endpoint)) + (tls is null ? null : " (TLS)");
+        Log.ServesKafka(_logger, addresses);
     }
 
     /// <inheritdoc/>
@@ -98,11 +103,12 @@ internal sealed class StoreKafka : IDisposable
     private static LimitUse UseOf(string name, (long Used, string? Host) use, long max, string remedy) =>
         new(name, use.Used, max, use.Host is null ? null : $"the client at {use.Host}", remedy);
 
-    private async Task AcceptAsync(StoreHost host, KafkaDiversion diversion, ClientTls? tls, CancellationToken stopping)
+    private async Task AcceptAsync(
+        NamedListener port, StoreHost host, KafkaDiversion diversion, ClientTls? tls, CancellationToken stopping)
     {
         var connectionsMax = (int)Math.Min(ConnectionsMax, ClientConnections.MaxOf(OpenFiles.GetLimit()) / 2);
         var connections = new List<Task>();
-        using var listener = _sockets.Take(_endpoint);
+        using var listener = _sockets.Take(port.Endpoint);
         try
         {
             while (true)
@@ -111,12 +117,10 @@ internal sealed class StoreKafka : IDisposable
                 {
                     var socket = await listener.AcceptAsync(stopping).ConfigureAwait(false);
                     connections.RemoveAll(connection => connection.IsCompleted);
-                    var refusal = connections.Count < connectionsMax
-                        ? diversion.TryAdd(socket)
-                        : $"the port has its limit of {connectionsMax} connections";
+                    var refusal = diversion.TryAdd(socket, connectionsMax);
                     if (refusal is null)
                     {
-                        connections.Add(ServeAsync(socket, host, diversion, tls, stopping));
+                        connections.Add(ServeAsync(socket, port.Name, host, diversion, tls, stopping));
                         continue;
                     }
 
@@ -139,7 +143,12 @@ internal sealed class StoreKafka : IDisposable
     }
 
     private async Task ServeAsync(
-        Socket socket, StoreHost host, KafkaDiversion diversion, ClientTls? tls, CancellationToken stopping)
+        Socket socket,
+        string listener,
+        StoreHost host,
+        KafkaDiversion diversion,
+        ClientTls? tls,
+        CancellationToken stopping)
     {
         // A client whose requests are always ready must not keep the loop from accepting others.
         await Task.Yield();
@@ -164,7 +173,7 @@ internal sealed class StoreKafka : IDisposable
                 ? ClientCertificate.NameOf(certificate)
                 : null;
             var caller = _users.CreateCaller(address, name);
-            if (await _service.ServeAsync((Stream?)secure ?? plain, caller, $"{remote?.Address}", stopping)
+            if (await _service.ServeAsync((Stream?)secure ?? plain, caller, $"{remote?.Address}", listener, stopping)
                 .ConfigureAwait(false) is { } reason)
             {
                 Refuse(address, reason);

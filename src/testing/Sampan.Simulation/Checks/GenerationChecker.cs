@@ -14,6 +14,7 @@ internal sealed class GenerationChecker(GroupHistory history)
     private readonly long[] _offsets = new long[Partitions];
     private readonly ulong[] _acknowledged = new ulong[Partitions];
     private readonly Dictionary<long, ulong> _indexes = [];
+    private readonly (int Epoch, string? Member)[] _taken = new (int, string?)[Partitions];
     private int _generation;
     private long _commits;
 
@@ -41,12 +42,23 @@ internal sealed class GenerationChecker(GroupHistory history)
         }
     }
 
+    /// <summary>A member with its own epoch begins to read a partition. Earlier owners must not commit.</summary>
+    public void Took(int partition, int epoch, string member)
+    {
+        if (epoch > _taken[partition].Epoch
+            && !string.Equals(member, _taken[partition].Member, StringComparison.Ordinal))
+        {
+            _taken[partition] = (epoch, member);
+        }
+    }
+
     /// <summary>A partition has this offset after the command at <see cref="LastIndex"/>.</summary>
     public void Stored(int partition, long offset)
     {
-        if (offset != _offsets[partition] && offset >> 32 < _generation)
+        var generation = Math.Max(_generation, _taken[partition].Epoch);
+        if (offset != _offsets[partition] && offset >> 32 < generation)
         {
-            Fail($"index {LastIndex} stores an offset of generation {offset >> 32} in generation {_generation}");
+            Fail($"index {LastIndex} stores an offset of generation {offset >> 32} in generation {generation}");
         }
 
         _offsets[partition] = offset;

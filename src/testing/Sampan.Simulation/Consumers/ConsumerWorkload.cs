@@ -9,7 +9,7 @@ namespace Sampan.Simulation.Consumers;
 
 /// <summary>
 /// A consumer group whose members come and go, while the leaders of the catalog coordinate it. At the end, all members
-/// are in one generation and have all partitions (I-96).
+/// share all partitions (I-96). In half of the runs, the members also change their protocol.
 /// </summary>
 internal sealed class ConsumerWorkload : IFinishingClients
 {
@@ -18,8 +18,10 @@ internal sealed class ConsumerWorkload : IFinishingClients
 
     private readonly Prng _prng;
     private readonly SimulatedMember[] _members;
+
+    // If there are any, they act instead of the classic members.
+    private readonly SwitchingMember[] _switching;
     private readonly List<SimulatedCoordinator> _coordinators = [];
-    private ulong _lastTerm;
     private bool _hasEnded;
 
     /// <summary>Creates the members.</summary>
@@ -29,6 +31,9 @@ internal sealed class ConsumerWorkload : IFinishingClients
         Clients = clients;
         _prng = prng;
         _members = [new(this, null, prng.Fork()), new(this, null, prng.Fork()), new(this, "static", prng.Fork())];
+        _switching = prng.Chance(1, 2)
+            ? [new(this, null, prng.Fork()), new(this, null, prng.Fork()), new(this, "static", prng.Fork())]
+            : [];
     }
 
     /// <summary>The group of the catalog.</summary>
@@ -46,11 +51,17 @@ internal sealed class ConsumerWorkload : IFinishingClients
     /// <summary>The checker.</summary>
     public GenerationChecker Checker => World.Checkers[Group].Generations;
 
+    /// <summary>The term of the latest coordinator.</summary>
+    public ulong LastTerm { get; private set; }
+
+    /// <summary>The members that may have lost partitions without knowing it.</summary>
+    public HashSet<string> Fenced { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Whether members only try to get their partitions.</summary>
     public bool HasStopped { get; private set; }
 
     /// <inheritdoc/>
-    public int Successes => _members.Max(member => member.Generation);
+    public int Successes => _members.Select(one => one.Generation).Concat(_switching.Select(one => one.Epoch)).Max();
 
     /// <summary>The term in which a store believes that it leads the catalog; 0 if it does not.</summary>
     public static ulong LeadingTerm(SimulatedStore store) =>
@@ -60,10 +71,10 @@ internal sealed class ConsumerWorkload : IFinishingClients
     public void Start() => World.PlanAfter(TimeSpan.FromMilliseconds(1 + _prng.NextBelow(10)), () =>
     {
         _coordinators.RemoveAll(coordinator => !coordinator.IsActive);
-        foreach (var store in World.Stores.Where(store => LeadingTerm(store) > _lastTerm))
+        foreach (var store in World.Stores.Where(store => LeadingTerm(store) > LastTerm))
         {
-            _lastTerm = LeadingTerm(store);
-            _coordinators.Add(new SimulatedCoordinator(this, store, _lastTerm));
+            LastTerm = LeadingTerm(store);
+            _coordinators.Add(new SimulatedCoordinator(this, store, LastTerm));
             _coordinators[^1].Start();
         }
 
@@ -73,7 +84,9 @@ internal sealed class ConsumerWorkload : IFinishingClients
             _coordinators.ForEach(host => host.FetchOffset(_prng.NextBelow(GenerationChecker.Partitions)));
         }
 
-        _members[_prng.NextBelow(_members.Length)].Act();
+        var next = _prng.NextBelow(_members.Length);
+        Action act = _switching.Length > 0 ? _switching[next].Act : _members[next].Act;
+        act();
         if (!_hasEnded)
         {
             Start();
@@ -84,18 +97,33 @@ internal sealed class ConsumerWorkload : IFinishingClients
     public void Stop() => HasStopped = true;
 
     /// <inheritdoc/>
-    public bool HaveAllEnded() => _hasEnded |=
-        Array.TrueForAll(_members, one => one.Partitions is not null && one.Generation == _members[0].Generation)
-        && _members.Sum(member => member.Partitions?.Length) == GenerationChecker.Partitions;
+    public bool HaveAllEnded() => _hasEnded |= _switching.Length > 0
+        ? Array.TrueForAll(_switching, one => one.Reading.Length > 0) && _switching.SelectMany(one => one.Reading)
+            .Order().SequenceEqual(Enumerable.Range(0, GenerationChecker.Partitions))
+        : Array.TrueForAll(_members, one => one.Partitions is not null && one.Generation == _members[0].Generation)
+            && _members.Sum(member => member.Partitions?.Length) == GenerationChecker.Partitions;
 
     /// <inheritdoc/>
     public string Describe() => "the consumer group is not stable (I-96): its members are in the generations "
-        + string.Join(", ", _members.Select(member => member.Generation));
+        + string.Join(", ", _switching.Length > 0
+            ? _switching.Select(member => $"{member.Epoch} with [{string.Join(' ', member.Reading)}]")
+            : _members.Select(member => $"{member.Generation}"));
 
     /// <inheritdoc/>
     public void Check()
     {
         // Each answer and each command was checked at once.
+    }
+
+    /// <summary>A member begins to read a partition. Any other reader of it must be fenced.</summary>
+    public void CheckOwner(SwitchingMember member, int partition)
+    {
+        Checker.Took(partition, member.Epoch, member.Id);
+        if (!Fenced.Contains(member.Id)
+            && Array.Find(_switching, one => one.Reading.Contains(partition) && !Fenced.Contains(one.Id)) is { } other)
+        {
+            Checker.Fail($"{member.Id} got partition {partition} in epoch {member.Epoch}, while {other.Id} reads it");
+        }
     }
 
     /// <summary>Returns a coordinator, which may be a former one; null if none is ready.</summary>

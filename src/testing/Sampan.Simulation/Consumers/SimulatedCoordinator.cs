@@ -21,6 +21,9 @@ internal sealed class SimulatedCoordinator(ConsumerWorkload workload, SimulatedS
     private OpenSession? _session;
     private long _lastTicket;
 
+    /// <summary>Its term.</summary>
+    public ulong Term => term;
+
     /// <summary>Whether its store runs and believes that it leads in this term.</summary>
     public bool IsActive => store.ProcessRun == _processRun && ConsumerWorkload.LeadingTerm(store) == term;
 
@@ -52,6 +55,10 @@ internal sealed class SimulatedCoordinator(ConsumerWorkload workload, SimulatedS
 
         call(_coordinator, workload.World.Timeline.Now);
         var (answers, saves) = (_coordinator.Output.Answers.ToArray(), _coordinator.Output.Saves.ToArray());
+        workload.Fenced.UnionWith(_coordinator.Output.Events
+            .Where(one => one.Kind == ConsumerGroupEventKind.Expelled)
+            .Select(one => one.Consumer?.Id).OfType<string>());
+        _coordinator.Output.Events.Clear();
         _coordinator.Output.Answers.Clear();
         _coordinator.Output.Saves.Clear();
         foreach (var answer in answers)
@@ -66,9 +73,24 @@ internal sealed class SimulatedCoordinator(ConsumerWorkload workload, SimulatedS
 
         foreach (var save in saves)
         {
-            Propose(save, () => Call((coordinator, now) => coordinator.Saved(save, now)));
+            Propose(save.ToProposal(), () => Call((coordinator, now) => coordinator.Saved(save, now)));
         }
     }
+
+    /// <summary>Commits an offset that shows an epoch. As with automatic commits, the member does not wait.</summary>
+    public void Commit(MemberClaim claim, int partition, int epoch, Action<ConsumerAnswer> then) => Call((one, now) =>
+    {
+        var error = one.CheckCommit(claim, now);
+        if (error == ConsumerError.None && workload.Clients.Open.Count < ConsumerWorkload.OpenMax)
+        {
+            CommittedOffset offset = new(partition, workload.Checker.NextOffset(epoch), string.Empty);
+            Propose(
+                one.PlanCommit(claim, [new(SimulatedCatalog.Name, [offset])]),
+                () => workload.Checker.Answered(partition, offset.Offset));
+        }
+
+        then(new ConsumerAnswer(0, error));
+    });
 
     /// <summary>Answers a request for an offset after a linearizable read, also before it is ready.</summary>
     public void FetchOffset(int partition)
@@ -103,7 +125,10 @@ internal sealed class SimulatedCoordinator(ConsumerWorkload workload, SimulatedS
         if (SimulatedCatalog.Find(store) is { } catalog)
         {
             var stored = ConsumerCoordinator.CopyMemberships(catalog.State);
-            _coordinator = new ConsumerCoordinator(stored, run: term, workload.World.Timeline.Now);
+            _coordinator = new ConsumerCoordinator(stored, run: term, workload.World.Timeline.Now)
+            {
+                View = CatalogView.Of(catalog.State, previous: null),
+            };
         }
     }
 

@@ -1,27 +1,22 @@
 using Sampan.Base;
-using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Catalog.Consumers;
 using Sampan.Simulation.Checks;
+using static Sampan.Simulation.Consumers.MemberRequests;
 
 namespace Sampan.Simulation.Consumers;
 
 /// <summary>
 /// A member of the consumer group: it joins, assigns if it is the first, sends heartbeats and commits offsets. It
-/// sometimes leaves, pauses or restarts. Requests and answers are delayed and get lost.
+/// sometimes leaves, pauses or restarts.
 /// </summary>
 /// <param name="workload">The workload.</param>
 /// <param name="instance">The instance ID of a static member, otherwise null.</param>
 /// <param name="prng">Its random numbers.</param>
 internal sealed class SimulatedMember(ConsumerWorkload workload, string? instance, Prng prng)
 {
-    private const int SessionTimeoutMs = 1000;
-    private const int RebalanceTimeoutMs = 700;
-
-    private SimulatedCoordinator? _coordinator;
+    private readonly MemberRequests _requests = new(workload);
     private string _id = string.Empty;
     private Dictionary<string, byte[]> _assignments = [];
-    private long _request;
-    private Instant _due;
 
     /// <summary>The generation that it has joined; -1 for none.</summary>
     public int Generation { get; private set; } = -1;
@@ -34,7 +29,7 @@ internal sealed class SimulatedMember(ConsumerWorkload workload, string? instanc
     /// <summary>Sends its next request, unless it waits for an answer.</summary>
     public void Act()
     {
-        if (workload.World.Timeline.Now < _due || (_coordinator ??= workload.FindCoordinator()) is null)
+        if (!_requests.TryConnect())
         {
             return;
         }
@@ -49,7 +44,7 @@ internal sealed class SimulatedMember(ConsumerWorkload workload, string? instanc
                 Restart(null);
                 break;
             case 3 when prng.Chance(1, 4):
-                _due = workload.World.Timeline.Now.After(TimeSpan.FromMilliseconds(prng.NextBelow(1500)));
+                _requests.Pause(prng.NextBelow(1500));
                 break;
             case var _ when Generation < 0:
                 Join();
@@ -97,46 +92,11 @@ internal sealed class SimulatedMember(ConsumerWorkload workload, string? instanc
             workload.Checker.Assigned(Generation, instance ?? _id, Partitions);
         });
 
-    // As with automatic commits, it does not wait until the offset is stored.
-    private void Commit(MemberClaim claim, int partition) => Send(
-        (host, then) => host.Call((coordinator, now) =>
-        {
-            var error = coordinator.CheckCommit(claim, now);
-            if (error == ConsumerError.None && workload.Clients.Open.Count < ConsumerWorkload.OpenMax)
-            {
-                CommittedOffset offset = new(partition, workload.Checker.NextOffset(claim.Generation), string.Empty);
-                TopicOffsets[] topics = [new(SimulatedCatalog.Name, [offset])];
-                host.Propose(
-                    new CommitOffsets(claim.Group, claim.Generation, topics),
-                    () => workload.Checker.Answered(partition, offset.Offset));
-            }
+    private void Commit(MemberClaim claim, int partition) =>
+        Send((host, then) => host.Commit(claim, partition, claim.Generation, then), static _ => { });
 
-            then(new ConsumerAnswer(0, error));
-        }),
-        static _ => { });
-
-    private void Send(Action<SimulatedCoordinator, Action<ConsumerAnswer>> ask, Action<ConsumerAnswer> succeeded)
-    {
-        var (world, host, request) = (workload.World, _coordinator, ++_request);
-        if (host is not { IsReady: true })
-        {
-            _coordinator = null;
-            return;
-        }
-
-        // Without an answer, it looks for the coordinator again.
-        _coordinator = null;
-        _due = world.Timeline.Now.After(TimeSpan.FromMilliseconds(
-            workload.HasStopped || Partitions is null ? RebalanceTimeoutMs + 200 : 200));
-        workload.Deliver(() => ask(host, answer => workload.Deliver(() =>
-        {
-            if (request == _request)
-            {
-                (_coordinator, _due) = (host, Instant.Zero);
-                Take(answer, succeeded);
-            }
-        })));
-    }
+    private void Send(Action<SimulatedCoordinator, Action<ConsumerAnswer>> ask, Action<ConsumerAnswer> succeeded) =>
+        _requests.Send(ask, waits: Partitions is null, answer => Take(answer, succeeded));
 
     private void Take(ConsumerAnswer answer, Action<ConsumerAnswer> succeeded)
     {

@@ -169,7 +169,7 @@ public sealed class ConsumerGroupTests : IDisposable
             return condition();
         });
 
-    private static bool TryCommit(IConsumer<Null, string> consumer, ConsumeResult<Null, string> result)
+    internal static bool TryCommit(IConsumer<Null, string> consumer, ConsumeResult<Null, string> result)
     {
         try
         {

@@ -22,10 +22,11 @@ public sealed class KafkaDefinitionTests : IDisposable
     // The values of a request's fields, by name. Other numbers are 0, and other strings are null or "x".
     private Dictionary<string, string> _given = [];
     private List<(string Name, string Value)> _got = [];
+    private JsonNode _response = 0;
     private int _version;
 
     [ConformanceTheory(Part)]
-    [InlineData(30)]
+    [InlineData(33)]
     public async Task Each_version_of_each_request_has_the_defined_fields(int kinds)
     {
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
@@ -89,6 +90,12 @@ public sealed class KafkaDefinitionTests : IDisposable
             await QueueMembers.UntilAsync(() => member.Server.Queue.Catalog.Status is { IsLeader: true });
             await CallAsync(socket, "OffsetCommit", 2);
         }
+        else if (request.StartsWith("ConsumerGroup", StringComparison.Ordinal))
+        {
+            (_given["GroupIds"], _given["SubscribedTopicNames"], _given["RebalanceTimeoutMs"]) = (name, name, "9000");
+            _given["MemberId"] = "member";
+            await CallAsync(socket, "ConsumerGroupHeartbeat", 0);
+        }
         else if (request.Contains("Group", StringComparison.Ordinal) || request is "Heartbeat")
         {
             // From version 4 on, the first join only gets the member ID. An unchanged second join is a retry.
@@ -121,7 +128,15 @@ public sealed class KafkaDefinitionTests : IDisposable
             response.SkipTags();
         }
 
-        Read(response, Load($"{name}Response.json"));
+        _response = Load($"{name}Response.json");
+        if (name is "ConsumerGroupDescribe" && _response["validVersions"]?.ToString() is "0")
+        {
+            // Kafka 4.0 added this field to the members.
+            _response["fields"]?[1]?["fields"]?[7]?["fields"]?.AsArray()
+                .Add(JsonNode.Parse("""{"name":"MemberType","type":"int8","versions":"1+"}"""));
+        }
+
+        Read(response, _response);
         Assert.True(response.Rest.IsEmpty, $"the response of {name} {version} has more than the defined fields");
     }
 
@@ -142,8 +157,8 @@ public sealed class KafkaDefinitionTests : IDisposable
             var value = _given.GetValueOrDefault($"{parent}.{name}") ?? _given.GetValueOrDefault(name);
             var number = long.TryParse(value, CultureInfo.InvariantCulture, out var parsed) ? parsed : 0;
 
-            // Replicas cannot be assigned.
-            var count = name is "Assignments" && parent is not "SyncGroup" ? 0 : 1;
+            // Replicas cannot be assigned, and a member that joins has no partitions.
+            var count = (name, parent) is ("Assignments", not "SyncGroup") or ("TopicPartitions", _) ? 0 : 1;
             if (type[0] == '[')
             {
                 request.WriteLength(count);
@@ -176,7 +191,8 @@ public sealed class KafkaDefinitionTests : IDisposable
             {
                 _got.Add((name, ReadValue(response, field, type)));
             }
-            else if (response.ReadValues(() => ReadValue(response, field, type[2..])).Count == 0)
+            else if (response.ReadValues(() => ReadValue(response, field, type[2..])).Count == 0
+                && type is not "[]OngoingTopicReassignment")
             {
                 _emptyArrays.Add(name);
             }
@@ -187,9 +203,14 @@ public sealed class KafkaDefinitionTests : IDisposable
 
     private string ReadValue(KafkaReader response, JsonNode field, string type)
     {
-        if (field["fields"] is not null)
+        var common = _response["commonStructs"]?.AsArray()
+            .FirstOrDefault(one => type.Equals($"{one?["name"]}", StringComparison.Ordinal));
+        if (field["fields"] is not null || common is not null)
         {
-            Read(response, field);
+            // A single structure that can be null begins with a mark.
+            Assert.True(
+                $"{field["type"]}"[0] == '[' || !Includes(field["nullableVersions"]) || response.ReadInt8() == 1);
+            Read(response, common ?? field);
             return string.Empty;
         }
 

@@ -29,6 +29,9 @@ public sealed class KafkaLimitsTests : IDisposable
         "32 4 #1 b2 'orders #0 . b1 b1 .", "33 2 #1 b2 'n #1 'retention.ms '9 . . b0 .", "35 2 #1 'orders #1 i0 . .",
         "36 2 * .", "37 3 #1 'n i2 #0 . i0 b0 .", "42 2 #1 'g .",
         "44 1 #1 b2 'n #1 'cleanup.policy b2 'compact . . b0 .", "47 0 'g #1 'orders #1 i0", "60 0 b0 .",
+        "3 12 #1 l1 l1 null . b0 b0 .", "9 9 #1 'k 'm i1 #1 'orders #1 i0 . . b0 .", "46 0 i0 #1 'orders #1 i0 . .",
+        "68 1 'k 'm i0 'i 'r i9000 #1 'orders 'o.* 'range #0 .", "69 1 #1 'k b1 .",
+        "68 0 'k 'm i1 null null i-1 #-1 null #1 l1 l1 #1 i0 . .",
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-limits-").FullName;

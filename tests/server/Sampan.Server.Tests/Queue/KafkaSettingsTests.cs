@@ -33,6 +33,11 @@ public sealed class KafkaSettingsTests
     [InlineData("127.0.0.1:9092", KafkaSettings.Partitions, "-1", KafkaSettings.Partitions)]
     [InlineData("127.0.0.1:9092", "max-request-bytes", "1MiB", "max-request-bytes")]
     [InlineData("127.0.0.1:9092", "max-request-bytes", "1048576", "max-request-bytes")]
+    [InlineData("127.0.0.1:9092,127.0.0.1:9093", KafkaSettings.Advertise, "", KafkaSettings.Listen)]
+    [InlineData("127.0.0.1:9092,a=127.0.0.1:9092", KafkaSettings.Advertise, "", KafkaSettings.Listen)]
+    [InlineData("a=127.0.0.1:9092", KafkaSettings.Advertise, "", KafkaSettings.Listen)]
+    [InlineData("127.0.0.1:9092,a=127.0.0.1:9093", KafkaSettings.Advertise, "b=kafka:1", KafkaSettings.Advertise)]
+    [InlineData("127.0.0.1:9092", KafkaSettings.SessionTimeout, "1s", KafkaSettings.SessionTimeout)]
     public void A_wrong_setting_is_named(string listen, string setting, string value, string named)
     {
         var wrong = Assert.Throws<SettingException>(

@@ -11,10 +11,11 @@ internal sealed class KafkaSocket : IDisposable
     private readonly TcpClient _client = new() { NoDelay = true };
     private readonly TestStore _member;
 
-    public KafkaSocket(TestStore member)
+    public KafkaSocket(TestStore member, System.Net.IPEndPoint? listener = null)
     {
         _member = member;
-        _client.Connect(member.Options.KafkaEndpoint ?? throw new InvalidOperationException("It has no Kafka port."));
+        _client.Connect(
+            listener ?? member.Options.KafkaEndpoint ?? throw new InvalidOperationException("It has no Kafka port."));
     }
 
     /// <summary>Sends bytes after a size, which can promise more.</summary>

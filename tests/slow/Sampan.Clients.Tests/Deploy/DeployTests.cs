@@ -104,7 +104,10 @@ public sealed partial class DeployTests
             var options = ServerOptions.From(Settings.Gather(None, variables, filePath: null));
             Assert.Equal((name, 3, true), (options.Name, options.Members.Count, options.HasPage));
             var port = options.ClientEndpoints.Single().Port;
-            Assert.Equal($"127.0.0.1:{port}:{port}", service["ports"].Items.Single().Text);
+            var outside = variables["SAMPAN_ADVERTISE_KAFKA_ADDRESS"].Split('=')[1];
+            Assert.Equal(
+                [$"127.0.0.1:{port}:{port}", $"{outside}:9093"], service["ports"].Items.Select(one => one.Text));
+            Assert.Equal(name, options.KafkaAdvertised?.Host);
             Assert.Equal($"http://127.0.0.1:{port}", options.ClientUrls.Single());
             Assert.Contains(service["volumes"].Items.Single().Text.Split(':')[0], compose["volumes"].Children.Keys);
         }

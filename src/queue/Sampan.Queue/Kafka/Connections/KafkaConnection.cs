@@ -78,6 +78,9 @@ internal sealed class KafkaConnection : IDisposable
         _writeLimit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, service.Time);
     }
 
+    /// <inheritdoc cref="KafkaCall.Listener"/>
+    public string Listener { get; init; } = string.Empty;
+
     /// <summary>See <see cref="KafkaService.ServeAsync"/>.</summary>
     public async Task<string?> RunAsync()
     {
@@ -157,6 +160,7 @@ internal sealed class KafkaConnection : IDisposable
             User = _caller.User,
             ClientId = clientId,
             ClientHost = _host,
+            Listener = Listener,
             Cursors = _cursors,
             Gaps = _gaps,
             Order = _order,

@@ -53,9 +53,14 @@ internal sealed class KafkaService(IReadOnlyList<KafkaApi> apis, TimeProvider ti
     /// Answers one connection until it ends. Returns why the server ended it; null if the client did, if it was idle,
     /// or if the server stops. The caller closes the stream.
     /// </summary>
-    public async Task<string?> ServeAsync(Stream stream, IKafkaCaller caller, string host, CancellationToken stopping)
+    public Task<string?> ServeAsync(Stream stream, IKafkaCaller caller, string host, CancellationToken stopping) =>
+        ServeAsync(stream, caller, host, listener: string.Empty, stopping);
+
+    /// <summary>The same for a client that came through the listener with this name.</summary>
+    public async Task<string?> ServeAsync(
+        Stream stream, IKafkaCaller caller, string host, string listener, CancellationToken stopping)
     {
-        using var connection = new KafkaConnection(this, stream, caller, host, stopping);
+        using var connection = new KafkaConnection(this, stream, caller, host, stopping) { Listener = listener };
         return await connection.RunAsync().ConfigureAwait(false);
     }
 }

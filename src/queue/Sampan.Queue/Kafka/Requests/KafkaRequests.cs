@@ -15,13 +15,14 @@ internal static class KafkaRequests
         var (produce, offsets) = (new ProduceRequest(store), new OffsetRequests(store));
         var (topics, configs) = (new TopicRequests(store), new ConfigRequests(store));
         var metadata = new MetadataRequest(store, report);
+        var heartbeats = new HeartbeatHandlers(store);
         return
         [
             // Earlier releases of librdkafka compress nothing unless Produce begins with version 0.
             new(0, 0, 9, 9, produce.AnswerAsync),
             new(1, 4, 12, 12, new FetchRequest(store, new(responsesBytesMax)).AnswerAsync),
             new(2, 1, 7, 6, offsets.ListAsync),
-            new(3, 0, 11, 9, metadata.AnswerAsync),
+            new(3, 0, 12, 9, metadata.AnswerAsync),
             new(19, 0, 7, 5, topics.CreateAsync),
             new(20, 0, 6, 4, topics.DeleteAsync),
             new(21, 0, 2, 2, offsets.DeleteAsync),
@@ -33,7 +34,10 @@ internal static class KafkaRequests
             new(35, 0, 2, 2, offsets.DescribeFoldersAsync),
             new(37, 0, 3, 2, topics.AddPartitionsAsync),
             new(44, 0, 1, 1, configs.ChangeAsync),
+            new(46, 0, 0, 0, MetadataRequest.ListReassignmentsAsync),
             new(60, 0, 0, 0, metadata.DescribeClusterAsync),
+            new(68, 0, 1, 0, heartbeats.HeartbeatAsync),
+            new(69, 0, 1, 0, heartbeats.DescribeAsync),
             .. ConsumerApis.Create(store.Consumers, store.Options.InitialRebalanceDelay),
         ];
     }

@@ -27,7 +27,9 @@ internal static class MemberSettings
         Of("auto.create.topics.enable", options.DefaultPartitions > 0),
         Of("auto.leader.rebalance.enable", true),
         Of("delete.topic.enable", true),
-        new("group.coordinator.rebalance.protocols", SettingKind.List, "classic"),
+        new("group.consumer.assignors", SettingKind.List, $"{Assignors.Uniform},{Assignors.Ranges}"),
+        Of("group.consumer.session.timeout.ms", (int)options.SessionTimeout.TotalMilliseconds),
+        new("group.coordinator.rebalance.protocols", SettingKind.List, "classic,consumer"),
         Of("group.initial.rebalance.delay.ms", (int)options.InitialRebalanceDelay.TotalMilliseconds),
         Of("group.max.session.timeout.ms", ConsumerLimits.SessionTimeoutMsMax),
         Of("group.max.size", ConsumerLimits.MembersMax),
@@ -46,14 +48,16 @@ internal static class MemberSettings
         .. TopicSettings.All.Where(HasDefault).Select(setting => setting with { Name = NameOfDefault(setting.Name) }),
     ];
 
-    /// <summary>Returns the ID and the address of a member. It has one listener, with or without TLS.</summary>
+    /// <summary>Returns the ID and the addresses of a member.</summary>
     public static IEnumerable<SettingDefinition> ListOwn(KafkaMember member)
     {
-        var host = member.Host.Contains(':', StringComparison.Ordinal) ? $"[{member.Host}]" : member.Host;
-        var listener = string.Create(CultureInfo.InvariantCulture, $"CLIENT://{host}:{member.Port}");
+        var listeners =
+            from one in (member.Listeners ?? []).Prepend(new("CLIENT", member.Host, member.Port))
+            let host = one.Host.Contains(':', StringComparison.Ordinal) ? $"[{one.Host}]" : one.Host
+            select string.Create(CultureInfo.InvariantCulture, $"{one.Name}://{host}:{one.Port}");
         return
         [
-            new("advertised.listeners", SettingKind.Word, listener),
+            new("advertised.listeners", SettingKind.Word, string.Join(',', listeners)),
             Of("broker.id", member.KafkaId),
             Of("node.id", member.KafkaId),
         ];

@@ -26,18 +26,20 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         var (request, version) = (call.Request, call.Version);
         var names = request.ReadNullableStructs(() =>
         {
-            // As in Kafka, these versions have a topic ID, but find topics only by name.
-            _ = version >= 10 ? request.ReadUuid() : 0;
-            return request.ReadNullableString() ?? string.Empty;
+            // As in Kafka, versions 10 and 11 have a topic ID, but find topics only by name.
+            var (id, name) = (version >= 10 ? request.ReadUuid() : 0, request.ReadNullableString() ?? string.Empty);
+            return (Name: name, Id: version >= 12 && name.Length == 0 ? id : 0);
         });
         var mayCreate = (version < 4 || request.ReadBool()) && store.Options.DefaultPartitions > 0;
         _ = (version is >= 8 and <= 10 && request.ReadBool(), version >= 8 && request.ReadBool());
         var isForAll = names is null || (version == 0 && names.Count == 0);
-        List<Entry> topics = [.. (names ?? []).Distinct(StringComparer.Ordinal).Select(name => new Entry(name))];
+        List<Entry> topics = [.. (names ?? []).Distinct().Select(one => new Entry(one.Name) { Id = one.Id })];
         try
         {
             await store.EnsureAsync(cancellation).ConfigureAwait(false);
-            await FindAsync(topics, call.Rights, mayCreate, cancellation).ConfigureAwait(false);
+            var byId = topics.ToLookup(entry => entry.Id != 0);
+            await FindAsync([.. byId[false]], call.Rights, mayCreate, cancellation).ConfigureAwait(false);
+            await FindByIdAsync([.. byId[true]], call.Rights, cancellation).ConfigureAwait(false);
         }
         catch (RaftException failure)
         {
@@ -69,7 +71,7 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
             report(failure.Message);
         }
 
-        var (response, connected) = (call.Response, GetMembers().Where(one => store.IsConnected(one.Store)).ToList());
+        var (response, connected) = (call.Response, GetMembers(call).FindAll(one => store.IsConnected(one.Store)));
         response.WriteThrottleTime();
         response.WriteError(KafkaError.None);
         response.WriteMessage(null);
@@ -77,6 +79,19 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         response.WriteInt32(ControllerOf(connected));
         WriteAddresses(response, connected, hasRacks: true);
         response.WriteInt32(OperationsOmitted);
+    }
+
+    /// <summary>Answers ListPartitionReassignments with an empty list, because clients cannot start one.</summary>
+    public static Task ListReassignmentsAsync(KafkaCall call, CancellationToken cancellation)
+    {
+        var (request, response) = (call.Request, call.Response);
+        _ = request.ReadInt32();
+        _ = request.ReadStructs(() => (request.ReadString(), request.ReadValues(request.ReadInt32)));
+        response.WriteThrottleTime();
+        response.WriteError(KafkaError.None);
+        response.WriteMessage(null);
+        response.WriteLength(0);
+        return Task.CompletedTask;
     }
 
     private static void WriteAddresses(KafkaWriter response, List<KafkaMember> members, bool hasRacks) =>
@@ -177,6 +192,24 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         }
     }
 
+    private async Task FindByIdAsync(List<Entry> topics, KafkaRights rights, CancellationToken cancellation)
+    {
+        if (topics.Exists(entry => Find(entry.Id) is null))
+        {
+            await store.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false);
+        }
+
+        foreach (var entry in topics)
+        {
+            var topic = Find(entry.Id);
+            entry.Topic = topic is not null && rights.MaySee(topic.Name) ? topic : null;
+            entry.Error = topic is null ? KafkaError.UnknownTopicId : KafkaError.TopicAuthorizationFailed;
+        }
+
+        Topic? Find(UInt128 id) => store.Catalog.View.FindTopic(long.CreateTruncating(id)) is var topic
+            && TopicRequests.UuidOf(store, topic) == id ? topic : null;
+    }
+
     private void Write(KafkaCall call, List<Entry> topics, Dictionary<ulong, RegionLeadership> regions)
     {
         var (response, version) = (call.Response, call.Version);
@@ -189,10 +222,10 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         response.WriteStructs(topics, entry =>
         {
             response.WriteError(entry.Topic is null ? entry.Error : KafkaError.None);
-            response.WriteString(entry.Name);
+            response.WriteString(entry.Id == 0 ? entry.Name : entry.Topic?.Name);
             if (version >= 10)
             {
-                response.WriteUuid(TopicRequests.UuidOf(store, entry.Topic));
+                response.WriteUuid(entry.Topic is null ? entry.Id : TopicRequests.UuidOf(store, entry.Topic));
             }
 
             if (version >= 1)
@@ -224,11 +257,20 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         }
     }
 
-    private IReadOnlyList<KafkaMember> GetMembers() =>
+    private List<KafkaMember> GetMembers(KafkaCall call)
+    {
         // Without a controller, an admin client sends no request, and so never learns why the queue cannot start.
-        store.Catalog.Status is null && store.Options.Address is { } own
+        var all = store.Catalog.Status is null && store.Options.Address is { } own
             ? [new KafkaMember(store.StoreId, ProvisionalId, own.Host, own.Port)]
             : store.Catalog.View.Members;
+
+        // A member without the client's listener is left out, because its other addresses may be another server's in
+        // the client's network. This member knows its own listeners before the catalog does.
+        return [.. all
+            .Select(one => one.Store == store.StoreId ? one with { Listeners = store.Options.Listeners } : one)
+            .Select(one => one.Through(call.Listener))
+            .OfType<KafkaMember>()];
+    }
 
     // Every member answers the requests that Kafka's controller gets.
     private int ControllerOf(List<KafkaMember> members) =>
@@ -236,7 +278,7 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
 
     private Members WriteMembers(KafkaCall call)
     {
-        var (response, all) = (call.Response, GetMembers());
+        var (response, all) = (call.Response, GetMembers(call));
         var connected = all.Where(member => store.IsConnected(member.Store)).ToList();
 
         // A client forgets the members that are not listed. If this member is cut off, those are the ones that work.
@@ -263,6 +305,9 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
     private sealed class Entry(string name)
     {
         public string Name => name;
+
+        // Not 0 if the client has asked by ID.
+        public UInt128 Id { get; init; }
 
         public Topic? Topic { get; set; }
 
