@@ -8,6 +8,7 @@ using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Catalog.Queries;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Operating;
 using Spectre.Console;
 
 namespace Sampan.Cli.Queue;
@@ -32,6 +33,7 @@ internal static class ConsumersCommand
             "Shows the lag of consumer groups, and resets their offsets.",
             """
             The lag is the number of messages after the offset that a group has committed.
+            `lag GROUP` also shows the age of the oldest of them, and which consumer has them.
 
             Examples:
               sampan consumers
@@ -61,12 +63,14 @@ internal static class ConsumersCommand
         }
 
         // The ends are read after the offsets, so no lag is too low.
-        var read = groups.SelectMany(one => one.Topics).Select(one => one.Topic).ToHashSet(StringComparer.Ordinal);
+        var read = groups.SelectMany(one => one.ListTopics()).Select(one => one.Topic)
+            .ToHashSet(StringComparer.Ordinal);
         var topics = all.Where(topic => read.Contains(topic.Name))
             .ToDictionary(topic => topic.Name, StringComparer.Ordinal);
         await queue.ReadPartitionsAsync(topics.Values).ConfigureAwait(false);
-        Printing.Console(parsed.InvocationConfiguration.Output)
-            .Write(name is null ? TotalsOf(groups, topics, queue) : PartitionsOf(groups[0], topics, queue));
+        Printing.Console(parsed.InvocationConfiguration.Output).Write(name is null
+            ? TotalsOf(groups, topics, queue)
+            : await ReadTableAsync(groups[0], topics, queue).ConfigureAwait(false));
         return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
     }
 
@@ -91,21 +95,28 @@ internal static class ConsumersCommand
         return table;
     }
 
-    private static Table PartitionsOf(ConsumerGroupSummary group, Dictionary<string, Topic> topics, QueueAccess queue)
+    private static async Task<Table> ReadTableAsync(
+        ConsumerGroupSummary group, Dictionary<string, Topic> topics, QueueAccess queue)
     {
-        var table = Printing.Table("topic", "partition", "first offset", "committed", "end offset", "lag");
+        var table = Printing.Table(
+            "topic", "partition", "first offset", "committed", "end offset", "lag", "oldest", "consumer");
         foreach (var (topic, offsets) in OffsetsOf(group, topics))
         {
             for (var partition = 0; partition < topic.Partitions; partition++)
             {
                 var (status, committed) = (queue.Find(topic, partition), offsets.GetValueOrDefault(partition));
+                var lag = status is { } known ? LagOf(committed, known) : default(long?);
+                var age = await queue.FindAgeAsync(topic, status ?? default, committed?.Offset ?? 0, Durations.Now)
+                    .ConfigureAwait(false);
                 table.AddTexts(
                     topic.Name,
                     QueueAccess.Number(partition),
                     QueueAccess.Number(status?.StartOffset),
                     committed is null ? "none" : QueueAccess.Number(committed.Offset),
                     QueueAccess.Number(status?.EndOffset),
-                    QueueAccess.Number(status is { } known ? LagOf(committed, known) : null));
+                    QueueAccess.Number(lag),
+                    age is { } time ? Amounts.Age(time) : lag == 0 ? "-" : "unknown",
+                    PlainText.Name(group.DescribeOwner(topic.Name, partition)));
             }
         }
 
@@ -114,7 +125,7 @@ internal static class ConsumersCommand
 
     // A topic is missing if it was created after the topics were read.
     private static IEnumerable<(Topic, Dictionary<int, CommittedOffset>)> OffsetsOf(
-        ConsumerGroupSummary group, Dictionary<string, Topic> topics) => group.Topics
+        ConsumerGroupSummary group, Dictionary<string, Topic> topics) => group.ListTopics()
         .Where(one => topics.ContainsKey(one.Topic))
         .Select(one => (topics[one.Topic], one.Offsets.ToDictionary(offset => offset.Partition)));
 
@@ -148,7 +159,7 @@ internal static class ConsumersCommand
             var (queue, consumers) = (new QueueAccess(client, cancellation), parsed.GetRequiredValue(group));
             var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
             await queue.ReadPartitionsAsync([topic]).ConfigureAwait(false);
-            var position = new ResetPosition(parsed.GetRequiredValue(to));
+            var position = new ResetPosition("--to", parsed.GetRequiredValue(to), Durations.Now);
             var (offsets, lag) = (new List<CommittedOffset>(), 0L);
             foreach (var partition in PartitionsOf(topic, parsed.GetValue(only)))
             {
@@ -163,7 +174,7 @@ internal static class ConsumersCommand
             }
 
             var isNew = (await queue.ReadConsumersAsync(consumers).ConfigureAwait(false)).Length == 0;
-            Require(await queue.ProposeAsync(
+            ResetPosition.Require(await queue.ProposeAsync(
                 new CommitOffsets(consumers, Generation: -1, [new(topic.Name, [.. offsets])])).ConfigureAwait(false));
             var place = parsed.GetValue(only) is { } one ? $"partition {one} of {topic.Name}" : topic.Name;
             var done = isNew ? "Created the consumer group" : "Reset";
@@ -235,19 +246,4 @@ internal static class ConsumersCommand
         only is not { } partition ? Enumerable.Range(0, topic.Partitions)
         : partition < topic.Partitions ? [partition]
         : throw new CommandException($"--partition is {partition}; it must be 0 to {topic.Partitions - 1}");
-
-    private static void Require(ConsumerError[] outcomes)
-    {
-        if (Array.Find(outcomes, outcome => outcome != ConsumerError.None) is not ConsumerError.None and var error)
-        {
-            throw new CommandException(error switch
-            {
-                ConsumerError.UnknownMemberId =>
-                    "Nothing was changed: the group has members, which would overwrite the offsets. Stop them first",
-                ConsumerError.InvalidGroupId => "Nothing was changed: a consumer group cannot have this name",
-                ConsumerError.UnknownTopicOrPartition => "The topic was deleted meanwhile",
-                _ => "Not all offsets were set: the cluster has reached its limit of consumer groups or offsets",
-            });
-        }
-    }
 }

@@ -6,9 +6,7 @@ using Sampan.Cli.Regions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Machine;
-using Sampan.Queue.Machine.Delays;
-using Sampan.Queue.Machine.Records;
-using Sampan.Queue.Records;
+using Sampan.Queue.Operating;
 
 namespace Sampan.Cli.Queue;
 
@@ -23,9 +21,9 @@ internal static class DeadCommand
         var connection = ConnectionOptions.ForKeyValues();
         var topic = Optional("TOPIC", "The topic of the handler. [default: the totals of all handlers]");
         var group = Optional("GROUP", "The consumer group of the handler.");
-        var action = Optional("ACTION", "Sends all its dead letters to the handler again, or deletes them.");
+        var action = Optional("ACTION", "Sends its dead letters to the handler again, or deletes them.");
         action.AcceptOnlyFromAmong(Retry, Delete);
-        var limit = MessageLines.Limit();
+        var (limit, id) = (MessageLines.Limit(), MessageLines.Id());
         var command = new ExplainedCommand(
             "dead",
             "Shows, retries and deletes dead letters.",
@@ -37,16 +35,19 @@ internal static class DeadCommand
               sampan dead
               sampan dead orders packing
               sampan dead orders packing retry
+              sampan dead orders packing delete --id 01J9
             """)
         {
-            topic, group, action, limit,
+            topic, group, action, id, limit,
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var queue = new QueueAccess(client, cancellation);
             if (parsed.GetValue(topic) is not { } name)
             {
-                return await ListAsync(parsed, queue).ConfigureAwait(false);
+                return parsed.GetValue(id) is null
+                    ? await ListAsync(parsed, queue).ConfigureAwait(false)
+                    : throw new CommandException("--id needs the topic and the consumer group");
             }
 
             var consumers = parsed.GetValue(group)
@@ -55,13 +56,20 @@ internal static class DeadCommand
             if (parsed.GetValue(action) is not { } chosen)
             {
                 var all = Enumerable.Range(0, dead.Partitions);
-                return await MessageLines.PrintAsync(parsed, queue, dead, all, start: 0, parsed.GetValue(limit))
+                var search = new MessageSearch(queue, dead) { Id = parsed.GetValue(id) };
+                return await MessageLines.PrintAsync(parsed, queue, search, all, start: 0, parsed.GetValue(limit))
                     .ConfigureAwait(false);
             }
 
             var retry = chosen is Retry
                 ? await queue.ReadTopicAsync(DeadLetters.RetryTopicOf(name, consumers)).ConfigureAwait(false)
                 : null;
+            if (parsed.GetValue(id) is { } only)
+            {
+                await new DeadLetterMoves(queue, dead).RemoveAsync(only, retry).ConfigureAwait(false);
+                return await SayRemovedAsync(parsed, 1, retry).ConfigureAwait(false);
+            }
+
             return await RemoveAsync(parsed, queue, dead, retry).ConfigureAwait(false);
         }));
         connection.AddTo(command);
@@ -99,7 +107,7 @@ internal static class DeadCommand
     private static async Task<int> RemoveAsync(ParseResult parsed, QueueAccess queue, Topic dead, Topic? retry)
     {
         await queue.ReadPartitionsAsync([dead]).ConfigureAwait(false);
-        var count = 0L;
+        var (count, moves) = (0L, new DeadLetterMoves(queue, dead));
         for (var partition = 0; partition < dead.Partitions; partition++)
         {
             var status = queue.Find(dead, partition).GetValueOrDefault();
@@ -107,7 +115,7 @@ internal static class DeadCommand
             {
                 offset = retry is null
                     ? status.EndOffset
-                    : await CopyAsync(queue, dead, status with { StartOffset = offset }, retry).ConfigureAwait(false);
+                    : await moves.CopyAsync(status with { StartOffset = offset }, retry).ConfigureAwait(false);
                 var trim = QueueCommands.Trim(new PartitionTrim(status.Partition, offset));
                 await queue.ProposeAsync(dead.Regions[partition], trim).ConfigureAwait(false);
             }
@@ -115,50 +123,14 @@ internal static class DeadCommand
             count += status.CountFrom(0);
         }
 
-        var letters = MessageLines.Count(count, Noun);
-        await RegionCommand.SayAsync(parsed, retry is null ? $"Deleted {letters}." : $"Sent {letters} to {retry.Name}.")
-            .ConfigureAwait(false);
+        await SayRemovedAsync(parsed, count, retry).ConfigureAwait(false);
         return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
     }
 
-    // Copies the first messages, and returns the offset after them. If the command is interrupted and repeated, the
-    // targets skip the messages that they have.
-    private static async Task<long> CopyAsync(QueueAccess queue, Topic dead, PartitionStatus source, Topic retry)
+    private static Task<int> SayRemovedAsync(ParseResult parsed, long count, Topic? retry)
     {
-        var (next, batches) = await queue.ReadBatchesAsync(dead, source.Partition.Number, source.StartOffset)
-            .ConfigureAwait(false);
-        var leaving = new LeavingMessages(source.StartOffset, Decompression.Expand);
-        foreach (var batch in BatchParser.Split(batches))
-        {
-            if (!leaving.TryAdd(batch))
-            {
-                break;
-            }
-        }
-
-        if (leaving.Discarded > 0)
-        {
-            throw new CommandException(
-                $"Partition {source.Partition.Number} of {dead.Name} has a dead letter that is damaged or too large "
-                + "for a retry. It and the remaining dead letters were kept");
-        }
-
-        var messages = leaving.Messages.Where(message => message.Offset < source.EndOffset)
-            .Select(message => (new PartitionId(retry.Id, KeyPartitions.Of(message, retry.Partitions)), message));
-        foreach (var delivery in Delivery.Of(source.Partition, messages, target => new(retry.Regions[target.Number])))
-        {
-            while (!delivery.IsComplete)
-            {
-                var results = await queue.ProposeAsync(delivery.Region.Value, delivery.Plan()).ConfigureAwait(false);
-                delivery.Accept(results.Span);
-            }
-
-            if (delivery.Discarded > 0)
-            {
-                throw new CommandException($"The topic {retry.Name} was deleted. The remaining dead letters were kept");
-            }
-        }
-
-        return Math.Min(leaving.IsEmpty ? next : leaving.EndOffset, source.EndOffset);
+        var letters = MessageLines.Count(count, Noun);
+        return RegionCommand.SayAsync(
+            parsed, retry is null ? $"Deleted {letters}." : $"Sent {letters} to {retry.Name}.");
     }
 }

@@ -8,10 +8,9 @@ using Sampan.Placement.Queries;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Queries;
 using Sampan.Queue.Hosting;
-using Sampan.Queue.Kafka.Requests;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
-using Sampan.Queue.Machine.Records;
+using Sampan.Queue.Operating;
 
 namespace Sampan.Cli.Queue;
 
@@ -19,7 +18,7 @@ namespace Sampan.Cli.Queue;
 /// Reads the catalog and the queue regions for one command, through the service <c>Groups</c>. Failures are
 /// <see cref="RaftException"/>s and <see cref="CommandException"/>s.
 /// </summary>
-internal sealed class QueueAccess(SampanClient client, CancellationToken cancellation)
+internal sealed class QueueAccess(SampanClient client, CancellationToken cancellation) : RegionAccess
 {
     private static readonly CommandSet<CatalogState> _commands = CatalogCommands.CreateSet();
 
@@ -85,50 +84,13 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<CatalogState, TResult> command) =>
         _catalog.ProposeAsync(command, cancellation);
 
-    /// <summary>Sends one of <see cref="QueueCommands"/> that can be repeated to a region.</summary>
-    public async Task<ReadOnlyMemory<byte>> ProposeAsync(ulong region, byte[] command) =>
+    /// <inheritdoc/>
+    public override async Task<ReadOnlyMemory<byte>> QueryAsync(ulong region, byte[] query) =>
+        await client.Group(region).ReadAsync(query, cancellation).ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    public override async Task<ReadOnlyMemory<byte>> ProposeAsync(ulong region, byte[] command) =>
         await client.Group(region).ProposeAsync(command, cancellation).ConfigureAwait(false);
-
-    /// <summary>
-    /// Reads whole batches from an offset below the end, and the offset that follows them. There are none if the
-    /// messages were deleted meanwhile.
-    /// </summary>
-    public async Task<(long Next, ReadOnlyMemory<byte> Batches)> ReadBatchesAsync(Topic topic, int number, long offset)
-    {
-        var query = QueueQueries.Batches(new PartitionId(topic.Id, number), offset, QueueQueries.BatchBytesMax / 4);
-        var answer = await client.Group(topic.Regions[number]).ReadAsync(query, cancellation).ConfigureAwait(false);
-        var read = QueueQueries.ParseBatches(answer, out var batches);
-        return Math.Max(read.NextOffset, read.StartOffset) is var next && next > offset
-            ? (next, batches)
-            : throw new CommandException($"Partition {number} of {topic.Name} was deleted or moved during the read");
-    }
-
-    /// <summary>Finds the first message that is not before a time. Returns the end offset if there is none.</summary>
-    public async Task<long> FindOffsetAsync(Topic topic, int number, PartitionStatus status, DateTimeOffset time)
-    {
-        var timestamp = Math.Max(0, time.ToUnixTimeMilliseconds());
-        for (var from = status.StartOffset; from < status.EndOffset;)
-        {
-            var query = QueueQueries.Timestamp(status.Partition, timestamp, from);
-            var answer = await client.Group(topic.Regions[number]).ReadAsync(query, cancellation).ConfigureAwait(false);
-            var start = QueueQueries.ParseOffset(answer.Span);
-            if (start < 0)
-            {
-                break;
-            }
-
-            (from, var batches) = await ReadBatchesAsync(topic, number, start).ConfigureAwait(false);
-            foreach (var batch in BatchParser.Split(batches))
-            {
-                if (OffsetRequests.FindInBatch(batch, timestamp, start) is { } message)
-                {
-                    return message.Offset;
-                }
-            }
-        }
-
-        return status.EndOffset;
-    }
 
     /// <summary>Sends a command for a topic, and returns the topic. A refusal throws.</summary>
     public async Task<Topic> ChangeAsync(ICommand<CatalogState, TopicResult> command) =>

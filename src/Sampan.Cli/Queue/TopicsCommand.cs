@@ -7,6 +7,7 @@ using Sampan.Cli.Output;
 using Sampan.Cli.Regions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Operating;
 
 namespace Sampan.Cli.Queue;
 
@@ -34,6 +35,7 @@ internal static class TopicsCommand
               sampan topics create orders --partitions 12
               sampan topics set orders retention.ms=7d retention.bytes=10GB
               sampan topics read orders --partition 0 --offset 100
+              sampan topics read orders --key ann --since 2h
             """)
         {
             list, Add(connection), Set(connection), Delete(connection), Read(connection),
@@ -158,7 +160,7 @@ internal static class TopicsCommand
 
     private static Command Read(ConnectionOptions connection)
     {
-        var (name, limit) = (Name(), MessageLines.Limit());
+        var (name, id, limit) = (Name(), MessageLines.Id(), MessageLines.Limit());
         var only = new Option<int?>("--partition")
         {
             Description = "The partition to read. [default: all]",
@@ -180,14 +182,31 @@ internal static class TopicsCommand
                 return number;
             },
         };
-        var command = new Command("read", "Shows messages of a topic as text.") { name, only, offset, limit };
+        var key = new Option<string?>("--key") { Description = "Only messages with this key.", HelpName = "text" };
+        var since = new Option<string?>("--since")
+        {
+            Description = "Only messages from this time on, such as 2030-01-31T09:00+08:00, or an age such as 2h.",
+            HelpName = "time",
+        };
+        var command = new Command("read", "Shows messages of a topic as text, and finds them by key, ID or time.")
+        {
+            name, only, offset, key, id, since, limit,
+        };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var queue = new QueueAccess(client, cancellation);
             var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
             var partitions = ConsumersCommand.PartitionsOf(topic, parsed.GetValue(only));
+            var search = new MessageSearch(queue, topic)
+            {
+                Key = parsed.GetValue(key),
+                Id = parsed.GetValue(id),
+                Since = parsed.GetValue(since) is { } time
+                    ? ResetPosition.RequireTime("--since", time, Durations.Now)
+                    : null,
+            };
             return await MessageLines.PrintAsync(
-                parsed, queue, topic, partitions, parsed.GetValue(offset), parsed.GetValue(limit))
+                parsed, queue, search, partitions, parsed.GetValue(offset), parsed.GetValue(limit))
                 .ConfigureAwait(false);
         }));
         return command;

@@ -142,9 +142,46 @@ public static class SampanBuilderExtensions
         builder.WithReference(source, connectionName)
             .WithEnvironment("SampanServices__Endpoints", cluster.Resource.ConnectionStringExpression);
         return cluster.Resource.Published is null
-            ? builder.WithEnvironment("SampanServices__Kafka", cluster.Resource.KafkaAddresses)
+            ? builder.WithKafkaAddresses(cluster, "SampanServices__Kafka")
             : builder;
     }
+
+    /// <summary>
+    /// Sets an environment variable to the addresses for Kafka clients, such as that of a tool for Kafka. For a
+    /// container, the members get a second listener, whose addresses are valid in the container network.
+    /// </summary>
+    /// <param name="builder">The container, or another resource.</param>
+    /// <param name="cluster">The cluster. A published application gets the parameter <c>NAME-kafka</c>.</param>
+    /// <param name="variable">The name of the environment variable.</param>
+    public static IResourceBuilder<T> WithKafkaAddresses<T>(
+        this IResourceBuilder<T> builder, IResourceBuilder<SampanResource> cluster, string variable)
+        where T : IResourceWithEnvironment
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(cluster);
+        ArgumentException.ThrowIfNullOrEmpty(variable);
+        var (application, sampan) = (cluster.ApplicationBuilder, cluster.Resource);
+        if (sampan.Published is not null)
+        {
+            sampan.PublishedKafka ??= application.AddParameter($"{sampan.Name}-kafka");
+            return builder.WithEnvironment(variable, sampan.PublishedKafka);
+        }
+
+        if (!builder.Resource.IsContainer())
+        {
+            return builder.WithEnvironment(variable, sampan.KafkaAddresses);
+        }
+
+        foreach (var member in sampan.Members)
+        {
+            application.CreateResourceBuilder(member).WithEndpoint(SampanMemberResource.ContainerEndpointName, UseTcp);
+        }
+
+        return builder.WithEnvironment(variable, sampan.ContainerAddresses);
+    }
+
+    private static void UseTcp(EndpointAnnotation endpoint) =>
+        (endpoint.UriScheme, endpoint.TargetHost, endpoint.IsProxied) = ("tcp", Host, false);
 
     private static SampanMemberResource AddMember(IResourceBuilder<SampanResource> cluster, int number)
     {
@@ -155,8 +192,7 @@ public static class SampanBuilderExtensions
         builder.AddResource(member)
             .WithEndpoint(SampanMemberResource.ClientEndpointName, Configure)
             .WithEndpoint(SampanMemberResource.PeerEndpointName, Configure)
-            .WithEndpoint(SampanMemberResource.KafkaEndpointName, endpoint =>
-                (endpoint.UriScheme, endpoint.TargetHost, endpoint.IsProxied) = ("tcp", Host, false))
+            .WithEndpoint(SampanMemberResource.KafkaEndpointName, UseTcp)
             .WithUrls(context => ShowPage(context, member))
             .WithArgs(context => MemberArguments.Add(context.Args, cluster.Resource, member))
             .WithHttpHealthCheck("/health")

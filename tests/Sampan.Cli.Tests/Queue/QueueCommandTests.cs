@@ -75,13 +75,17 @@ public sealed partial class QueueCommandTests : IDisposable
             "Created the consumer group packing. Its lag in partition 0 of orders is 1.",
             await RunAsync("consumers reset packing orders --to 2 --partition 0"));
         Assert.Contains("packing 0 orders 2", await RunAsync("consumers"));
-        Assert.Contains("orders 0 0 2 3 1 orders 1 0 none 1 1", await RunAsync("consumers lag packing"));
+        Assert.Matches(
+            "orders 0 0 2 3 1 3 ?d.* none orders 1 0 none 1 1 .* none", await RunAsync("consumers lag packing"));
+        Assert.Matches("value: b .* value: d Found 2 of 4 messages.", await RunAsync("topics read orders --since 2d"));
+        Assert.Contains("--since is 'soon'", await FailAsync("topics read orders --since soon"));
 
         var config = new ConsumerConfig { BootstrapServers = _kafka, GroupId = "packing", EnableAutoCommit = false };
         using (var consumer = new ConsumerBuilder<Null, string>(config).Build())
         {
             consumer.Subscribe("orders");
             Assert.Equal("c", consumer.Consume().Message.Value);
+            Assert.Matches("rdkafka-.* at 127.0.0.1", await RunAsync("consumers lag packing"));
             Assert.Contains("the group has members", await FailAsync("consumers reset packing orders --to latest"));
             Assert.Contains("the group has members", await FailAsync("consumers delete packing"));
             await RunAsync("consumers reset pack-1 orders --to latest");
@@ -172,6 +176,36 @@ public sealed partial class QueueCommandTests : IDisposable
         Task SendAsync(string value) => producer.ProduceAsync(
             new TopicPartition("orders.packing.dead", 1),
             new() { Value = value, Headers = [new Header("sampan-error", "no boxes"u8.ToArray())] });
+    }
+
+    [Fact]
+    public async Task One_dead_letter_is_found_and_removed_and_the_others_keep_their_order()
+    {
+        await using var store = await RunningStore.StartAsync(_folder, ("listen-kafka-address", _kafka));
+        _endpoint = store.Endpoint;
+        await RunAsync("topics create orders.packing.dead --partitions 1");
+        await RunAsync("topics create orders.packing.retry --partitions 1");
+        var config = new ProducerConfig { BootstrapServers = _kafka, EnableIdempotence = true };
+        using var producer = new ProducerBuilder<string, string>(config).Build();
+        await Task.WhenAll("abcdef".Select(id => producer.ProduceAsync(
+            "orders.packing.dead",
+            new() { Key = $"k{id % 2}", Value = new(id, 400_000), Headers = [new Header("sampan-id", [(byte)id])] })));
+
+        Assert.Equal("bdf", await IdsOfAsync("topics read orders.packing.dead --key k0"));
+        Assert.Equal("e", await IdsOfAsync("topics read orders.packing.dead --id e"));
+        Assert.StartsWith("Sent 1 dead letter ", await RunAsync("dead orders packing retry --id e"));
+        Assert.Contains("no dead letter with this ID", await FailAsync("dead orders packing retry --id e"));
+        Assert.Contains("--id is empty", await FailAsync("dead orders packing delete --id "));
+        Assert.Equal("Deleted 1 dead letter.", await RunAsync("dead orders packing delete --id c"));
+        await RunAsync("dead orders packing delete --id a");
+        Assert.Equal("bdf", await IdsOfAsync("dead orders packing"));
+
+        // The target must not take the earlier letters for duplicates.
+        await RunAsync("dead orders packing retry");
+        Assert.Equal("ebdf", await IdsOfAsync("topics read orders.packing.retry"));
+
+        async Task<string> IdsOfAsync(string line) =>
+            string.Concat((await RunAsync(line)).Split(" id: ").Skip(1).Select(rest => rest[0]));
     }
 
     [Fact]

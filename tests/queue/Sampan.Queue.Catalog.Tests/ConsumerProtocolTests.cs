@@ -69,6 +69,10 @@ public sealed class ConsumerProtocolTests
         _catalog.ChangeLeader();
 
         Assert.Equal(("1", "0"), (Send(Of("b")), Send(Static("next"))));
+        var shown = new Queries.ListConsumerGroups(Group).Read(_catalog.State)[0];
+        Assert.Equal(
+            ("orders", "pod at 127.0.0.1", "app-b at 127.0.0.1"),
+            (shown.ListTopics().Single().Topic, shown.DescribeOwner("orders", 0), shown.DescribeOwner("orders", 1)));
         Assert.Equal("FencedInstanceId", Send(Static("a") with { Epoch = 3 }));
 
         MemberHeartbeat Static(string id) => Of(id) with { Consumer = Of(id).Consumer with { InstanceId = "pod" } };

@@ -67,6 +67,31 @@ public sealed class ClusterTests : IDisposable
     }
 
     [Fact]
+    public async Task A_container_gets_a_listener_with_the_addresses_of_its_network()
+    {
+        // Nothing starts, because that needs a container runtime. So the test allocates the endpoints.
+        using var builder = RunningHost.Create();
+        var cluster = builder.AddSampan("cluster").WithDataPath(_folder);
+        var tool = builder.AddContainer("tool", "tool").WithKafkaAddresses(cluster, "BROKERS").Resource;
+        var (member, network) = (cluster.Resource.Members[0], KnownNetworkIdentifiers.DefaultAspireContainerNetwork);
+        foreach (var (i, endpoint) in member.Annotations.OfType<EndpointAnnotation>().Index())
+        {
+            endpoint.AllocatedEndpoint = new(endpoint, "127.0.0.1", 1000 + i);
+            endpoint.AllAllocatedEndpoints.AddOrUpdateAllocatedEndpoint(
+                network, new(endpoint, "tunnel", 2000 + i, EndpointBindingMode.SingleAddress, null, network));
+        }
+
+        var started = await ExecutionConfigurationBuilder.Create(member).WithArgumentsConfig()
+            .BuildAsync(builder.ExecutionContext);
+        var used = await ExecutionConfigurationBuilder.Create(tool).WithEnvironmentVariablesConfig()
+            .BuildAsync(builder.ExecutionContext);
+        var arguments = started.Arguments.Select(argument => argument.Value).ToList();
+        Assert.Contains("127.0.0.1:1002,containers=127.0.0.1:1003", arguments);
+        Assert.Equal(["--advertise-kafka-address", "containers=tunnel:2003"], arguments[^2..]);
+        Assert.Contains(new("BROKERS", "tunnel:2003"), used.EnvironmentVariables);
+    }
+
+    [Fact]
     public async Task Three_members_survive_the_end_of_their_leader_and_keep_their_data()
     {
         await using (var host = await StartAsync())

@@ -19,7 +19,10 @@ internal sealed record ListConsumerGroups(string? Name = null, string? After = n
             && (Name is null || string.Equals(pair.Key, Name, StringComparison.Ordinal)));
         foreach (var (name, group) in wanted.TakeWhile(_ => bytes < PageBytes))
         {
-            page.Add(new ConsumerGroupSummary(name, group.Membership.Members.Length, group.CopyOffsets()));
+            page.Add(new ConsumerGroupSummary(name, group.Membership.Members.Length, group.CopyOffsets())
+            {
+                Owners = Name is null ? null : Array.ConvertAll(group.Membership.Members, PartitionOwner.Of),
+            });
             bytes += After is null ? 0 : SizeOf(name) + page[^1].Topics.Sum(
                 topic => SizeOf(topic.Topic) + topic.Offsets.Sum(offset => SizeOf(offset.Metadata)));
         }

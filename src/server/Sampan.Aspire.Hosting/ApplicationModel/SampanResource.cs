@@ -21,24 +21,18 @@ public sealed class SampanResource : Resource, IResourceWithConnectionString
     /// </summary>
     internal ParameterResource? Published { get; set; }
 
+    /// <summary>Its addresses for Kafka clients, if a resource of a published application needs them.</summary>
+    internal IResourceBuilder<ParameterResource>? PublishedKafka { get; set; }
+
     /// <summary>The topics that must exist before the cluster is healthy.</summary>
     internal ClusterTopics Topics { get; } = new();
 
     /// <summary>The addresses of the members for Kafka clients, separated by commas.</summary>
-    internal ReferenceExpression KafkaAddresses
-    {
-        get
-        {
-            var addresses = new ReferenceExpressionBuilder();
-            foreach (var member in Members)
-            {
-                addresses.AppendLiteral(addresses.IsEmpty ? string.Empty : ",");
-                addresses.Append($"{member.KafkaEndpoint.Property(EndpointProperty.HostAndPort)}");
-            }
+    internal ReferenceExpression KafkaAddresses =>
+        Join(member => member.KafkaEndpoint.Property(EndpointProperty.HostAndPort));
 
-            return addresses.Build();
-        }
-    }
+    /// <summary>The same for clients in containers.</summary>
+    internal ReferenceExpression ContainerAddresses => Join(member => member.ContainerAddress);
 
     /// <summary>The folder with the data.</summary>
     internal ClusterFolder Folder { get; } = new();
@@ -73,4 +67,16 @@ public sealed class SampanResource : Resource, IResourceWithConnectionString
     /// <summary>Returns <c>Endpoints</c>, which has the value of the connection string.</summary>
     IEnumerable<KeyValuePair<string, ReferenceExpression>> IResourceWithConnectionString.GetConnectionProperties() =>
         [new("Endpoints", ConnectionStringExpression)];
+
+    private ReferenceExpression Join(Func<SampanMemberResource, EndpointReferenceExpression> addressOf)
+    {
+        var addresses = new ReferenceExpressionBuilder();
+        foreach (var member in Members)
+        {
+            addresses.AppendLiteral(addresses.IsEmpty ? string.Empty : ",");
+            addresses.Append($"{addressOf(member)}");
+        }
+
+        return addresses.Build();
+    }
 }

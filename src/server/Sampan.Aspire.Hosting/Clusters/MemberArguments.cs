@@ -19,13 +19,16 @@ internal static class MemberArguments
 
         var folder = cluster.Folder.Open([.. cluster.Members.Select(other => other.PeerEndpoint.Port)]);
         var members = cluster.Members.Select(other => $"{other.Name}={other.PeerEndpoint.Url}");
+        var inside = member.ContainerEndpoint;
+        var kafka = FormattableString.Invariant($"127.0.0.1:{member.KafkaEndpoint.Port}")
+            + (inside.Exists ? FormattableString.Invariant($",containers=127.0.0.1:{inside.Port}") : null);
         string[] all =
         [
             _program, "server", "--enable-ui",
             "--name", member.Name,
             "--data-dir", Path.Combine(folder, member.Name),
             "--listen-client-urls", member.ClientEndpoint.Url,
-            "--listen-kafka-address", FormattableString.Invariant($"127.0.0.1:{member.KafkaEndpoint.Port}"),
+            "--listen-kafka-address", kafka,
             "--listen-peer-urls", member.PeerEndpoint.Url,
             "--initial-advertise-peer-urls", member.PeerEndpoint.Url,
             "--initial-cluster", string.Join(',', members),
@@ -33,6 +36,12 @@ internal static class MemberArguments
         foreach (var argument in all)
         {
             arguments.Add(argument);
+        }
+
+        if (inside.Exists)
+        {
+            arguments.Add("--advertise-kafka-address");
+            arguments.Add(ReferenceExpression.Create($"containers={member.ContainerAddress}"));
         }
     }
 }

@@ -31,6 +31,7 @@ internal sealed record AuditedCommand(string Kind, string Subject, bool IsFreque
         {
             return QueueCommands.KindOf(command.Span) == QueueCommandKind.Trim
                 ? new("delete-messages", DescribeTrims(command.Span[1..], catalog.View), IsFrequent: true)
+                : DescribeRemoval(command.Span, catalog.View) is { } one ? new("delete-messages", one, IsFrequent: true)
                 : null;
         }
 
@@ -38,6 +39,16 @@ internal sealed record AuditedCommand(string Kind, string Subject, bool IsFreque
         var keys = string.Join(
             ", ", ranges.Select(one => AuditLog.DescribeRange(one.Start.Span, one.IsUnbounded ? [] : one.End.Span)));
         return keys.Length > 0 ? new("delete-keys", keys, IsFrequent: true) : null;
+    }
+
+    // A move without a batch deletes a dead letter.
+    private static string? DescribeRemoval(ReadOnlySpan<byte> command, CatalogView view)
+    {
+        var reader = new FieldReader(command);
+        var (kind, partition, _, end) = (reader.Byte(), reader.Partition(), reader.Int64(), reader.Int64());
+        return kind == (byte)QueueCommandKind.Move && reader.IsComplete
+            ? $"of {view.FindTopic(partition.Topic)?.Name}/{partition.Number} before offset {end}"
+            : null;
     }
 
     private static string DescribeTrims(ReadOnlySpan<byte> trims, CatalogView view)

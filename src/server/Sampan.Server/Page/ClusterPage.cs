@@ -13,8 +13,8 @@ internal sealed class ClusterPage
 
     private static readonly string[] _modules =
     [
-        "alarms", "elements", "keys", "leases", "members", "metrics", "page", "problems", "queue", "records",
-        "regions", "sagas", "services", "state", "text", "users",
+        "alarms", "elements", "keys", "leases", "members", "messages", "metrics", "page", "problems", "queue",
+        "records", "regions", "sagas", "services", "state", "text", "users",
     ];
 
     private static readonly FrozenDictionary<string, (string Type, byte[] Content)> _files =

@@ -1,11 +1,12 @@
 // The page of a cluster. It reads /metrics and /health of each member, and keys and leases by the JSON API. It changes
-// only alarms, and requests for sagas.
+// only alarms, requests for sagas, dead letters and the offsets of consumer groups.
 
 import { page, pollMs, readMember, readMembers } from './members.js';
 import { show } from './state.js';
 import { pollAlarms } from './alarms.js';
 import './keys.js';
 import './leases.js';
+import './messages.js';
 import './services.js';
 import { pollProblems } from './problems.js';
 import { showQueue } from './queue.js';

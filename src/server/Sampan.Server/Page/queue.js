@@ -1,7 +1,7 @@
 // Shows the topics and the lag of consumer groups. Each member reports the partitions that it leads.
 
 import { bytes, number } from './text.js';
-import { fillRows, find, setText } from './elements.js';
+import { element, fillRows, find, setText } from './elements.js';
 import { total } from './metrics.js';
 import { isWell, page } from './members.js';
 
@@ -18,6 +18,14 @@ function sumsOf(members, name) {
   return [...sums.values()].sort((one, other) => other.value - one.value || one.key.localeCompare(other.key));
 }
 
+// An unchanged list stays, because it may be open.
+function suggest(list, names) {
+  const sorted = [...new Set(names)].sort();
+  if (JSON.stringify(sorted) !== JSON.stringify([...list.options].map(option => option.value))) {
+    list.replaceChildren(...sorted.map(value => element('option', { value })));
+  }
+}
+
 export function showQueue() {
   const members = [...page.members.values()];
   const users = members.filter(member => isWell(member) && member.now.hasQueue);
@@ -32,6 +40,8 @@ export function showQueue() {
       ? [`The tables have the ${rowsMax} highest values. \`sampan topics\` and \`sampan consumers\` show all.`]
       : [],
   ].join(' '));
+  suggest(find('topic-names'), topics.map(one => one.topic));
+  suggest(find('group-names'), lags.map(one => one.group));
   find('topics-table').hidden = topics.length === 0;
   find('lags-table').hidden = lags.length === 0;
 

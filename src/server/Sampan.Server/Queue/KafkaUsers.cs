@@ -26,6 +26,11 @@ internal sealed class KafkaUsers(UserDirectory users, GrpcUsers logins, Func<Can
     public KafkaApi Audit(KafkaApi api) =>
         api with { AnswerAsync = (call, cancellation) => AnswerAsync(api, call, cancellation) };
 
+    /// <summary>Returns the rights of a user, for one request.</summary>
+    public static KafkaRights RightsOf(AuthUser user) => user.IsRoot
+        ? KafkaRights.All
+        : new((key, isWrite) => (isWrite ? user.Writes : user.Reads).Covers(KeyRange.Of(Encoding.UTF8.GetBytes(key))));
+
     // The metrics have one name for all requests of administrators.
     private static string NameOf(short key) => key switch
     {
@@ -70,9 +75,7 @@ internal sealed class KafkaUsers(UserDirectory users, GrpcUsers logins, Func<Can
         var state = users.Current;
         return !state.IsEnabled ? KafkaRights.All
             : caller is not { } known || state.Find(known) is not { } user ? null
-            : user.IsRoot ? KafkaRights.All
-            : new KafkaRights((key, isWrite) =>
-                (isWrite ? user.Writes : user.Reads).Covers(KeyRange.Of(Encoding.UTF8.GetBytes(key))));
+            : RightsOf(user);
     }
 
     private async Task<(bool IsAccepted, Caller? Caller)> CheckAsync(

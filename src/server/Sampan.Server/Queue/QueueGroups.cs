@@ -54,6 +54,11 @@ internal sealed class QueueGroups : ServerPart, IDisposable
     }
 
     /// <inheritdoc/>
+    public override IEnumerable<GrpcServiceDefinition> BuildServices() => _member.Options.HasPage
+        ? [new Page.QueueService(Store, _member.Etcd.Users, _member.Etcd.CatchUpAsync).Build()]
+        : [];
+
+    /// <inheritdoc/>
     public override Task StartAsync(CancellationToken cancellation)
     {
         new QueueJobs(Store, _member.Host, new ExpiryAlarms(_member.Alarms.Keys, _member.Logger).ReportAsync).Start();

@@ -60,6 +60,16 @@ internal sealed class Browser : IDisposable
         return asked;
     }
 
+    /// <summary>Confirms the question that the page asks.</summary>
+    public void Confirm() => _driver.SwitchTo().Alert().Accept();
+
+    /// <summary>Selects the text of a field, or focuses a button, and types.</summary>
+    public void TypeAt(string selector, string keys)
+    {
+        _driver.ExecuteScript("const e = document.querySelector(arguments[0]); e.focus(); e.select?.()", selector);
+        Type(keys);
+    }
+
     /// <summary>Waits until the visible text of an element contains this text. The page reports its changes.</summary>
     public void Expect(string selector, string text)
     {

@@ -123,7 +123,7 @@ public sealed class PageTests
     }
 
     [ClientFact("chromium", "chromedriver", "kcat")]
-    public async Task Topics_and_the_lag_of_consumer_groups_are_shown()
+    public async Task Topics_consumer_groups_and_dead_letters_are_shown_and_changed()
     {
         var kafka = $"127.0.0.1:{Ports.Take(1)[0]}";
         await using var cluster = await LocalCluster.StartAsync(
@@ -133,14 +133,37 @@ public sealed class PageTests
             seq 2 | {kcat} -P -t orders -p 0
             {kcat} -G '{Markup}' -X auto.offset.reset=earliest -e orders
             seq 5 | {kcat} -P -t orders -p 0
+            seq 1 | {kcat} -P -t orders.a.retry -p 0
+            for id in a b c; do echo '{Markup}' | {kcat} -P -t orders.a.dead -p 0 -k k$id -H sampan-id=$id; done
             """);
 
         using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");
-        browser.Expect("#topic-rows td:nth-child(2)", "7");
+        browser.Expect("#topic-rows", "orders\t7");
         browser.Expect("#lag-rows th", Markup);
         browser.Expect("#lag-rows td:last-child", "5");
         browser.Expect("#region-rows", "q1");
+
+        browser.TypeAt("#partitions-form [name=group]", Markup);
+        browser.TypeAt("#partitions-form [name=topic]", "orders" + Keys.Enter);
+        browser.Expect("#partition-rows", "0\tnone\t5");
+        Assert.Matches("[0-9] (ms|s|min)", browser.TextOf("#partition-rows td:last-child"));
+        browser.TypeAt("#reset-form input", "1d" + Keys.Enter);
+        browser.Confirm();
+        browser.Expect("#partition-rows", "0\tnone\t7");
+
+        browser.TypeAt("#messages-form [name=topic]", "orders.a.dead" + Keys.Enter);
+        browser.Expect("#messages-note", "Found 3 messages.");
+        browser.Expect("#messages", $"value: {Markup}");
         Assert.Equal(0L, browser.Read("document.images.length"));
+        browser.TypeAt("#messages li:nth-child(2) button", Keys.Enter);
+        browser.Expect("#messages-note", "Retried b. Found 2 messages.");
+        browser.TypeAt("#messages li:last-child button:last-child", Keys.Enter);
+        browser.Confirm();
+        browser.Expect("#messages-note", "Deleted c. Found 1 message.");
+        browser.TypeAt("#messages-form [name=topic]", "orders.a.retry");
+        browser.TypeAt("#messages-form [name=key]", "kb" + Keys.Enter);
+        browser.Expect("#messages", "id: b");
+        browser.Expect("#messages-note", "Found 1 message.");
     }
 
     [ClientFact("chromium", "chromedriver")]

@@ -1,0 +1,125 @@
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Machine.Records;
+using Sampan.Queue.Records;
+
+namespace Sampan.Queue.Operating;
+
+/// <summary>Retries and deletes the dead letters of one topic.</summary>
+internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
+{
+    /// <summary>
+    /// Copies the first messages of a partition, and returns the offset after them. If this is interrupted and
+    /// repeated, the targets skip the messages that they have.
+    /// </summary>
+    public async Task<long> CopyAsync(PartitionStatus source, Topic retry)
+    {
+        var (first, end) = await ReadFirstAsync(source).ConfigureAwait(false);
+        var messages = first
+            .Select(message => (new PartitionId(retry.Id, KeyPartitions.Of(message, retry.Partitions)), message));
+        foreach (var delivery in Delivery.Of(source.Partition, messages, target => new(retry.Regions[target.Number])))
+        {
+            while (!delivery.IsComplete)
+            {
+                var results = await queue.ProposeAsync(delivery.Region.Value, delivery.Plan()).ConfigureAwait(false);
+                delivery.Accept(results.Span);
+            }
+
+            if (delivery.Discarded > 0)
+            {
+                throw new CommandException($"The topic {retry.Name} was deleted. The remaining dead letters were kept");
+            }
+        }
+
+        return end;
+    }
+
+    /// <summary>Removes the first dead letter with an ID, after copying it to a topic for retries, if any.</summary>
+    /// <remarks>
+    /// A partition can only lose its first messages, so all others move to its end, in their order. Each move is
+    /// atomic, so an interruption loses nothing. The letter must be the first one when it is copied, because its target
+    /// then refuses all lower offsets as duplicates.
+    /// </remarks>
+    public async Task RemoveAsync(string id, Topic? retry)
+    {
+        var search = new MessageSearch(queue, dead) { Id = id };
+        foreach (var status in await queue.ReadStatusesAsync(dead).ConfigureAwait(false))
+        {
+            if (await search.FindFirstAsync(status, 0).ConfigureAwait(false) is not { Message.Offset: var offset })
+            {
+                continue;
+            }
+
+            // A letter that cannot move must be found before the order has changed.
+            var end = offset == status.StartOffset ? offset : status.EndOffset;
+            for (var rest = status with { EndOffset = end }; rest.StartOffset < end;)
+            {
+                rest = rest with { StartOffset = (await ReadFirstAsync(rest).ConfigureAwait(false)).End };
+            }
+
+            await MoveToEndAsync(status with { EndOffset = offset }).ConfigureAwait(false);
+            var letter = status with { StartOffset = offset, EndOffset = offset + 1 };
+            if (retry is not null)
+            {
+                await CopyAsync(letter, retry).ConfigureAwait(false);
+            }
+
+            await ReplaceAsync(letter, []).ConfigureAwait(false);
+            await MoveToEndAsync(status with { StartOffset = offset + 1, EndOffset = end }).ConfigureAwait(false);
+            return;
+        }
+
+        throw new CommandException($"Nothing was changed: {dead.Name} has no dead letter with this ID");
+    }
+
+    private async Task MoveToEndAsync(PartitionStatus rest)
+    {
+        while (rest.StartOffset < rest.EndOffset)
+        {
+            var (messages, end) = await ReadFirstAsync(rest).ConfigureAwait(false);
+            await ReplaceAsync(rest with { EndOffset = end }, messages).ConfigureAwait(false);
+            rest = rest with { StartOffset = end };
+        }
+    }
+
+    // Deletes the first offsets of a partition, and appends these messages to it.
+    private async Task ReplaceAsync(PartitionStatus first, List<BatchMessage> messages)
+    {
+        var id = first.Partition;
+        PartitionBatch[] batches =
+            messages is [var one, ..] ? [new(id, BatchWriter.Write(messages, one.Timestamp))] : [];
+        var command = QueueCommands.Move(id, first.StartOffset, first.EndOffset, batches);
+        var result = await queue.ProposeAsync(dead.Regions[id.Number], command).ConfigureAwait(false);
+        if (QueueCommands.ResultAt(result.Span, 0).Outcome != QueueOutcome.Done)
+        {
+            throw new CommandException($"Another command has changed {dead.Name} meanwhile. Look at its letters again");
+        }
+    }
+
+    // Returns as many messages as fit into one command, and the offset after them.
+    private async Task<(List<BatchMessage> Messages, long End)> ReadFirstAsync(PartitionStatus source)
+    {
+        var (next, batches) = await queue.ReadBatchesAsync(dead, source.Partition.Number, source.StartOffset)
+            .ConfigureAwait(false);
+        var leaving = new LeavingMessages(source.StartOffset, Decompression.Expand);
+        foreach (var batch in BatchParser.Split(batches))
+        {
+            if (!leaving.TryAdd(batch))
+            {
+                break;
+            }
+        }
+
+        if (leaving.Discarded > 0)
+        {
+            throw new CommandException(
+                $"Partition {source.Partition.Number} of {dead.Name} has a dead letter that is damaged or too large "
+                + "to move. It and the remaining dead letters were kept");
+        }
+
+        return (
+            leaving.Messages.FindAll(message => message.Offset < source.EndOffset),
+            Math.Min(leaving.IsEmpty ? next : leaving.EndOffset, source.EndOffset));
+    }
+}

@@ -1,0 +1,198 @@
+using Sampan.Etcd.Users;
+using Sampan.Grpc;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Catalog.Consumers;
+using Sampan.Queue.Catalog.Queries;
+using Sampan.Queue.Delays;
+using Sampan.Queue.Hosting;
+using Sampan.Queue.Kafka;
+using Sampan.Queue.Operating;
+using Sampan.Server.Queue;
+using Sampan.Wire.Page;
+
+namespace Sampan.Server.Page;
+
+/// <summary>What the page does with the message queue. A user has the same rights as with a Kafka client.</summary>
+internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<CancellationToken, Task> catchUp)
+{
+    private const int MessagesMax = 20, PartitionsMax = 100;
+
+    // The page continues a search with its next request, so a closed page ends it.
+    private static readonly TimeSpan _searchTime = TimeSpan.FromSeconds(2);
+
+    /// <summary>The paths of the methods in the JSON gateway, which refuses the pages of other sites.</summary>
+    public static IEnumerable<KeyValuePair<string, string>> Paths => QueuePageReflection.Descriptor.Services[0].Methods
+        .Select(method => KeyValuePair.Create($"/v3/page/queue/{method.Name}", $"sampan.page.Queue/{method.Name}"));
+
+    /// <summary>Builds the service.</summary>
+    public GrpcServiceDefinition Build() => new GrpcServiceBuilder(QueuePageReflection.Descriptor.Services[0])
+        .Unary<FindRequest, FindResponse>("Find", (request, call) => AnswerAsync(FindAsync(request, call)))
+        .Unary<RemoveRequest, Done>("Remove", (request, call) => AnswerAsync(RemoveAsync(request, call)))
+        .Unary<GroupRequest, GroupResponse>("Describe", (request, call) => AnswerAsync(DescribeAsync(request, call)))
+        .Unary<GroupRequest, Done>("Reset", (request, call) => AnswerAsync(ResetAsync(request, call)))
+        .Build();
+
+    private static async ValueTask<T> AnswerAsync<T>(Task<T> answer)
+    {
+        try
+        {
+            return await answer.ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is CommandException or RaftException)
+        {
+            var status = failure is CommandException ? GrpcStatusCode.InvalidArgument : GrpcStatusCode.Unavailable;
+            throw new GrpcException(status, $"{PlainText.Line(failure.Message).TrimEnd('.')}.", failure);
+        }
+    }
+
+    private async Task<FindResponse> FindAsync(FindRequest request, GrpcCall call)
+    {
+        await RequireAsync(call, rights => rights.MayReceive(request.Topic)).ConfigureAwait(false);
+        var (regions, now) = (new Regions(queue, call.Cancellation), queue.Time.GetUtcNow());
+        var search = new MessageSearch(regions, await ReadTopicAsync(request.Topic, call).ConfigureAwait(false))
+        {
+            Key = request.Key.Length > 0 ? request.Key : null,
+            Id = request.Id.Length > 0 ? request.Id : null,
+            Since = request.Since.Length > 0 ? ResetPosition.RequireTime("Since", request.Since, now) : null,
+        };
+        var statuses = await regions.ReadStatusesAsync(search.Topic).ConfigureAwait(false);
+        var (response, begun) = (new FindResponse(), queue.Time.GetTimestamp());
+        for (var at = request.From ?? new(); at.Partition < statuses.Length; at.Partition++, at.Offset = 0)
+        {
+            var status = statuses[at.Partition];
+            at.Offset = await search.FindStartAsync(status, at.Offset).ConfigureAwait(false);
+            while (at.Offset < status.EndOffset)
+            {
+                (at.Offset, var found) = await search
+                    .ReadAsync(status, at.Offset, MessagesMax - response.Messages.Count).ConfigureAwait(false);
+                response.Messages.AddRange(found.Select(one => new ShownMessage
+                {
+                    Id = one.Damage is null ? one.Id : string.Empty,
+                    Text = one.Describe((text, lengthMax) => PlainText.Line(text, lengthMax)),
+                }));
+                if (response.Messages.Count >= MessagesMax || queue.Time.GetElapsedTime(begun) >= _searchTime)
+                {
+                    response.Next = at;
+                    return response;
+                }
+            }
+        }
+
+        return response;
+    }
+
+    private async Task<Done> RemoveAsync(RemoveRequest request, GrpcCall call)
+    {
+        var name = request.Topic;
+        var target = DeadLetters.IsTopic(name)
+            ? name[..^DeadLetters.Suffix.Length] + DeadLetters.RetrySuffix
+            : throw new CommandException($"The name of a topic with dead letters ends with {DeadLetters.Suffix}");
+        var user = await RequireAsync(
+            call,
+            rights => rights.MayReceive(name) && rights.MayChange(name) && (!request.Retry || rights.MaySend(target)))
+            .ConfigureAwait(false);
+        var dead = await ReadTopicAsync(name, call).ConfigureAwait(false);
+        var retry = request.Retry ? await ReadTopicAsync(target, call).ConfigureAwait(false) : null;
+        var subject = $"of {name} with the ID {PlainText.Name(request.Id)}{(request.Retry ? ", for a retry" : null)}";
+        users.Audit.Requested(user, call.Peer, "delete-messages", subject, isFrequent: false);
+
+        // A closed page must not leave the other letters in another order. Each step has its own time limit.
+        await new DeadLetterMoves(new Regions(queue, CancellationToken.None), dead).RemoveAsync(request.Id, retry)
+            .ConfigureAwait(false);
+        return new Done();
+    }
+
+    private async Task<GroupResponse> DescribeAsync(GroupRequest request, GrpcCall call)
+    {
+        await RequireAsync(call, rights => rights.MaySeeGroup(request.Group) && rights.MaySee(request.Topic))
+            .ConfigureAwait(false);
+        var topic = await ReadTopicAsync(request.Topic, call).ConfigureAwait(false);
+        var group = await ReadGroupAsync(request.Group, call).ConfigureAwait(false);
+        var offsets = group.Topics.Where(one => string.Equals(one.Topic, topic.Name, StringComparison.Ordinal))
+            .SelectMany(one => one.Offsets).ToDictionary(one => one.Partition, one => one.Offset);
+        var (regions, response) = (new Regions(queue, call.Cancellation), new GroupResponse());
+        var shown = (await regions.ReadStatusesAsync(topic).ConfigureAwait(false))
+            .Select((status, number) => (Status: status, Number: number, Offset: offsets.GetValueOrDefault(number)))
+            .OrderByDescending(one => one.Status.CountFrom(one.Offset)).Take(PartitionsMax).OrderBy(one => one.Number);
+        foreach (var (status, number, offset) in shown)
+        {
+            var age = await regions.FindAgeAsync(topic, status, offset, queue.Time.GetUtcNow()).ConfigureAwait(false);
+            response.Partitions.Add(new ShownPartition
+            {
+                Number = number,
+                Consumer = PlainText.Name(group.DescribeOwner(topic.Name, number)),
+                Lag = status.CountFrom(offset),
+                Age = (long?)age?.TotalMilliseconds ?? -1,
+            });
+        }
+
+        response.Count = topic.Partitions;
+        return response;
+    }
+
+    private async Task<Done> ResetAsync(GroupRequest request, GrpcCall call)
+    {
+        var user = await RequireAsync(
+            call, rights => rights.MayUseGroup(request.Group) && rights.MayReceive(request.Topic))
+            .ConfigureAwait(false);
+        var topic = await ReadTopicAsync(request.Topic, call).ConfigureAwait(false);
+        var group = await ReadGroupAsync(request.Group, call).ConfigureAwait(false);
+        var position = new ResetPosition("The position", request.To, queue.Time.GetUtcNow());
+        var (regions, offsets) = (new Regions(queue, call.Cancellation), new List<CommittedOffset>());
+        foreach (var (number, status) in (await regions.ReadStatusesAsync(topic).ConfigureAwait(false)).Index())
+        {
+            var offset = await position.FindAsync(regions, topic, number, status).ConfigureAwait(false);
+            offsets.Add(new(number, offset, string.Empty));
+        }
+
+        var subject = PlainText.Line($"for the group {group.Name} in {topic.Name}, to {request.To}");
+        users.Audit.Requested(user, call.Peer, "commit-offsets", subject, isFrequent: false);
+        var command = new CommitOffsets(group.Name, Generation: -1, [new(topic.Name, [.. offsets])]);
+        ResetPosition.Require(
+            await queue.Catalog.ProposeAsync(command, term: null, call.Cancellation).ConfigureAwait(false));
+        return new Done();
+    }
+
+    // Returns the name of the user, if the cluster has users.
+    private async Task<string?> RequireAsync(GrpcCall call, Func<KafkaRights, bool> isPermitted)
+    {
+        // A member that has just started may not have applied the entry that enabled the users.
+        await catchUp(call.Cancellation).ConfigureAwait(false);
+        var user = await users.FindAsync(call).ConfigureAwait(false);
+        if (user is null || (KafkaUsers.RightsOf(user) is var rights && isPermitted(rights)))
+        {
+            return user?.Name;
+        }
+
+        users.Audit.Denied(user.Name, call.Peer, call.Method);
+        throw new GrpcException(
+            GrpcStatusCode.PermissionDenied,
+            $"The user {PlainText.Name(user.Name)} lacks a permission for {PlainText.Name(rights.Denied)}.");
+    }
+
+    private async Task<Topic> ReadTopicAsync(string name, GrpcCall call)
+    {
+        var view = queue.Catalog.Status is null
+            ? CatalogView.Empty
+            : await queue.Catalog.ReadViewAsync(call.Cancellation).ConfigureAwait(false);
+        return view.FindTopic(name) ?? throw new CommandException($"There is no topic {name}");
+    }
+
+    private async Task<ConsumerGroupSummary> ReadGroupAsync(string name, GrpcCall call) => await queue.Catalog
+        .ReadAsync(new ListConsumerGroups(name).Read, ReadConsistency.Linearizable, call.Cancellation)
+        .ConfigureAwait(false) is [var group]
+            ? group
+            : throw new CommandException($"There is no consumer group {name}");
+
+    private sealed class Regions(QueueStore queue, CancellationToken cancellation) : RegionAccess
+    {
+        public override Task<ReadOnlyMemory<byte>> QueryAsync(ulong region, byte[] query) =>
+            queue.QueryAsync(new GroupId(region), query, cancellation).AsTask();
+
+        public override Task<ReadOnlyMemory<byte>> ProposeAsync(ulong region, byte[] command) =>
+            queue.ProposeAsync(new GroupId(region), command, cancellation).AsTask();
+    }
+}
