@@ -73,6 +73,7 @@ public sealed class ClusterTests : IDisposable
         using var builder = RunningHost.Create();
         var cluster = builder.AddSampan("cluster").WithDataPath(_folder);
         var tool = builder.AddContainer("tool", "tool").WithKafkaAddresses(cluster, "BROKERS").Resource;
+        await using var application = await builder.BuildAsync();
         var (member, network) = (cluster.Resource.Members[0], KnownNetworkIdentifiers.DefaultAspireContainerNetwork);
         foreach (var (i, endpoint) in member.Annotations.OfType<EndpointAnnotation>().Index())
         {

@@ -77,7 +77,11 @@ internal abstract class RegionAccess
             var first = await new MessageSearch(this, topic).FindFirstAsync(status, offset).ConfigureAwait(false);
             return first?.Time is { } time ? now - (time < now ? time : now) : null;
         }
-        catch (Exception exception) when (exception is MultiRaft.Abstractions.RaftException or CommandException)
+        catch (CommandException)
+        {
+            return null;
+        }
+        catch (MultiRaft.Abstractions.RaftException)
         {
             // The offsets of a group are needed most when its next batch is damaged.
             return null;

@@ -41,10 +41,13 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         {
             return await answer.ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is CommandException or RaftException)
+        catch (CommandException failure)
         {
-            var status = failure is CommandException ? GrpcStatusCode.InvalidArgument : GrpcStatusCode.Unavailable;
-            throw new GrpcException(status, $"{PlainText.Line(failure.Message).TrimEnd('.')}.", failure);
+            throw new GrpcException(GrpcStatusCode.InvalidArgument, $"{PlainText.Line(failure.Message)}.", failure);
+        }
+        catch (RaftException failure)
+        {
+            throw new GrpcException(GrpcStatusCode.Unavailable, failure.Message, failure);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using Confluent.Kafka;
 using Sampan.Health;
 using Sampan.Protocol.Etcd;
+using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Consumers;
 using Sampan.Queue.Kafka;
 using Sampan.Queue.Kafka.Requests;
@@ -24,11 +25,16 @@ public sealed class ConsumerProtocolTests : IDisposable
     private readonly List<string> _sent = [], _received = [];
     private string _address = string.Empty;
 
-    [Theory]
+    [Fact]
     [Trait("Level", "Slow")]
-    [InlineData(PartitionAssignmentStrategy.Range)]
-    [InlineData(PartitionAssignmentStrategy.CooperativeSticky)]
-    public async Task A_rolling_deployment_changes_the_protocol_and_back(PartitionAssignmentStrategy classic)
+    public Task A_rolling_deployment_changes_the_protocol_and_back() => DeployAsync(PartitionAssignmentStrategy.Range);
+
+    [Fact]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "queue")]
+    public Task So_it_does_with_cooperative_consumers() => DeployAsync(PartitionAssignmentStrategy.CooperativeSticky);
+
+    private async Task DeployAsync(PartitionAssignmentStrategy classic)
     {
         await using var member = await StartAsync();
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = _address }).Build();
@@ -47,6 +53,9 @@ public sealed class ConsumerProtocolTests : IDisposable
 
             await ShareAsync(Partitions);
             await SendAndReceiveAsync(Orders);
+            var term = await member.Server.Queue.Consumers.FindAsync(default);
+            await PollUntilAsync(() => term?.Call((coordinator, _) => coordinator.GetPhase(Group) is GroupPhase.Stable
+                && coordinator.FindMembers(Group)?.Members.Length == _consumers.Count) == true);
             var described = await admin.DescribeConsumerGroupsAsync([Group], new() { RequestTimeout = _limit });
             var listed = await admin.ListConsumerGroupsAsync(new() { RequestTimeout = _limit });
             Assert.Equal(
@@ -70,6 +79,33 @@ public sealed class ConsumerProtocolTests : IDisposable
         await SendAndReceiveAsync("ordinals");
 
         Assert.Equal(2 * Partitions, _owned.Count);
+        Close();
+    }
+
+    [Fact]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "queue")]
+    public async Task Consumers_survive_the_end_of_their_coordinator_and_a_topic_that_is_created_again()
+    {
+        await using var cluster = await TestCluster.StartAsync(QueueMembers.OptionsOf(3, _folder));
+        _address = QueueMembers.AddressOf(cluster.Stores);
+        var queue = cluster.Stores[0].Server.Queue;
+        await queue.EnsureAsync(default);
+        await queue.CreateTopicAsync(Orders, Partitions, [], false, default);
+        Subscribe(Orders);
+        Subscribe(Orders);
+        await ShareAsync(Partitions);
+        await SendAndReceiveAsync(Orders);
+
+        await queue.Catalog.ProposeAsync(new Sampan.Queue.Catalog.Commands.DeleteTopic(Orders), null, default);
+        await queue.CreateTopicAsync(Orders, 2 * Partitions, [], false, default);
+        await ShareAsync(2 * Partitions);
+        await SendAndReceiveAsync(Orders);
+
+        await cluster.Stores.OrderBy(one => one.Server.Queue.Catalog.Status?.IsLeader).Last().DisposeAsync();
+        await SendAndReceiveAsync(Orders);
+        Close();
+        await SendAndReceiveAsync(Orders);
         Close();
     }
 
@@ -212,9 +248,16 @@ public sealed class ConsumerProtocolTests : IDisposable
     {
         foreach (var consumer in _consumers)
         {
-            if (consumer.Consume(TimeSpan.Zero) is { } result && ConsumerGroupTests.TryCommit(consumer, result))
+            try
             {
-                _received.Add(result.Message.Value);
+                if (consumer.Consume(TimeSpan.Zero) is { } result && ConsumerGroupTests.TryCommit(consumer, result))
+                {
+                    _received.Add(result.Message.Value);
+                }
+            }
+            catch (KafkaException failure) when (!failure.Error.IsFatal)
+            {
+                // The topic is missing for a moment, or the partition of a failed commit is moving.
             }
         }
 

@@ -25,7 +25,7 @@ public sealed class ListenerTests : IDisposable
                 options[1] with { KafkaListeners = [named[1]] },
             ]);
         var (member, queue) = (cluster.Stores[0], cluster.Stores[0].Server.Queue);
-        await ListAsync(null);
+        await AskAsync(null, "3 0 #0", _ => queue.Catalog.Status is null ? [] : ["the queue has started"]);
         await QueueMembers.UntilAsync(() => queue.Catalog.View.Members.Count(one => one.Listeners is not null) == 2);
 
         Assert.Equal(["outside.example:100", "outside.example:101"], await ListAsync(named[0].Endpoint));

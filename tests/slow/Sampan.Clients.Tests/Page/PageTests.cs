@@ -134,11 +134,11 @@ public sealed class PageTests
             {kcat} -G '{Markup}' -X auto.offset.reset=earliest -e orders
             seq 5 | {kcat} -P -t orders -p 0
             seq 1 | {kcat} -P -t orders.a.retry -p 0
-            for id in a b c; do echo '{Markup}' | {kcat} -P -t orders.a.dead -p 0 -k k$id -H sampan-id=$id; done
+            for id in a b c; do seq -s '{Markup}' 9 | {kcat} -P -t orders.a.dead -p 0 -k k$id -H sampan-id=$id; done
             """);
 
         using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");
-        browser.Expect("#topic-rows", "orders\t7");
+        browser.Expect("#topic-rows tr:nth-child(2) td:nth-child(2)", "7");
         browser.Expect("#lag-rows th", Markup);
         browser.Expect("#lag-rows td:last-child", "5");
         browser.Expect("#region-rows", "q1");
@@ -153,7 +153,7 @@ public sealed class PageTests
 
         browser.TypeAt("#messages-form [name=topic]", "orders.a.dead" + Keys.Enter);
         browser.Expect("#messages-note", "Found 3 messages.");
-        browser.Expect("#messages", $"value: {Markup}");
+        browser.Expect("#messages", $"value: 1{Markup}");
         Assert.Equal(0L, browser.Read("document.images.length"));
         browser.TypeAt("#messages li:nth-child(2) button", Keys.Enter);
         browser.Expect("#messages-note", "Retried b. Found 2 messages.");
