@@ -12,8 +12,8 @@ internal static class FuzzTargets
         LogTargets.Header, LogTargets.Records, LogTargets.Segment,
         FileTargets.Manifest, FileTargets.Identity, FileTargets.EtcdSnapshot,
         RequestTargets.Grpc, RequestTargets.Command, RequestTargets.Query,
-        QueueTargets.State, QueueTargets.Compaction,
-        KafkaTargets.Request, KafkaTargets.Batch, KafkaTargets.Assignment,
+        QueueTargets.State, QueueTargets.Compaction, QueueTargets.Upload,
+        KafkaTargets.Request, KafkaTargets.Batch, KafkaTargets.Assignment, KafkaTargets.Oversized,
     ];
 
     /// <summary>Returns the target with this name; null if there is none.</summary>

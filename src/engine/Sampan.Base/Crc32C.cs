@@ -22,6 +22,8 @@ public static class Crc32C
         0x00800000, 0x00008000, 0x82F63B78, 0x6EA2D55C, 0x18B8EA18, 0x510AC59A, 0xB82BE955,
         0xB8FDB1E7, 0x88E56F72, 0x74C360A4, 0xE4172B16, 0x0D65762A, 0x35D73A62, 0x28461564,
         0xBF455269, 0xE2EA32DC, 0xFE7740E6, 0xF946610B, 0x3C204F8F, 0x538586E3, 0x59726915,
+        0x734D5309, 0xBC1AC763, 0x7D0722CC, 0xD289CABE, 0xE94CA9BC, 0x05B74F3F, 0xA51E1F42,
+        0x40000000, 0x20000000, 0x08000000,
     ];
 
     /// <summary>Returns the checksum of <paramref name="bytes"/>.</summary>
@@ -53,7 +55,7 @@ public static class Crc32C
         return ~state;
     }
 
-    /// <summary>Returns the checksum of two parts from their own checksums. The second is shorter than 2 MiB.</summary>
+    /// <summary>Returns the checksum of two parts from their own checksums.</summary>
     public static uint Join(uint first, uint second, int secondBytes)
     {
         for (var bits = secondBytes; bits != 0; bits &= bits - 1)

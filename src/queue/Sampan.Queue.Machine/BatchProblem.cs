@@ -12,7 +12,7 @@ internal enum BatchProblem
     /// <summary>The batch has a format other than 2, the format of Kafka 0.11 and later.</summary>
     OldFormat,
 
-    /// <summary>The batch is larger than <see cref="RecordBatch.SizeBytesMax"/>.</summary>
+    /// <summary>The batch is larger than the limit.</summary>
     TooLarge,
 
     /// <summary>The numbers in the header contradict the messages, or a second batch follows.</summary>

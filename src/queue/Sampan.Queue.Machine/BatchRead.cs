@@ -7,4 +7,8 @@ namespace Sampan.Queue.Machine;
 /// <param name="StartOffset">The offset of the partition's first message.</param>
 /// <param name="EndOffset">The offset that the partition's next message gets.</param>
 internal readonly record struct BatchRead(
-    QueueOutcome Outcome, int LengthBytes, long NextOffset, long StartOffset, long EndOffset);
+    QueueOutcome Outcome, int LengthBytes, long NextOffset, long StartOffset, long EndOffset)
+{
+    /// <summary>The size of the first batch, if the read has found one and it exceeds the limit; otherwise 0.</summary>
+    public int OmittedBytes { get; init; }
+}

@@ -36,6 +36,12 @@ internal enum QueueCommandKind
     /// <summary>Lets new partitions begin at the time. The first release with a queue cannot apply it.</summary>
     BeginAtClock = 10,
 
+    /// <summary>Begins a batch that arrives in parts. The first release with a queue cannot apply it.</summary>
+    BeginUpload = 11,
+
+    /// <summary>Adds a part to such a batch. The last part appends the batch to its partition.</summary>
+    AddPart = 12,
+
     /// <summary>Adds bytes to the new file of a compaction. The first release with a queue cannot apply it.</summary>
     Rewrite = 15,
 

@@ -186,7 +186,7 @@ internal static class QueueCommands
 
     /// <summary>
     /// The name of a command for <see cref="MultiRaft.Abstractions.ICommandCatalog"/>: null for the commands that every
-    /// release with a queue can apply, and otherwise a name. Clients cannot propose a command with a name.
+    /// release with a queue can apply, and otherwise a name. Of those, clients can propose only uploads.
     /// </summary>
     public static string? NameOf(ReadOnlySpan<byte> command) => KindOf(command) switch
     {

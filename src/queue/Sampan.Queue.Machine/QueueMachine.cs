@@ -210,6 +210,24 @@ internal sealed class QueueMachine : IDurableStateMachine
         IBufferWriter<byte> into) => _reader.Read(partition, offset, maxBytes, atLeastOne, ref cursor, into);
 
     /// <summary>
+    /// Copies some bytes of the first batch that <see cref="ReadBatches"/> would return. The caller must check its CRC.
+    /// </summary>
+    public void ReadPart(PartitionId partition, long offset, int fromBytes, int maxBytes, IBufferWriter<byte> into)
+    {
+        var cursor = default(ReadCursor);
+        _reader.Read(partition, offset, maxBytes, atLeastOne: true, ref cursor, into, fromBytes);
+    }
+
+    /// <summary>Whether any command at this time would delete an abandoned upload.</summary>
+    public bool HasIdleUploads(long nowUtcTicks)
+    {
+        lock (State.Gate)
+        {
+            return State.Uploads.FindIdle(nowUtcTicks - _options.UploadIdleTime.Ticks).Count > 0;
+        }
+    }
+
+    /// <summary>
     /// Finds the first batch with a message at or after <paramref name="fromOffset"/> whose highest timestamp is at
     /// least this one. Returns its first offset that is neither trimmed nor below <paramref name="fromOffset"/>, or -1.
     /// Waits and throws as <see cref="ReadBatches"/> does.

@@ -152,7 +152,7 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
     {
         try
         {
-            return positionBytes >= 0 && PartitionFile.ParseName(name) is not null && Find(group) is not null
+            return positionBytes >= 0 && PartitionFile.IsName(name) && Find(group) is not null
                 ? FolderOf(group).ReadBatches(name, positionBytes)
                 : [];
         }

@@ -3,7 +3,7 @@ using Sampan.Base;
 namespace Sampan.Queue.Machine;
 
 /// <summary>
-/// The sizes and limits of queue regions. The first four decide the contents of files and the results of commands, so
+/// The sizes and limits of queue regions. The first five decide the contents of files and the results of commands, so
 /// they must be equal on all stores and in all releases. Only tests change them.
 /// </summary>
 internal sealed record QueueOptions
@@ -15,6 +15,7 @@ internal sealed record QueueOptions
         IndexIntervalBytes = 256 << 10,
         ProducerLifetime = TimeSpan.FromDays(1),
         ProducersMax = 10_000,
+        UploadIdleTime = TimeSpan.FromMinutes(1),
         CheckpointBytes = 16 << 20,
         CheckpointPartitionBytes = 256 << 10,
         CheckpointInterval = TimeSpan.FromMinutes(1),
@@ -32,6 +33,9 @@ internal sealed record QueueOptions
 
     /// <summary>The most producers that a partition remembers. Above it, the oldest tenth expires early.</summary>
     public required int ProducersMax { get; init; }
+
+    /// <summary>An upload that gets no part for so long is deleted.</summary>
+    public required TimeSpan UploadIdleTime { get; init; }
 
     /// <summary>A checkpoint is due after so many bytes of commands, or a 16th of this in deleted files.</summary>
     public required long CheckpointBytes { get; init; }
@@ -52,6 +56,7 @@ internal sealed record QueueOptions
         Invariant.Holds(IndexIntervalBytes > 0);
         Invariant.Holds(ProducerLifetime > TimeSpan.Zero);
         Invariant.Holds(ProducersMax > 0);
+        Invariant.Holds(UploadIdleTime > TimeSpan.Zero);
         Invariant.Holds(CheckpointBytes > 0);
         Invariant.Holds(CheckpointPartitionBytes >= 0);
         Invariant.Holds(CheckpointInterval > TimeSpan.Zero);

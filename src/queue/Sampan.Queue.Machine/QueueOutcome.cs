@@ -26,4 +26,10 @@ internal enum QueueOutcome
 
     /// <summary>The replica was removed from this store, or the store is stopping. Only for reads.</summary>
     Closed = 7,
+
+    /// <summary>An upload needs further parts. The result has its ID and its length instead of the offsets.</summary>
+    Incomplete = 8,
+
+    /// <summary>The upload has ended or expired, or the region has too many. The caller can begin another.</summary>
+    NoUpload = 9,
 }

@@ -17,6 +17,7 @@ internal static class QueueQueries
     private const byte PartitionsKind = 1;
     private const byte BatchesKind = 2;
     private const byte TimestampKind = 8;
+    private const byte PartKind = 11;
     private const int StatusBytes = 44;
     private const int ReadBytes = 25;
 
@@ -73,6 +74,7 @@ internal static class QueueQueries
     }
 
     /// <summary>Asks for batches as <see cref="QueueMachine.ReadBatches"/> does, and for at least one.</summary>
+    /// <remarks>If the first batch is a large one, the answer has none. <see cref="Part"/> returns it.</remarks>
     public static byte[] Batches(PartitionId partition, long offset, int maxBytes)
     {
         var query = new byte[25];
@@ -83,6 +85,10 @@ internal static class QueueQueries
         writer.Int32(maxBytes);
         return query;
     }
+
+    /// <summary>Asks for the next bytes of the batch with an offset. The answer is empty if there are none.</summary>
+    public static byte[] Part(PartitionId partition, long offset, int fromBytes) =>
+        [PartKind, .. Batches(partition, offset, fromBytes).AsSpan(1)];
 
     /// <summary>Decodes the answer to <see cref="Batches"/>.</summary>
     public static BatchRead ParseBatches(ReadOnlyMemory<byte> answer, out ReadOnlyMemory<byte> batches)
@@ -107,6 +113,7 @@ internal static class QueueQueries
             (TimestampKind, 29) => Encode(machine.FindTimestamp(reader.Partition(), reader.Int64(), reader.Int64())),
             (PartitionsKind, 9) => AnswerPartitions(machine, reader.Int64()),
             (BatchesKind, 25) => AnswerBatches(machine, reader.Partition(), reader.Int64(), reader.Int32()),
+            (PartKind, 25) => AnswerPart(machine, reader.Partition(), reader.Int64(), reader.Int32()),
             _ => throw new InvalidDataException("a queue region does not know this query"),
         };
     }
@@ -140,12 +147,26 @@ internal static class QueueQueries
         return answer;
     }
 
+    private static ReadOnlyMemory<byte> AnswerPart(QueueMachine machine, PartitionId id, long offset, int fromBytes)
+    {
+        var answer = new ArrayBufferWriter<byte>();
+        machine.ReadPart(id, offset, fromBytes, BatchBytesMax, answer);
+        return answer.WrittenMemory;
+    }
+
     private static ReadOnlyMemory<byte> AnswerBatches(QueueMachine machine, PartitionId id, long offset, int maxBytes)
     {
         var answer = new ArrayBufferWriter<byte>();
         var cursor = default(ReadCursor);
-        var read = machine.ReadBatches(
-            id, offset, Math.Min(maxBytes, BatchBytesMax), atLeastOne: true, ref cursor, answer);
+        maxBytes = Math.Clamp(maxBytes, RecordBatch.HeaderBytes, BatchBytesMax);
+        BatchRead read;
+        do
+        {
+            read = machine.ReadBatches(id, offset, maxBytes, atLeastOne: false, ref cursor, answer);
+            maxBytes = read.OmittedBytes;
+        }
+        while (maxBytes is > 0 and <= RecordBatch.SizeBytesMax);
+
         var writer = new FieldWriter(answer.GetSpan(ReadBytes));
         writer.Byte((byte)read.Outcome);
         writer.Int64(read.NextOffset);

@@ -9,8 +9,11 @@ internal static class RecordBatch
     /// <summary>The size of the header. The messages follow it.</summary>
     public const int HeaderBytes = 61;
 
-    /// <summary>The size of the largest batch: 1 MiB and the header.</summary>
+    /// <summary>The size of the largest batch in one command: 1 MiB and the header.</summary>
     public const int SizeBytesMax = (1 << 20) + HeaderBytes;
+
+    /// <summary>The size of the largest batch: a value of 64 MiB, and room for its key and its headers.</summary>
+    public const int LargeBytesMax = (64 << 20) + (64 << 10);
 
     /// <summary>The position from which the CRC covers a batch.</summary>
     public const int CheckedFromBytes = 21;
@@ -74,7 +77,7 @@ internal static class RecordBatch
     /// <summary>Checks the fields of a stored header that the CRC does not cover.</summary>
     public static bool IsStoredAt(ReadOnlySpan<byte> header, long offset, int sizeBytesMax) =>
         header.Length >= HeaderBytes && BaseOffset(header) == offset
-        && SizeBytes(header) >= HeaderBytes && SizeBytes(header) <= Math.Min(sizeBytesMax, SizeBytesMax)
+        && SizeBytes(header) >= HeaderBytes && SizeBytes(header) <= Math.Min(sizeBytesMax, LargeBytesMax)
         && BinaryPrimitives.ReadInt32BigEndian(header[12..]) == LeaderEpoch && header[16] == 2;
 
     /// <summary>Sets the offset of the first message, and the leader epoch. The CRC covers neither.</summary>
@@ -87,9 +90,9 @@ internal static class RecordBatch
     /// <summary>
     /// Checks that the bytes are exactly one batch that a producer may send. Compressed messages are not examined.
     /// </summary>
-    public static BatchProblem Check(ReadOnlySpan<byte> batch)
+    public static BatchProblem Check(ReadOnlySpan<byte> batch, int sizeBytesMax = SizeBytesMax)
     {
-        var problem = CheckHeaderAndCrc(batch);
+        var problem = CheckHeaderAndCrc(batch, sizeBytesMax);
         return problem == BatchProblem.None && Compression(batch) == 0 && !HasValidRecords(batch)
             ? BatchProblem.InvalidRecords
             : problem;
@@ -99,7 +102,7 @@ internal static class RecordBatch
     /// The part of <see cref="Check"/> on which files and reads rely. The state machine repeats it, so a change of its
     /// results needs a new kind of command.
     /// </summary>
-    public static BatchProblem CheckHeaderAndCrc(ReadOnlySpan<byte> batch)
+    public static BatchProblem CheckHeaderAndCrc(ReadOnlySpan<byte> batch, int sizeBytesMax = SizeBytesMax)
     {
         if (batch.Length > 16 && batch[16] != 2)
         {
@@ -111,20 +114,28 @@ internal static class RecordBatch
             return BatchProblem.Corrupt;
         }
 
-        var lastOffsetDelta = BinaryPrimitives.ReadInt32BigEndian(batch[23..]);
         return batch switch
         {
-            _ when SizeBytes(batch) > SizeBytesMax => BatchProblem.TooLarge,
+            _ when SizeBytes(batch) > sizeBytesMax => BatchProblem.TooLarge,
             _ when SizeBytes(batch) < batch.Length => BatchProblem.InvalidRecords,
             _ when !HasValidCrc(batch) => BatchProblem.Corrupt,
-            _ when (batch[22] & TransactionFlags) != 0 => BatchProblem.Transactional,
-            _ when Compression(batch) > 4 => BatchProblem.UnknownCompression,
-            _ when Count(batch) < 1 || lastOffsetDelta != Count(batch) - 1 => BatchProblem.InvalidRecords,
-            _ when ProducerId(batch) >= 0 && (ProducerEpoch(batch) < 0 || BaseSequence(batch) < 0) =>
-                BatchProblem.InvalidRecords,
-            _ => BatchProblem.None,
+            _ => CheckFields(batch),
         };
     }
+
+    /// <summary>The part of <see cref="CheckHeaderAndCrc"/> that is possible with the header of an upload.</summary>
+    public static bool CanBeginUpload(ReadOnlySpan<byte> header) => header.Length == HeaderBytes && header[16] == 2
+        && SizeBytes(header) is > HeaderBytes and <= LargeBytesMax && CheckFields(header) == BatchProblem.None;
+
+    private static BatchProblem CheckFields(ReadOnlySpan<byte> header) => header switch
+    {
+        _ when (header[22] & TransactionFlags) != 0 => BatchProblem.Transactional,
+        _ when Compression(header) > 4 => BatchProblem.UnknownCompression,
+        _ when Count(header) < 1 || OffsetCount(header) != Count(header) => BatchProblem.InvalidRecords,
+        _ when ProducerId(header) >= 0 && (ProducerEpoch(header) < 0 || BaseSequence(header) < 0) =>
+            BatchProblem.InvalidRecords,
+        _ => BatchProblem.None,
+    };
 
     private static bool HasValidRecords(ReadOnlySpan<byte> batch)
     {

@@ -209,6 +209,27 @@ public sealed partial class QueueCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_large_dead_letter_is_shown_and_retried()
+    {
+        await using var store = await RunningStore.StartAsync(_folder, ("listen-kafka-address", _kafka));
+        _endpoint = store.Endpoint;
+        await RunAsync("topics create scans max.message.bytes=3MiB");
+        await RunAsync("topics create scans.ocr.retry --partitions 1");
+        using var producer = new ProducerBuilder<string, string>(
+            new ProducerConfig { BootstrapServers = _kafka, MessageMaxBytes = 3 << 20, EnableIdempotence = true })
+            .Build();
+        await producer.ProduceAsync("scans.ocr.dead", new() { Key = "k", Value = new('a', 2_500_000) });
+        await producer.ProduceAsync("scans.ocr.dead", new() { Key = "k", Value = "small" });
+        await producer.ProduceAsync("scans.ocr.dead", new() { Key = "k", Headers = [new Header("sampan-id", [55])] });
+        await RunAsync("dead scans ocr delete --id 7");
+
+        Assert.Contains("max.message.bytes of scans.ocr.retry is 1048588", await FailAsync("dead scans ocr retry"));
+        await RunAsync("topics set scans.ocr.retry max.message.bytes=3MiB");
+        Assert.Equal("Sent 2 dead letters to scans.ocr.retry.", await RunAsync("dead scans ocr retry"));
+        Assert.Matches(@"value: a+\.\.\. .* value: small Showed 2 of 2", await RunAsync("topics read scans.ocr.retry"));
+    }
+
+    [Fact]
     public async Task Wrong_records_and_dead_letters_harm_neither_the_alarm_nor_the_commands()
     {
         await using var store = await new TestStore(

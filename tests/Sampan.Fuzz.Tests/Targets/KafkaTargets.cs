@@ -89,6 +89,18 @@ internal static class KafkaTargets
         FixedBytes = 4 << 20,
     };
 
+    /// <summary>The start of a large Produce. The connection must never discard bytes of the next request.</summary>
+    public static FuzzTarget Oversized { get; } = new()
+    {
+        Name = "kafka-oversized",
+        Decode = bytes => OversizedBatch.Find(bytes, bytes.Length + 1000, _ => 0) is not { } found ? null
+            : found.UnreadBytes is > 0 and <= 1000 ? () => []
+            : throw new InvalidOperationException("the batch does not end within its request"),
+        Seeds = () => ((string[])["0 3 null h1 i0 #1 'a #1 i0 *", "0 9 null h1 i0 #1 'a #1 i0 * . . ."])
+            .Select(text => KafkaFrames.Request(text, KafkaFrames.Batch(900))[..110]),
+        FixedBytes = 1 << 20,
+    };
+
     private static Task ReadEachKind(KafkaCall call, CancellationToken cancellation)
     {
         var request = call.Request;

@@ -5,6 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Compaction;
 using Sampan.Queue.Machine.State;
+using Sampan.Queue.Machine.Uploads;
 using Sampan.Server.Tests.Queue;
 using Sampan.Testing.Files;
 
@@ -28,7 +29,7 @@ internal static class QueueTargets
                 return null;
             }
         },
-        Seeds = () => Commands().Select(StateAfter),
+        Seeds = () => Commands().Concat(UploadCommands()).Select(StateAfter),
         Seal = bytes => BinaryPrimitives.TryWriteUInt32LittleEndian(
             bytes.AsSpan(Math.Max(0, bytes.Length - 4)), Crc32C.Of(bytes.AsSpan(0, Math.Max(0, bytes.Length - 4)))),
         FixedBytes = 4 << 20,
@@ -46,6 +47,18 @@ internal static class QueueTargets
         FixedBytes = 4 << 20,
     };
 
+    /// <summary>The same for the commands of a large batch.</summary>
+    public static FuzzTarget Upload { get; } = new()
+    {
+        Name = "queue-upload",
+        Decode = bytes => QueueCommands.KindOf(bytes) is not (QueueCommandKind.BeginUpload or QueueCommandKind.AddPart)
+            ? null
+            : QueueState.Decode(StateAfter(bytes)) is not null ? () => []
+            : throw new InvalidOperationException("the command has left an invalid state"),
+        Seeds = UploadCommands,
+        FixedBytes = 4 << 20,
+    };
+
     private static PartitionId Id => new(7, 0);
 
     private static IEnumerable<byte[]> Commands() =>
@@ -55,7 +68,15 @@ internal static class QueueTargets
         new CompactionCommands(Id, 1).Replace(2, 0, 2, new FileSummary(2, 1, 0, 0, 70, Crc32C.Of(new byte[100]))),
     ];
 
-    // Before the command, the partition has two closed files and a new one.
+    private static IEnumerable<byte[]> UploadCommands()
+    {
+        var upload = new BatchUpload(Id, KafkaFrames.BatchOf(producer: 5, sequence: 0));
+        yield return upload.Plan().Single();
+        upload.Accept([(byte)QueueOutcome.Incomplete, .. BitConverter.GetBytes(1L), .. BitConverter.GetBytes(61L)]);
+        yield return upload.Plan().Single();
+    }
+
+    // Before the command, the partition has two closed files and a new one, and an upload has begun.
     private static byte[] StateAfter(byte[] command)
     {
         var (files, options) = (new SimulatedFileSystem(new Prng(1)), QueueOptions.Default with { FileBytes = 1 });
@@ -63,7 +84,8 @@ internal static class QueueTargets
         var (machine, context) = ((QueueMachine)factory.Create(new GroupId(1)), new ApplyContext());
         var batch = new PartitionBatch(Id, KafkaFrames.Batch(valueBytes: 1));
         var begin = new CompactionCommands(Id, 0).Rewrite(baseOffset: 1, new byte[100]);
-        foreach (var payload in (byte[][])[QueueCommands.Append(batch, batch), begin, command])
+        var upload = UploadCommands().First();
+        foreach (var payload in (byte[][])[QueueCommands.Append(batch, batch), begin, upload, command])
         {
             context.Begin(machine.AppliedIndex + 1, 0);
             context.Add(true);

@@ -46,6 +46,23 @@ public sealed class DamageTests
         AssertIntact(replica, expected);
     }
 
+    [Theory]
+    [InlineData(7)]
+    [InlineData(1_400_000)]
+    public void Large_batch_is_repaired_from_several_answers(int position)
+    {
+        using TestReplica replica = Filled(1), intact = Filled(1);
+        var batch = new TestBatch(1, 1_500_000).Encode();
+        Array.ForEach([replica, intact], one => one.Upload(new(TestReplica.First, batch)));
+        replica.Checkpoint();
+        replica.FlipBit("large-1", position);
+        Check(replica);
+        Assert.Equal(1, Repair(replica).LostOffset);
+        Assert.Throws<StorageDamagedException>(() => replica.Read(1));
+        Assert.True(Repair(replica, intact).IsRepaired);
+        AssertIntact(replica, intact);
+    }
+
     [Fact]
     public void Index_checkpoint_and_a_deleted_open_file_need_no_other_replica()
     {

@@ -56,7 +56,9 @@ public sealed class PartitionTests
         Assert.Equal([0, 1, 2], Enumerable.Range(0, 3).Select(_ => replica.Append(new TestBatch(1)).Offset).ToList());
 
         Assert.Equal(2 * size, replica.Read(0, (3 * size) - 1).Bytes.Length);
-        Assert.Equal(new BatchRead(QueueOutcome.Done, 0, 1, 0, 3), replica.Read(1, size - 1, atLeastOne: false).Read);
+        Assert.Equal(
+            new BatchRead(QueueOutcome.Done, 0, 1, 0, 3) { OmittedBytes = size },
+            replica.Read(1, size - 1, atLeastOne: false).Read);
         Assert.Equal(new BatchRead(QueueOutcome.Done, 0, 3, 0, 3), replica.Read(3).Read);
         Assert.Equal(new BatchRead(QueueOutcome.OffsetOutOfRange, 0, 4, 0, 3), replica.Read(4).Read);
     }

@@ -229,6 +229,26 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     }
 
     [Fact]
+    public async Task A_large_message_becomes_a_whole_dead_letter_and_cannot_be_delayed()
+    {
+        var address = new AdminClientConfig { BootstrapServers = queue.Server.KafkaAddress };
+        using var admin = new AdminClientBuilder(address).Build();
+        await admin.CreateTopicsAsync(
+            [new() { Name = _topic, NumPartitions = 1, Configs = new() { ["max.message.bytes"] = "2100000" } }]);
+        await using var app = await StartAsync(
+            queue,
+            one => Add(one.ConfigureMessageSender(config => config.MessageMaxBytes = 2_100_000)).RetryAfter(_soon),
+            (_, _) => throw new IOException("no boxes"));
+        var order = new Order(new string('a', 2_000_000), 1);
+
+        await app.Sender.SendAsync(_topic, order, "ann", CancellationToken.None);
+
+        Assert.True((await queue.ReadAsync($"{_topic}.shop.dead", 1))[0].Value?.Length > order.Customer.Length);
+        await Assert.ThrowsAsync<ArgumentException>(
+            () => app.Sender.SendLaterAsync(_topic, order, "ann", _soon, CancellationToken.None));
+    }
+
+    [Fact]
     public async Task The_inbox_runs_the_work_of_a_message_once_for_each_group()
     {
         await using var database = await OpenAsync();

@@ -101,7 +101,7 @@ internal sealed class CompactedFile(PartitionId partition, CompactionCommands co
                 packed.Length < _records.WrittenCount ? (packed, flags) : (_records.WrittenMemory, flags & ~7);
             var batch = BatchWriter.Wrap(bytes.Span, count, (int)(end - start), (baseTimestamp, maxTimestamp), used);
             RecordBatch.Place(batch, start);
-            yield return batch.Length <= RecordBatch.SizeBytesMax
+            yield return batch.Length <= RecordBatch.LargeBytesMax
                 ? batch
                 : throw new InvalidDataException($"the message at offset {first} does not fit into a new batch");
         }

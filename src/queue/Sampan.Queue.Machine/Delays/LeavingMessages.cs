@@ -28,6 +28,9 @@ internal sealed class LeavingMessages(long startOffset, Decompressor expand)
     /// <summary>The number of messages that cannot be delivered.</summary>
     public long Discarded { get; set; }
 
+    /// <summary>The first message, if it counts as discarded because it is too large for one command.</summary>
+    public BatchMessage? TooLarge { get; private set; }
+
     /// <summary>The Unix milliseconds at which the next message may leave, if one is known to wait.</summary>
     public long NextTime { get; set; } = long.MaxValue;
 
@@ -47,6 +50,7 @@ internal sealed class LeavingMessages(long startOffset, Decompressor expand)
                 EndOffset = message.Offset + 1;
                 if (sizeBytes > BatchWriter.MessageBytesMax)
                 {
+                    TooLarge = message;
                     Discarded++;
                     continue;
                 }

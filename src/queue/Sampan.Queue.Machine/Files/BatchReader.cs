@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine.State;
@@ -29,9 +30,15 @@ internal sealed class BatchReader
         }
     }
 
-    /// <summary>See <see cref="QueueMachine.ReadBatches"/>.</summary>
+    /// <summary>See <see cref="QueueMachine.ReadBatches"/> and <see cref="QueueMachine.ReadPart"/>.</summary>
     public BatchRead Read(
-        PartitionId id, long offset, int maxBytes, bool atLeastOne, ref ReadCursor cursor, IBufferWriter<byte> into)
+        PartitionId id,
+        long offset,
+        int maxBytes,
+        bool atLeastOne,
+        ref ReadCursor cursor,
+        IBufferWriter<byte> into,
+        int? partFrom = null)
     {
         BatchRead read;
         FileView view;
@@ -62,7 +69,13 @@ internal sealed class BatchReader
         {
             var first = Seek(view, offset, long.MinValue) ?? throw Damaged(view, $"it lacks offset {offset}");
             first = view.IsCompacted ? SkipGaps(view, first) : first;
-            var next = Copy(view, first, maxBytes, atLeastOne, into);
+            if (partFrom is { } from)
+            {
+                return read with { LengthBytes = CopyPart(view, first, from, maxBytes, into) };
+            }
+
+            var next = Copy(view, first, maxBytes, atLeastOne, into, out var firstBytes);
+            read = read with { OmittedBytes = next == first ? firstBytes : 0 };
             cursor = new ReadCursor(next.Offset, view.Entry.Name, next.PositionBytes);
             var lengthBytes = next.PositionBytes - first.PositionBytes;
             return read with { LengthBytes = lengthBytes, NextOffset = Math.Max(next.Offset, offset) };
@@ -119,11 +132,13 @@ internal sealed class BatchReader
 
     private FileView ViewOf(PartitionFile file, Place? known, long offset, long timestamp)
     {
-        var start = known ?? (file.Index is { } index ? PlaceOf(FileIndex.Find(index, offset, timestamp)) : null);
+        var start = file.Upload > 0 ? new Place(file.BaseOffset, 0)
+            : known ?? (file.Index is { } index ? PlaceOf(FileIndex.Find(index, offset, timestamp)) : null);
         return new FileView(
             _folder.Reserve(file.Name), file.BaseOffset, file.EndOffset, file.BatchBytes, file.LengthBytes)
         {
             Start = start,
+            IsUpload = file.Upload > 0,
             IsAtStart = known is not null,
             IsCompacted = file.Revision > 0,
         };
@@ -191,12 +206,14 @@ internal sealed class BatchReader
     }
 
     // Copies whole batches, and returns the place after them.
-    private Place Copy(in FileView view, Place first, int maxBytes, bool atLeastOne, IBufferWriter<byte> into)
+    private Place Copy(
+        in FileView view, Place first, int maxBytes, bool atLeastOne, IBufferWriter<byte> into, out int firstBytes)
     {
         var length = Math.Min(Math.Max(maxBytes, RecordBatch.HeaderBytes), view.BatchBytes - first.PositionBytes);
+        length = view.IsUpload && length < view.BatchBytes ? RecordBatch.HeaderBytes : length;
         var rest = into.GetSpan(length)[..length];
         rest = rest[..ReadSome(view, first.PositionBytes, rest)];
-        var firstBytes = After(view, first, rest).PositionBytes - first.PositionBytes;
+        firstBytes = After(view, first, rest).PositionBytes - first.PositionBytes;
         if (firstBytes > rest.Length && (atLeastOne || firstBytes <= length))
         {
             rest = into.GetSpan(firstBytes)[..firstBytes];
@@ -227,6 +244,18 @@ internal sealed class BatchReader
         return place;
     }
 
+    private int CopyPart(in FileView view, Place batch, int fromBytes, int maxBytes, IBufferWriter<byte> into)
+    {
+        Span<byte> header = stackalloc byte[RecordBatch.HeaderBytes];
+        Fill(view, batch.PositionBytes, header);
+        var sizeBytes = After(view, batch, header).PositionBytes - batch.PositionBytes;
+        fromBytes = Math.Clamp(fromBytes, 0, sizeBytes);
+        var length = Math.Min(sizeBytes - fromBytes, maxBytes);
+        Fill(view, batch.PositionBytes + fromBytes, into.GetSpan(length)[..length]);
+        into.Advance(length);
+        return length;
+    }
+
     // Checks the fields of a header that its CRC does not cover, and returns the place of the next batch.
     private Place After(in FileView view, Place place, ReadOnlySpan<byte> header)
     {
@@ -251,7 +280,13 @@ internal sealed class BatchReader
     {
         try
         {
-            return view.Entry.Find()?.Read(positionBytes, into) ?? throw Damaged(view, "it is missing");
+            var length = view.Entry.Find()?.Read(positionBytes, into) ?? throw Damaged(view, "it is missing");
+            if (view.IsUpload && positionBytes == 0 && length >= sizeof(long))
+            {
+                BinaryPrimitives.WriteInt64BigEndian(into, unchecked(RecordBatch.BaseOffset(into) + view.BaseOffset));
+            }
+
+            return length;
         }
         catch (FileSystemException thrown) when (thrown.Failure == FileFailure.Device && !IsClosed())
         {
@@ -282,6 +317,8 @@ internal sealed class BatchReader
         public Place? Start { get; init; }
 
         public bool IsAtStart { get; init; }
+
+        public bool IsUpload { get; init; }
 
         public bool IsCompacted { get; init; }
     }

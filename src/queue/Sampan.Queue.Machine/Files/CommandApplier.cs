@@ -34,6 +34,7 @@ internal sealed partial class CommandApplier
     public byte[] Apply(in Command command, bool isResultWanted)
     {
         ExpireProducers(command.TimeTicks);
+        ExpireUploads(command.TimeTicks);
         ContinueAfterRestore(command.TimeTicks);
         var payload = command.Payload.Span;
         var kind = QueueCommands.KindOf(payload);
@@ -56,6 +57,12 @@ internal sealed partial class CommandApplier
         if (kind is QueueCommandKind.Rewrite or QueueCommandKind.Replace)
         {
             return Compact(kind, reader);
+        }
+
+        if (kind is QueueCommandKind.BeginUpload or QueueCommandKind.AddPart)
+        {
+            var ticks = command.TimeTicks;
+            return Encode(kind == QueueCommandKind.AddPart ? AddPart(reader, ticks) : BeginUpload(reader, ticks));
         }
 
         var resumes = kind == QueueCommandKind.Resume;
@@ -127,15 +134,20 @@ internal sealed partial class CommandApplier
         {
             offset = partition.EndOffset;
             Store(partition, batch, timeTicks);
-            lock (_state.Gate)
-            {
-                var before = partition.Producers.Count;
-                partition.Producers.Add(batch, offset, timeTicks, _options.ProducersMax);
-                _state.Producers.Add(id.Topic, partition.Producers.Count - before);
-            }
+            AddProducer(partition, batch, offset, timeTicks);
         }
 
         return new PartitionResult(outcome, offset, partition.StartOffset);
+    }
+
+    private void AddProducer(Partition partition, ReadOnlySpan<byte> header, long offset, long timeTicks)
+    {
+        lock (_state.Gate)
+        {
+            var before = partition.Producers.Count;
+            partition.Producers.Add(header, offset, timeTicks, _options.ProducersMax);
+            _state.Producers.Add(partition.Id.Topic, partition.Producers.Count - before);
+        }
     }
 
     private void Store(Partition partition, ReadOnlySpan<byte> batch, long timeTicks, long skipped = 0)

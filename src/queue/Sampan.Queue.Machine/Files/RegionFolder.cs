@@ -152,7 +152,7 @@ internal sealed class RegionFolder
         return file?.Read(positionBytes, into) ?? 0;
     }
 
-    /// <summary>Reads a part of a file without checking it. A batch that begins there is read completely.</summary>
+    /// <summary>Reads a part of a file without checking it. It has up to 1 MiB of a batch that begins there.</summary>
     public byte[] ReadBatches(string name, int positionBytes)
     {
         Span<byte> header = stackalloc byte[RecordBatch.HeaderBytes];
@@ -307,7 +307,7 @@ internal sealed class RegionFolder
     {
         lock (_gate)
         {
-            if (List().Any(name => PartitionFile.ParseName(name) is not null))
+            if (List().Any(PartitionFile.IsName))
             {
                 Change(() => WriteMarker(KeepMarker));
             }

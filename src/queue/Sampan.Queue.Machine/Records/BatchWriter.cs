@@ -63,9 +63,15 @@ internal static class BatchWriter
     public static byte[] WithAppendTime(ReadOnlySpan<byte> batch, long timestamp)
     {
         var copy = batch.ToArray();
-        copy[BatchParser.FlagsPosition] |= BatchParser.AppendTimeFlag;
-        Seal(copy, timestamp);
+        SetAppendTime(copy, timestamp);
         return copy;
+    }
+
+    /// <summary>Like <see cref="WithAppendTime"/>, without a copy.</summary>
+    public static void SetAppendTime(Span<byte> batch, long timestamp)
+    {
+        batch[BatchParser.FlagsPosition] |= BatchParser.AppendTimeFlag;
+        Seal(batch, timestamp);
     }
 
     /// <summary>Returns a copy of a batch whose header has this highest timestamp.</summary>

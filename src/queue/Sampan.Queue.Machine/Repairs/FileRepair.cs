@@ -19,7 +19,7 @@ internal sealed class FileRepair(
 {
     // The intact batches so far. They determine the index at the end of a closed file.
     private readonly PartitionFile _intact = new(file.Partition, file.BaseOffset, timeTicks: 0);
-    private (long Offset, int PositionBytes) _next = (file.BaseOffset, 0);
+    private (long Offset, int PositionBytes) _next = (FirstStoredOffset(file), 0);
     private int _source;
 
     /// <summary>The answer to the last request; empty if the source has no copy, or has not answered.</summary>
@@ -43,6 +43,9 @@ internal sealed class FileRepair(
         }
     }
 
+    private static long FirstStoredOffset(ExpectedFile file) =>
+        PartitionFile.ParseUpload(file.Name) is null ? file.BaseOffset : 0;
+
     private IEnumerable<CopyRequest?> RepairBatches()
     {
         while (_next.PositionBytes < file.BatchBytes)
@@ -51,10 +54,20 @@ internal sealed class FileRepair(
             var position = _next.PositionBytes;
             var own = folder.ReadBatches(file.Name, position);
             var after = FindEnd(own);
+            if (after?.PositionBytes - position is { } sizeBytes && sizeBytes > own.Length)
+            {
+                own = new byte[sizeBytes];
+                Array.Resize(ref own, folder.ReadByName(file.Name, position, own));
+            }
+
             var intactBytes = TakeIntact(own);
             for (var asked = 0; intactBytes == 0 && asked < sources; asked++)
             {
-                yield return new CopyRequest(_source, position);
+                foreach (var request in AskForBatch(position))
+                {
+                    yield return request;
+                }
+
                 after ??= FindEnd(Answer);
                 intactBytes = TakeIntact(Answer);
                 Write(position, Answer.AsMemory(0, intactBytes));
@@ -66,10 +79,30 @@ internal sealed class FileRepair(
             if (intactBytes == 0)
             {
                 // Later batches can still be repaired if some copy shows where the lost batch ends.
-                LostOffset ??= _next.Offset;
+                LostOffset ??= _next.Offset - FirstStoredOffset(file) + file.BaseOffset;
                 _next = after ?? (file.EndOffset, file.BatchBytes);
             }
         }
+    }
+
+    // A large batch needs several answers, which are joined to one.
+    private IEnumerable<CopyRequest> AskForBatch(int positionBytes)
+    {
+        yield return new CopyRequest(_source, positionBytes);
+        if (FindEnd(Answer)?.PositionBytes - positionBytes is not { } sizeBytes || sizeBytes <= Answer.Length)
+        {
+            yield break;
+        }
+
+        var batch = new MemoryStream(sizeBytes);
+        batch.Write(Answer);
+        while (Answer.Length > 0 && batch.Length < sizeBytes)
+        {
+            yield return new CopyRequest(_source, positionBytes + (int)batch.Length);
+            batch.Write(Answer, 0, Math.Min(Answer.Length, sizeBytes - (int)batch.Length));
+        }
+
+        Answer = batch.GetBuffer();
     }
 
     private IEnumerable<CopyRequest?> Finish()

@@ -10,6 +10,8 @@ internal sealed class PartitionFile
     /// <summary>The additional size of each file in the encoded state of a compacted partition.</summary>
     public const int CompactionBytes = 24;
 
+    private const string UploadPrefix = "large-";
+
     /// <summary>Describes an empty file whose first batch gets this offset, at this time of the log.</summary>
     public PartitionFile(PartitionId partition, long baseOffset, long timeTicks, long revision = 0)
     {
@@ -21,7 +23,18 @@ internal sealed class PartitionFile
     }
 
     /// <summary>The name in the region's folder.</summary>
-    public string Name { get; }
+    public string Name { get; private init; }
+
+    /// <summary>
+    /// The ID of the upload that has written the file's only batch; 0 for other files. The stored batch and the index
+    /// have the offset 0, so readers add <see cref="BaseOffset"/>.
+    /// </summary>
+    public long Upload
+    {
+        get;
+        private init => (field, Name) =
+            (value, value == 0 ? Name : UploadPrefix + value.ToString(CultureInfo.InvariantCulture));
+    }
 
     /// <summary>The partition's revision at which a compaction began this file; 0 for a file of producers.</summary>
     public long Revision { get; }
@@ -66,7 +79,8 @@ internal sealed class PartitionFile
     public bool IsGap => BatchBytes == RecordBatch.HeaderBytes;
 
     /// <summary>The size in the encoded state.</summary>
-    public int EncodedBytes => 52 + (Index is null ? 0 : 4 + (Index.Count * FileIndex.EntryBytes));
+    public int EncodedBytes =>
+        (Upload == 0 ? 52 : 60) + (Index is null ? 0 : 4 + (Index.Count * FileIndex.EntryBytes));
 
     /// <summary>Returns the numbers in a name; null if no file of batches has it.</summary>
     public static (PartitionId Partition, long BaseOffset, long Revision)? ParseName(string name) =>
@@ -78,6 +92,19 @@ internal sealed class PartitionFile
             ? (new PartitionId(topic, number), offset, revision)
             : null;
 
+    /// <summary>Returns the ID in the name of an upload's file; null for any other name.</summary>
+    public static long? ParseUpload(string name) => name.StartsWith(UploadPrefix, StringComparison.Ordinal)
+        && long.TryParse(name.AsSpan(UploadPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+        && id > 0
+            ? id
+            : null;
+
+    /// <summary>Whether a file of batches can have this name.</summary>
+    public static bool IsName(string name) => ParseName(name) is not null || ParseUpload(name) is not null;
+
+    /// <summary>Describes the file of a new upload. Until it is complete, it only has bytes.</summary>
+    public static PartitionFile OfUpload(long id) => new(default, 0, timeTicks: 0) { Index = null, Upload = id };
+
     /// <summary>Describes the new file of a compaction. Until it is complete, it only has bytes.</summary>
     public static PartitionFile Begin(PartitionId partition, long baseOffset, long revision) =>
         new(partition, baseOffset, timeTicks: 0, revision) { Index = null, EndOffset = baseOffset };
@@ -87,8 +114,10 @@ internal sealed class PartitionFile
     {
         var (revision, count, tombstoneMs) =
             isCompacted ? (reader.Int64(), reader.Int64(), reader.Int64()) : (0, 0, long.MaxValue);
-        var file = new PartitionFile(partition, reader.Int64(), reader.Int64(), revision)
+        var first = reader.Int64();
+        var file = new PartitionFile(partition, first < 0 ? reader.Int64() : first, reader.Int64(), revision)
         {
+            Upload = first < 0 ? ~first : 0,
             EndOffset = reader.Int64(),
             LastTimeTicks = reader.Int64(),
             MaxTimestamp = reader.Int64(),
@@ -111,6 +140,12 @@ internal sealed class PartitionFile
             writer.Int64(Revision);
             writer.Int64(MessageCount);
             writer.Int64(TombstoneMs);
+        }
+
+        if (Upload > 0)
+        {
+            // No base offset is negative.
+            writer.Int64(~Upload);
         }
 
         writer.Int64(BaseOffset);
@@ -180,8 +215,22 @@ internal sealed class PartitionFile
                 TombstoneMs = summary.TombstoneMs,
             };
 
+    /// <summary>Returns the file of a complete upload with its offsets. The caller must close it.</summary>
+    public PartitionFile PlaceAt(long offset, ReadOnlySpan<byte> header, long timeTicks) =>
+        new(default, offset, timeTicks)
+        {
+            Upload = Upload,
+            EndOffset = offset + RecordBatch.OffsetCount(header),
+            LastTimeTicks = timeTicks,
+            MaxTimestamp = RecordBatch.MaxTimestamp(header),
+            BatchBytes = LengthBytes,
+            LengthBytes = LengthBytes,
+            Crc = Crc,
+            Index = [new IndexEntry(0, 0, RecordBatch.MaxTimestamp(header))],
+        };
+
     /// <summary>Whether the fields that were read agree with each other.</summary>
     public bool Validate() => BaseOffset >= 0 && EndOffset > BaseOffset && BatchBytes >= RecordBatch.HeaderBytes
-        && LengthBytes >= BatchBytes && Index is not { Count: 0 }
+        && LengthBytes >= BatchBytes && Index is not { Count: 0 } && (Upload == 0 || Index is null)
         && Revision >= 0 && MessageCount >= 0 && MessageCount <= EndOffset - BaseOffset;
 }

@@ -3,6 +3,7 @@ using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.Repairs;
+using Sampan.Queue.Machine.Uploads;
 
 namespace Sampan.Queue.Machine.State;
 
@@ -17,7 +18,7 @@ internal sealed class QueueState
     // Adds a flag for a restore, and allows distant files. Only a state that needs one of these has this format.
     private const int FormatAfterLoss = 2;
 
-    // Also allows compacted partitions.
+    // Also allows compacted partitions and uploads.
     private const int FormatWithNewFiles = 3;
 
     /// <summary>Creates an empty state.</summary>
@@ -47,8 +48,12 @@ internal sealed class QueueState
     /// <summary>The IDs of deleted topics.</summary>
     public SortedSet<long> DroppedTopics { get; private set; } = [];
 
-    /// <summary>The files of all partitions, in a fixed order.</summary>
-    public IEnumerable<PartitionFile> Files => Sorted().SelectMany(partition => partition.AllFiles);
+    /// <summary>The batches that arrive in parts.</summary>
+    public UploadTable Uploads { get; private set; } = new();
+
+    /// <summary>The files of all partitions and uploads, in a fixed order.</summary>
+    public IEnumerable<PartitionFile> Files =>
+        Sorted().SelectMany(partition => partition.AllFiles).Concat(Uploads.Files);
 
     /// <summary>Whether a partition has applied a command of a compaction. Any thread.</summary>
     public bool HasCompactions
@@ -102,7 +107,8 @@ internal sealed class QueueState
         }
 
         state.Producers.Recount();
-        return reader.IsComplete ? state : null;
+        var hasUploads = format == FormatWithNewFiles && reader.HasMore;
+        return (!hasUploads || state.Uploads.TryRead(ref reader)) && reader.IsComplete ? state : null;
     }
 
     /// <summary>Reads the state in a snapshot. Throws <see cref="StorageDamagedException"/> if there is none.</summary>
@@ -142,7 +148,7 @@ internal sealed class QueueState
     /// <summary>Encodes the state in parts that later commands do not change.</summary>
     public FrozenState Freeze()
     {
-        var format = HasCompactions ? FormatWithNewFiles
+        var format = HasCompactions || Uploads.LastId > 0 ? FormatWithNewFiles
             : IsRestored || Partitions.Values.Any(partition => partition.HasDistantFiles()) ? FormatAfterLoss
             : Format;
         var head = new byte[(format >= FormatAfterLoss ? 33 : 32) + (DroppedTopics.Count * 8)];
@@ -176,6 +182,9 @@ internal sealed class QueueState
             }
         }
 
+        frozen.Parts.AddRange(Uploads.LastId > 0 ? [Uploads.Encode()] : []);
+        frozen.Unsynced.AddRange(
+            Uploads.Files.Where(file => file.SyncedBytes < file.LengthBytes).Select(file => (file, file.LengthBytes)));
         return frozen;
     }
 
@@ -184,7 +193,7 @@ internal sealed class QueueState
     {
         lock (Gate)
         {
-            (AppliedIndex, NextExpiryTicks) = (other.AppliedIndex, other.NextExpiryTicks);
+            (AppliedIndex, NextExpiryTicks, Uploads) = (other.AppliedIndex, other.NextExpiryTicks, other.Uploads);
             (Partitions, DroppedTopics, IsRestored) = (other.Partitions, other.DroppedTopics, other.IsRestored);
             Producers.Recount();
         }
@@ -197,7 +206,9 @@ internal sealed class QueueState
     /// Whether neither this state nor a later one needs the file. A file that only a later state can name must stay,
     /// because a transfer may have brought it.
     /// </summary>
-    public bool IsObsolete(string name) => PartitionFile.ParseName(name) is var (id, baseOffset, revision)
+    public bool IsObsolete(string name) =>
+        PartitionFile.ParseUpload(name) is { } upload ? upload <= Uploads.LastId && FindFile(name) is null
+        : PartitionFile.ParseName(name) is var (id, baseOffset, revision)
         && (DroppedTopics.Contains(id.Topic) || (Partitions.TryGetValue(id, out var partition)
             && baseOffset < partition.EndOffset && revision <= partition.Revision && Find(name) is null));
 
@@ -224,6 +235,9 @@ internal sealed class QueueState
     }
 
     private (PartitionId Partition, PartitionFile File)? Find(string name) =>
+        PartitionFile.ParseUpload(name) is { } upload ? Uploads.Find(upload, Partitions) : FindByOffset(name);
+
+    private (PartitionId Partition, PartitionFile File)? FindByOffset(string name) =>
         PartitionFile.ParseName(name) is var (id, baseOffset, revision) && Partitions.TryGetValue(id, out var partition)
         && (partition.NewFile?.Revision == revision
             ? partition.NewFile

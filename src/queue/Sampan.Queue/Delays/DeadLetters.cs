@@ -1,13 +1,32 @@
+using System.Globalization;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Machine;
+
 namespace Sampan.Queue.Delays;
 
 /// <summary>The names of the topics for the messages that a consumer group could not handle.</summary>
 internal static class DeadLetters
 {
     /// <summary>The end of the name of a topic with dead letters.</summary>
-    public const string Suffix = Catalog.Topic.DeadSuffix;
+    public const string Suffix = Topic.DeadSuffix;
 
     /// <summary>The end of the name of a topic with retries.</summary>
     public const string RetrySuffix = ".retry";
+
+    // A copy also has the error, and further headers.
+    private const int AddedBytes = 16 << 10;
+
+    /// <summary>
+    /// Returns the settings of a topic that is created by its first use. Those for dead letters and retries accept the
+    /// large messages of the topic that they belong to.
+    /// </summary>
+    public static TopicSetting[] InheritSettings(string name, CatalogView view) =>
+        (IsTopic(name) || name.EndsWith(RetrySuffix, StringComparison.Ordinal))
+        && view.Topics.LastOrDefault(topic => name.StartsWith($"{topic.Name}.", StringComparison.Ordinal))
+            is { BatchBytesMax: > RecordBatch.SizeBytesMax and var limit }
+        && Math.Min(limit, RecordBatch.LargeBytesMax - AddedBytes) + AddedBytes is var bytes
+            ? [new(TopicSettings.MaxMessageBytes, bytes.ToString(CultureInfo.InvariantCulture))]
+            : [];
 
     /// <summary>Whether a topic is one for dead letters.</summary>
     public static bool IsTopic(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);

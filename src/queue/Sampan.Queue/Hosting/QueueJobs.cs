@@ -69,6 +69,7 @@ internal sealed class QueueJobs(
         return
         [
             .. dropped.Select(QueueCommands.Drop), .. trims.Chunk(TrimsMax).Select(some => QueueCommands.Trim(some)),
+            .. machine.HasIdleUploads(now.UtcTicks) ? [QueueCommands.Trim()] : (byte[][])[],
         ];
     }
 

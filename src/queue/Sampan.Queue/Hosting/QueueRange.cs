@@ -28,6 +28,9 @@ internal sealed class QueueRange : GroupRange
         IsMovable = true;
     }
 
+    /// <summary>Whether all members know the commands for large batches.</summary>
+    public required Func<bool> AllowsUploads { get; init; }
+
     /// <inheritdoc/>
     public override bool IsShortOfSpace => (_disk.Objection() ?? _regions.Space.ObjectionToMessages()) is not null;
 
@@ -38,6 +41,8 @@ internal sealed class QueueRange : GroupRange
     public override RaftException? ObjectionTo(ReadOnlySpan<byte> request, bool isCommand) =>
         !isCommand ? null
         : QueueCommands.NameOf(request) is null ? ObjectionOfDisk(request)
+        : QueueCommands.KindOf(request) is QueueCommandKind.BeginUpload or QueueCommandKind.AddPart && AllowsUploads()
+            ? ObjectionOfDisk(request)
         : new RaftException(
             RaftErrorCode.InvalidRequest,
             RequestOutcome.NotApplied,

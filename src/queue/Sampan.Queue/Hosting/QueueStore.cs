@@ -59,10 +59,10 @@ internal sealed class QueueStore
             WaitForDisk = Disk.Wait,
             OnDamage = damage => options.Events.OnDamage(damage.Message),
         };
-        Range = new QueueRange(Machines, regions, Disk, IsConnected);
+        Settings = new SettingAdmission(this, host);
+        Range = new QueueRange(Machines, regions, Disk, IsConnected) { AllowsUploads = () => Settings.AreExtended };
         regions.Queue.HasKafkaAddress = options.Address is not null;
         regions.Queue.SizeOf = region => Machines.Find(region)?.SizeBytes ?? 0;
-        Settings = new SettingAdmission(this, host);
         Skips = new OffsetSkip(this, host);
         regions.Queue.PlanSkipAsync = Skips.PlanAsync;
     }

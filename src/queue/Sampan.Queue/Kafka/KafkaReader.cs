@@ -75,6 +75,9 @@ internal sealed class KafkaReader(ReadOnlyMemory<byte> bytes, bool isFlexible)
     /// </summary>
     public ReadOnlyMemory<byte> ReadBytes() => ReadLength() is var length and not -1 ? Take(length) : default;
 
+    /// <summary>Reads only the length of bytes or of an array, without a check; -1 for null.</summary>
+    public int ReadLength() => isFlexible ? ReadVarint() - 1 : ReadInt32();
+
     /// <summary>Reads an array of numbers or strings; null is read as empty.</summary>
     public List<T> ReadValues<T>(Func<T> read) => ReadNullableValues(read) ?? [];
 
@@ -123,8 +126,6 @@ internal sealed class KafkaReader(ReadOnlyMemory<byte> bytes, bool isFlexible)
 
         return elements;
     }
-
-    private int ReadLength() => isFlexible ? ReadVarint() - 1 : ReadInt32();
 
     private int ReadVarint()
     {

@@ -2,6 +2,7 @@ using Sampan.Queue.Catalog;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
 using Sampan.Queue.Machine.Records;
+using Sampan.Queue.Machine.Uploads;
 using Sampan.Queue.Records;
 
 namespace Sampan.Queue.Operating;
@@ -16,6 +17,13 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
     public async Task<long> CopyAsync(PartitionStatus source, Topic retry)
     {
         var (first, end) = await ReadFirstAsync(source).ConfigureAwait(false);
+        if (first is [{ SizeBytes: > BatchWriter.MessageBytesMax } large])
+        {
+            await UploadAsync(source.Partition, large, retry, KeyPartitions.Of(large, retry.Partitions))
+                .ConfigureAwait(false);
+            return end;
+        }
+
         var messages = first
             .Select(message => (new PartitionId(retry.Id, KeyPartitions.Of(message, retry.Partitions)), message));
         foreach (var delivery in Delivery.Of(source.Partition, messages, target => new(retry.Regions[target.Number])))
@@ -87,6 +95,13 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
     private async Task ReplaceAsync(PartitionStatus first, List<BatchMessage> messages)
     {
         var id = first.Partition;
+        if (messages is [{ SizeBytes: > BatchWriter.MessageBytesMax } large])
+        {
+            // After an interruption, this letter exists twice until the command is repeated.
+            await UploadAsync(id, large, dead, id.Number).ConfigureAwait(false);
+            messages = [];
+        }
+
         PartitionBatch[] batches =
             messages is [var one, ..] ? [new(id, BatchWriter.Write(messages, one.Timestamp))] : [];
         var command = QueueCommands.Move(id, first.StartOffset, first.EndOffset, batches);
@@ -97,7 +112,32 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
         }
     }
 
-    // Returns as many messages as fit into one command, and the offset after them.
+    // Copies a letter that is too large for one command. A repeated call stores nothing.
+    private async Task UploadAsync(PartitionId source, BatchMessage letter, Topic target, int number)
+    {
+        var batch = BatchWriter.Write([letter], letter.Timestamp);
+        if (batch.Length > target.BatchBytesMax)
+        {
+            throw new CommandException(
+                $"A dead letter has {batch.Length} bytes, and max.message.bytes of {target.Name} is "
+                + $"{target.BatchBytesMax}. It and the remaining dead letters were kept");
+        }
+
+        var upload = new BatchUpload(new PartitionId(target.Id, number), batch) { Source = (source, letter.Offset) };
+        while (upload.Result is null)
+        {
+            var result = await queue.ProposeAsync(target.Regions[number], upload.Plan().First()).ConfigureAwait(false);
+            upload.Accept(result.Span);
+        }
+
+        if (upload.Result is { Outcome: not (QueueOutcome.Done or QueueOutcome.Duplicate) and var outcome })
+        {
+            throw new CommandException(
+                $"{target.Name} did not accept a dead letter ({outcome}). It and the remaining dead letters were kept");
+        }
+    }
+
+    // Returns as many messages as fit into one command, or a large one, and the offset after them.
     private async Task<(List<BatchMessage> Messages, long End)> ReadFirstAsync(PartitionStatus source)
     {
         var (next, batches) = await queue.ReadBatchesAsync(dead, source.Partition.Number, source.StartOffset)
@@ -109,6 +149,11 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
             {
                 break;
             }
+        }
+
+        if (leaving.TooLarge is { } large && large.SizeBytes <= dead.BatchBytesMax)
+        {
+            return large.Offset < source.EndOffset ? ([large], large.Offset + 1) : ([], source.EndOffset);
         }
 
         if (leaving.Discarded > 0)

@@ -2,6 +2,7 @@ using Sampan.Queue.Catalog;
 using Sampan.Queue.Kafka.Requests;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Records;
+using Sampan.Queue.Records;
 
 namespace Sampan.Queue.Operating;
 
@@ -34,12 +35,13 @@ internal abstract class RegionAccess
     /// </summary>
     public async Task<(long Next, ReadOnlyMemory<byte> Batches)> ReadBatchesAsync(Topic topic, int number, long offset)
     {
-        var query = QueueQueries.Batches(new PartitionId(topic.Id, number), offset, QueueQueries.BatchBytesMax / 4);
-        var answer = await QueryAsync(topic.Regions[number], query).ConfigureAwait(false);
-        var read = QueueQueries.ParseBatches(answer, out var batches);
+        var (id, region) = (new PartitionId(topic.Id, number), topic.Regions[number]);
+        var (read, batches) = await RemoteBatches
+            .ReadAsync(query => QueryAsync(region, query), id, offset, QueueQueries.BatchBytesMax / 4)
+            .ConfigureAwait(false);
         return Math.Max(read.NextOffset, read.StartOffset) is var next && next > offset
             ? (next, batches)
-            : throw new CommandException($"Partition {number} of {topic.Name} was deleted or moved during the read");
+            : throw new CommandException($"Partition {number} of {topic.Name} has changed meanwhile, or is damaged");
     }
 
     /// <summary>Finds the first message that is not before a time. Returns the end offset if there is none.</summary>

@@ -7,7 +7,7 @@ internal static class BatchReader
 {
     /// <summary>
     /// Returns the messages of one batch. The check of a batch does not examine compressed messages, so the enumeration
-    /// throws an <see cref="InvalidDataException"/> if they are damaged, or need more than 16 MiB.
+    /// throws an <see cref="InvalidDataException"/> if they are damaged, or expand too much.
     /// </summary>
     public static IEnumerable<BatchMessage> Read(ReadOnlyMemory<byte> batch) =>
         BatchParser.Read(batch, Decompression.Expand);

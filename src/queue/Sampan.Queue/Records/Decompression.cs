@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
+using System.Runtime.InteropServices;
 using K4os.Compression.LZ4.Streams;
 using Snappier;
 using ZstdSharp;
@@ -24,7 +25,7 @@ internal static class Decompression
             return bytes;
         }
 
-        var output = new ExpandedBytes();
+        var output = new ExpandedBytes(bytes.Length);
         try
         {
             if (compression == 2)
@@ -51,7 +52,9 @@ internal static class Decompression
 
     private static void ExpandStream(int compression, ReadOnlyMemory<byte> bytes, ExpandedBytes output)
     {
-        using var input = new MemoryStream(bytes.ToArray());
+        using var input = MemoryMarshal.TryGetArray(bytes, out var own) && own.Array is { } array
+            ? new MemoryStream(array, own.Offset, own.Count, writable: false)
+            : new MemoryStream(bytes.ToArray());
         using Stream stream = compression == 1
             ? new GZipStream(input, CompressionMode.Decompress)
             : LZ4Stream.Decode(input);
@@ -66,11 +69,11 @@ internal static class Decompression
     // window. If the frame does not state its size, the library returns an upper bound.
     private static ReadOnlyMemory<byte> ExpandZstandard(ReadOnlySpan<byte> bytes, ExpandedBytes output)
     {
-        var into = output.Extend((long)Math.Min(Decompressor.GetDecompressedSize(bytes), ExpandedBytes.SizeBytesMax));
+        var into = output.Extend((long)Math.Min(Decompressor.GetDecompressedSize(bytes), (ulong)output.LimitBytes));
         using var decompressor = new Decompressor();
         return decompressor.TryUnwrap(bytes, into, out var length)
             ? output.Written[..length]
-            : throw ExpandedBytes.TooLarge();
+            : throw output.TooLarge();
     }
 
     private static void ExpandSnappy(ReadOnlySpan<byte> rest, ExpandedBytes output)

@@ -67,7 +67,10 @@ internal sealed class StoreKafka : IDisposable
             _failures.Happened();
         });
         Metrics = new KafkaMetrics(queue.Time);
-        _service = new KafkaService([.. requests.Select(users.Audit).Select(Metrics.Measure)], queue.Time, budgetBytes);
+        _service = new KafkaService([.. requests.Select(users.Audit).Select(Metrics.Measure)], queue.Time, budgetBytes)
+        {
+            FindBatchLimit = topic => queue.Catalog.View.FindTopic(topic)?.BatchBytesMax,
+        };
     }
 
     /// <summary>The counts of the requests.</summary>

@@ -167,6 +167,16 @@ internal sealed class MessageDelivery(
             try
             {
                 var copy = MessageHeaders.Copy(received, error, retry?.Attempt);
+                if (!MessageHeaders.CanCopy(received.Message))
+                {
+                    if (await client.TrySendLargeAsync(topic, copy, _aborted.Token).ConfigureAwait(false))
+                    {
+                        return;
+                    }
+
+                    copy = MessageHeaders.ReferTo(received, error);
+                }
+
                 await client.SendAsync(topic, copy, retry?.Delay, _aborted.Token).ConfigureAwait(false);
                 return;
             }

@@ -82,27 +82,26 @@ internal static class MessageHeaders
         return headers;
     }
 
-    /// <summary>Whether a copy fits into a batch. Another client can send a larger message, with compression.</summary>
+    /// <summary>Whether a copy can be delayed, and fits into a topic with the default settings.</summary>
     public static bool CanCopy(Message<byte[]?, byte[]?> message) => CopyBytesMax >= SizeOf(message) + Original(message)
         .Sum(header => HeaderOverheadBytesMax + Encoding.UTF8.GetByteCount(header.Name) + (header.Value ?? []).Length);
 
-    /// <summary>
-    /// Copies a message that has failed, with its ID and the error. The copy of one that is too large only names
-    /// its position.
-    /// </summary>
+    /// <summary>Returns a dead letter that only names the position of a message, which is too large.</summary>
+    public static Message<byte[]?, byte[]?> ReferTo(ConsumeResult<byte[]?, byte[]?> received, string error)
+    {
+        Headers headers = [];
+        Add(headers, Id, IdOf(received));
+        Add(headers, Error, $"Too large to copy from {received.TopicPartitionOffset}. {error}");
+        return new() { Headers = headers };
+    }
+
+    /// <summary>Copies a message that has failed, with its ID and the error.</summary>
     /// <param name="received">The message.</param>
     /// <param name="error">Why it has failed.</param>
     /// <param name="attempt">The number of the retry; null for a dead letter, whose attempts start again.</param>
     public static Message<byte[]?, byte[]?> Copy(ConsumeResult<byte[]?, byte[]?> received, string error, int? attempt)
     {
         Headers headers = [];
-        if (!CanCopy(received.Message))
-        {
-            Add(headers, Id, IdOf(received));
-            Add(headers, Error, $"Too large to copy from {received.TopicPartitionOffset}. {error}");
-            return new() { Headers = headers };
-        }
-
         foreach (var (name, value) in Original(received.Message))
         {
             var isReserved = attempt is not null && IsOfDelay(name);

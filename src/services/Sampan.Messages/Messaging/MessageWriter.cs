@@ -10,6 +10,7 @@ internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
 {
     // The rest of the cluster's limit of 1 MiB is left for the headers of retries and dead letters.
     private const int BytesMax = 1_000_000;
+    private const int ReserveBytes = (1 << 20) - BytesMax;
 
     private readonly LosslessJson _json = new(client.Json);
 
@@ -26,10 +27,16 @@ internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
             _ => throw new ArgumentException(
                 $"The raw value is a {value.GetType().Name}; it must be a byte[] or a string.", nameof(value)),
         };
-        if (Encoding.UTF8.GetByteCount(key ?? string.Empty) + (bytes?.Length ?? 0) is > BytesMax and var size)
+        var size = Encoding.UTF8.GetByteCount(key ?? string.Empty) + (bytes?.Length ?? 0);
+        var limit = options.Delay is null ? Math.Max(BytesMax, client.MessageBytesMax - ReserveBytes) : BytesMax;
+        if (size > limit)
         {
+            var advice = options.Delay is null
+                ? "For up to 64 MiB, raise max.message.bytes of the topic and MessageMaxBytes of the sender."
+                : "A delayed message cannot be larger.";
             throw new ArgumentException(
-                $"The key and the JSON of the message have {size} bytes; the limit is {BytesMax}.", nameof(value));
+                $"The key and the JSON of the message have {size} bytes; the limit is {limit}. {advice}",
+                nameof(value));
         }
 
         var headers = options.Headers?.ToDictionary(StringComparer.Ordinal) ?? new(StringComparer.Ordinal);

@@ -21,6 +21,9 @@ internal sealed class QueueClient : IDisposable
     /// <summary>The setting with the beginning of all names of topics and consumer groups.</summary>
     public const string PrefixSetting = "SampanServices:TopicPrefix";
 
+    // The largest batch that a topic can allow.
+    private const int BatchBytesMax = (64 << 20) + (64 << 10);
+
     private readonly EtcdConnection _cluster;
     private readonly Action<ProducerConfig>[] _changes;
     private readonly string[] _addresses;
@@ -73,6 +76,9 @@ internal sealed class QueueClient : IDisposable
     /// <summary>The value of <see cref="PrefixSetting"/>; empty if there is none.</summary>
     public string Prefix { get; }
 
+    /// <summary>The largest batch that the sender is configured for.</summary>
+    public int MessageBytesMax { get; private set; }
+
     public CurrentTenant Tenants { get; }
 
     public Stalls Stalls { get; }
@@ -111,6 +117,20 @@ internal sealed class QueueClient : IDisposable
         catch (KafkaException refusal) when (Explain(refusal.Error.Code, topic, delay is not null) is { } reason)
         {
             throw new KafkaException(new Error(refusal.Error.Code, reason), refusal);
+        }
+    }
+
+    /// <summary>Sends a message of any size. Returns false if it is too large for its topic.</summary>
+    public async Task<bool> TrySendLargeAsync(string topic, Message<byte[]?, byte[]?> message, CancellationToken stop)
+    {
+        try
+        {
+            await _singleProducer.SendAsync(topic, message, stop).ConfigureAwait(false);
+            return true;
+        }
+        catch (KafkaException refusal) when (refusal.Error.Code == ErrorCode.MsgSizeTooLarge)
+        {
+            return false;
         }
     }
 
@@ -173,6 +193,8 @@ internal sealed class QueueClient : IDisposable
     {
         ErrorCode.InvalidRecord when isDelayed => $"The delayed message for {topic} was refused. The topic must exist, "
             + "the message must fit its max.message.bytes, and the delay can be at most 10 years.",
+        ErrorCode.MsgSizeTooLarge when !isDelayed =>
+            $"The message exceeds max.message.bytes of the topic {topic}, or MessageMaxBytes of the sender.",
         ErrorCode.TopicAuthorizationFailed => $"The user needs write permission for /sampan/messages/{topic}"
             + (isDelayed ? $" and for /sampan/messages/{TopicNames.Delayed}." : "."),
         ErrorCode.UnknownTopicOrPart or ErrorCode.Local_UnknownTopic =>
@@ -210,6 +232,8 @@ internal sealed class QueueClient : IDisposable
             Partitioner = Partitioner.Murmur2Random, // as in the cluster's delays, and in Java's client
         };
         KafkaSettings.Change(config, _changes);
+        MessageBytesMax = Math.Min(config.MessageMaxBytes ?? 0, BatchBytesMax);
+        config.MessageMaxBytes = isSingle ? BatchBytesMax : config.MessageMaxBytes;
         config.BatchNumMessages = isSingle ? 1 : config.BatchNumMessages;
         return new ProducerBuilder<byte[]?, byte[]?>(config).SetLogHandler((_, line) => Write(line));
     }

@@ -13,6 +13,7 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
 {
     private readonly SortedDictionary<PartitionId, PartitionModel> _partitions = [];
     private readonly HashSet<long> _dropped = [];
+    private readonly Dictionary<long, (PartitionId Partition, byte[] Bytes)> _uploads = [];
     private ulong _lastIndex;
 
     /// <summary>Judges the messages of the compacted partition.</summary>
@@ -40,6 +41,12 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
         var kind = (QueueCommandKind)reader.Byte();
         if (kind is QueueCommandKind.Rewrite or QueueCommandKind.Replace)
         {
+            return;
+        }
+
+        if (kind is QueueCommandKind.BeginUpload or QueueCommandKind.AddPart)
+        {
+            Uploaded(index, kind, reader, QueueCommands.ResultAt(result, 0));
             return;
         }
 
@@ -161,6 +168,31 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
             else if (partition == CompactionChecker.Partition)
             {
                 Compaction.Appended(batch);
+            }
+        }
+    }
+
+    // An upload has no effect until its last part, which must have that of an append.
+    private void Uploaded(ulong index, QueueCommandKind kind, FieldReader reader, PartitionResult result)
+    {
+        if (kind == QueueCommandKind.BeginUpload && result.Outcome == QueueOutcome.Incomplete)
+        {
+            _uploads.Add(result.Offset, (reader.Partition(), reader.Bytes(RecordBatch.HeaderBytes).ToArray()));
+        }
+        else if (kind == QueueCommandKind.AddPart && result.Outcome != QueueOutcome.NoUpload)
+        {
+            var (id, position) = (reader.Int64(), reader.Int32());
+            var (partition, bytes) = _uploads[id];
+            bytes = position == bytes.Length ? [.. bytes, .. reader.Bytes(reader.Int32())] : bytes;
+            _uploads[id] = (partition, bytes);
+            if (bytes.Length == RecordBatch.SizeBytes(bytes))
+            {
+                _uploads.Remove(id);
+                Appended(index, partition, bytes, result);
+            }
+            else if (result != new PartitionResult(QueueOutcome.Incomplete, id, bytes.Length))
+            {
+                Fail("I-93", $"upload {id} has {bytes.Length} bytes at index {index}, but got {result}");
             }
         }
     }

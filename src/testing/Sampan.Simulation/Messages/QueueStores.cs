@@ -29,6 +29,7 @@ internal sealed class QueueStores
 
             // The checker's model never forgets a producer, and clocks jump by hours.
             ProducerLifetime = TimeSpan.FromDays(1000),
+            UploadIdleTime = world.Options.ElectionTimeout * 5,
             OpenFilesMax = prng.Chance(1, 2) ? 2 : 100,
         };
         Delays = new DelayChecker(world.Checkers[new GroupId(1)].History);

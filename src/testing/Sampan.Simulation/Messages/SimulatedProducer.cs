@@ -1,6 +1,7 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Uploads;
 using Sampan.Simulation.Faults;
 using Sampan.Simulation.Workloads;
 
@@ -14,6 +15,9 @@ internal sealed class SimulatedProducer(
     QueueWorkload workload, GroupId group, PartitionId partition, long id, Prng prng)
 {
     private const int UnansweredMax = 5;
+
+    // About one batch in six is larger, and is uploaded in parts.
+    private const int SmallBytesMax = 270;
 
     private readonly List<Sent> _window = [];
     private short _epoch;
@@ -41,16 +45,20 @@ internal sealed class SimulatedProducer(
 
         foreach (var sent in _window.Where(sent => !sent.IsAcknowledged && sent.Due <= now))
         {
-            Send(sent, now);
+            Send(sent, now, workload.World.HaveFaultsStopped || prng.Chance(1, 2) ? sent.Upload : null);
         }
     }
 
-    private void Send(Sent sent, Instant now)
+    private void Send(Sent sent, Instant now, BatchUpload? upload)
     {
         var world = workload.World;
-        var command = QueueCommands.Append(new PartitionBatch(partition, sent.Batch));
+        upload ??= sent.Batch.Length > SmallBytesMax ? new(partition, sent.Batch) { PartBytes = 200 } : null;
+
+        // Now and then, a part overtakes the one before it.
+        var command = upload?.Plan().Take(!world.HaveFaultsStopped && prng.Chance(1, 10) ? 2 : 1).Last()
+            ?? QueueCommands.Append(new PartitionBatch(partition, sent.Batch));
         var isLost = !world.HaveFaultsStopped && prng.Chance(1, 10);
-        if (!workload.TrySend(group, command, call => _ = !isLost && Answered(sent, call)))
+        if (!workload.TrySend(group, command, call => _ = !isLost && Answered(sent, call, upload)))
         {
             return;
         }
@@ -66,11 +74,21 @@ internal sealed class SimulatedProducer(
         }
     }
 
-    private bool Answered(Sent sent, ClientCall call)
+    private bool Answered(Sent sent, ClientCall call, BatchUpload? upload)
     {
         var result = call.Failure is null
             ? QueueCommands.ResultAt(call.Written.Result.Span[RegisterCodec.PairBytes..], 0)
             : (PartitionResult?)null;
+        if (result?.Outcome == QueueOutcome.Incomplete)
+        {
+            // As on a server, an upload continues even if the producer has begun a retry.
+            upload?.Accept(call.Written.Result.Span[RegisterCodec.PairBytes..]);
+            (sent.Upload, sent.Due) = (upload, workload.World.Timeline.Now);
+            workload.World.PlanAfter(TimeSpan.Zero, () => Send(sent, workload.World.Timeline.Now, upload));
+            return false;
+        }
+
+        sent.Upload = result is null ? sent.Upload : null;
         if (result is not { Outcome: QueueOutcome.Done or QueueOutcome.Duplicate, Offset: var offset })
         {
             sent.Due = workload.World.Timeline.Now.After(workload.World.Options.ElectionTimeout / 10);
@@ -96,6 +114,8 @@ internal sealed class SimulatedProducer(
     private sealed class Sent(byte[] batch)
     {
         public byte[] Batch => batch;
+
+        public BatchUpload? Upload { get; set; }
 
         public Instant Due { get; set; }
 

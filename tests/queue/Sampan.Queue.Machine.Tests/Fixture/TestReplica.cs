@@ -3,6 +3,7 @@ using Sampan.Base;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Machine.Uploads;
 using Sampan.Testing.Files;
 
 namespace Sampan.Queue.Machine.Tests.Fixture;
@@ -99,6 +100,17 @@ internal sealed class TestReplica : IDisposable
 
     public PartitionResult Append(TestBatch batch, PartitionId? partition = null) => QueueCommands.ResultAt(
         Apply(QueueCommands.Append(new PartitionBatch(partition ?? First, batch.Encode()))).Span, 0);
+
+    /// <summary>Applies the next commands of an upload, and returns its result if it has ended.</summary>
+    public PartitionResult? Upload(BatchUpload upload, int commands = int.MaxValue)
+    {
+        for (var i = 0; i < commands && upload.Result is null; i++)
+        {
+            upload.Accept(Apply(upload.Plan().First()).Span);
+        }
+
+        return upload.Result;
+    }
 
     public PartitionResult Trim(long offset, bool closesFile = false) =>
         QueueCommands.ResultAt(Apply(QueueCommands.Trim(new PartitionTrim(First, offset, closesFile))).Span, 0);

@@ -160,6 +160,24 @@ public sealed class CompactionTests : IDisposable
     }
 
     [Fact]
+    public void Large_messages_are_removed_kept_and_rewritten()
+    {
+        var padding = new string('x', RecordBatch.SizeBytesMax);
+        foreach (var text in (string[])["a=1", "b=2", "c=3 a=4"])
+        {
+            Replica.Upload(new(Id, CompactedReplica.Batch(text + padding)));
+        }
+
+        _leader.Send("c=5");
+        Assert.Equal("1:b=2 3:a=4 4:c=5", _leader.Compact());
+        Assert.True(Replica.Checkpoint());
+        using var follower = new TestReplica();
+        follower.CatchUp(Replica);
+        follower.AssertEquals(Replica);
+        Assert.Equal(follower.Names, Replica.Names.Except(["state"]));
+    }
+
+    [Fact]
     public void Interrupted_compaction_is_discarded_and_cannot_continue()
     {
         _leader.Send("a=1 a=2");

@@ -27,7 +27,7 @@ public sealed class SlowConsumerTests : IDisposable
 
         var (time, budget) = (new ManualTime(), new ByteBudget(BudgetBytes));
         var service = new KafkaService(
-            [new(1, 4, 12, 12, new FetchRequest(member.Server.Queue, budget).AnswerAsync)], time, BudgetBytes);
+            [new(1, 4, 12, 12, new FetchRequest(member.Server.Queue, budget, new(1)).AnswerAsync)], time, BudgetBytes);
         var request = KafkaFrames.Request("1 4 i-1 i0 i1 i9999999 b0 #1 't #1 i0 l0 i9999999");
         var served = new List<Task<string?>>();
         while (served.Count < 8)

@@ -188,8 +188,7 @@ internal sealed class KafkaConnection : IDisposable
         _writeLimit.Dispose();
     }
 
-    // Returns the number of bytes of the request that it has read. They are all zero.
-    private async ValueTask<int> CheckSizeAsync(int size)
+    private async ValueTask CheckSizeAsync(int size)
     {
         if (size is < 0 or > RequestBytesMax)
         {
@@ -206,31 +205,44 @@ internal sealed class KafkaConnection : IDisposable
                 throw NoUser();
             }
         }
+    }
 
-        if (size <= WaitingBytesMax)
+    // Returns the first bytes of a large request, and its size without a batch that is refused anyway.
+    private async ValueTask<(ReadOnlyMemory<byte> Head, int Size)> ReadHeadAsync(int size)
+    {
+        var buffer = new byte[SmallRequestBytesMax];
+        _readLimit.CancelAfter(_transferTime);
+        await _stream.ReadExactlyAsync(buffer.AsMemory(..2), _readLimit.Token).ConfigureAwait(false);
+        if (BinaryPrimitives.ReadInt16BigEndian(buffer) != ProduceKey)
         {
-            return 0;
+            throw new InvalidDataException(
+                $"a request has {size} bytes, and only Produce can have more than {WaitingBytesMax}");
         }
 
-        var key = new byte[2];
-        _readLimit.CancelAfter(_transferTime);
-        await _stream.ReadExactlyAsync(key, _readLimit.Token).ConfigureAwait(false);
+        await _stream.ReadExactlyAsync(buffer.AsMemory(2), _readLimit.Token).ConfigureAwait(false);
+        var (head, skipped) = OversizedBatch.Find(buffer, size, _service.FindBatchLimit) ?? new(buffer, 0);
+        for (var left = skipped; left > 0; left -= buffer.Length)
+        {
+            await _stream.ReadExactlyAsync(buffer.AsMemory(0, Math.Min(left, buffer.Length)), _readLimit.Token)
+                .ConfigureAwait(false);
+        }
+
         _readLimit.CancelAfter(Timeout.InfiniteTimeSpan);
-        return BinaryPrimitives.ReadInt16BigEndian(key) == ProduceKey
-            ? key.Length
-            : throw new InvalidDataException(
-                $"a request has {size} bytes, and only Produce can have more than {WaitingBytesMax}");
+        return (head, size - buffer.Length - skipped + head.Length);
     }
+
+    private ByteBudget BudgetOf(int size) => size > WaitingBytesMax ? _service.LargeRequests : _service.Requests;
 
     private async ValueTask ReadRequestAsync(int size)
     {
-        var begin = await CheckSizeAsync(size).ConfigureAwait(false);
+        await CheckSizeAsync(size).ConfigureAwait(false);
+        (var head, size) = size > WaitingBytesMax ? await ReadHeadAsync(size).ConfigureAwait(false) : (default, size);
         var ownBytes = Math.Max(size, WaitingBytesMax / WaitingRequestsMax);
         await _waiting.TakeAsync(ownBytes, _ended.Token).ConfigureAwait(false);
         var sharedBytes = size <= SmallRequestBytesMax && _answered.IsCompleted ? 0 : size;
         if (sharedBytes > 0)
         {
-            await _service.Requests.TakeAsync(sharedBytes, _ended.Token).ConfigureAwait(false);
+            await BudgetOf(size).TakeAsync(sharedBytes, _ended.Token).ConfigureAwait(false);
         }
 
         var frame = new Frame(
@@ -242,8 +254,9 @@ internal sealed class KafkaConnection : IDisposable
         try
         {
             _readLimit.CancelAfter(_transferTime);
-            frame.Buffer.AsSpan(0, begin).Clear();
-            await _stream.ReadExactlyAsync(frame.Buffer.AsMemory(begin..size), _readLimit.Token).ConfigureAwait(false);
+            head.CopyTo(frame.Buffer);
+            await _stream.ReadExactlyAsync(frame.Buffer.AsMemory(head.Length..size), _readLimit.Token)
+                .ConfigureAwait(false);
             isRead = true;
         }
         finally
@@ -321,7 +334,7 @@ internal sealed class KafkaConnection : IDisposable
         call.Response.EndFrame();
         foreach (var part in call.Response.GetParts().Where(part => !part.IsEmpty))
         {
-            _writeLimit.CancelAfter(_transferTime);
+            _writeLimit.CancelAfter(_transferTime * (1 + ((part.Length - 1) / FetchRequest.ResponseBytesMax)));
             for (var start = 0; start < part.Length; start += WrittenBytesMax)
             {
                 var piece = part[start..Math.Min(part.Length, start + WrittenBytesMax)];
@@ -364,7 +377,7 @@ internal sealed class KafkaConnection : IDisposable
             ArrayPool<byte>.Shared.Return(frame.Buffer);
         }
 
-        _service.Requests.Return(frame.SharedBytes);
+        BudgetOf(frame.Size).Return(frame.SharedBytes);
         _waiting.Return(frame.OwnBytes);
     }
 

@@ -22,6 +22,12 @@ internal sealed class KafkaService(IReadOnlyList<KafkaApi> apis, TimeProvider ti
     /// <summary>The memory of the requests in progress.</summary>
     public ByteBudget Requests { get; } = new(requestsBytesMax);
 
+    /// <summary>The memory of the largest requests. One of them could take all that the others have.</summary>
+    public ByteBudget LargeRequests { get; } = new(requestsBytesMax / 2);
+
+    /// <summary>Returns the largest batch that a topic accepts; null if the topic is not known.</summary>
+    public Func<string, int?> FindBatchLimit { get; init; } = _ => null;
+
     /// <summary>The last batches of the producers of all connections.</summary>
     public BatchOrders Orders { get; } = new(Math.Max(BatchOrder.EntriesMax, requestsBytesMax / OrderEntryBytes));
 

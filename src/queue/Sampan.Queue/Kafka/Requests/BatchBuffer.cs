@@ -13,6 +13,7 @@ internal sealed class BatchBuffer(ByteBudget budget) : IBufferWriter<byte>, IDis
 
     private readonly List<byte[]> _rented = [];
     private byte[] _current = [];
+    private ByteBudget? _other;
     private int _start;
     private int _end;
     private long _reservedBytes;
@@ -21,7 +22,7 @@ internal sealed class BatchBuffer(ByteBudget budget) : IBufferWriter<byte>, IDis
     public long ReservedBytes => _reservedBytes;
 
     /// <summary>Whether it has memory for which another response waits.</summary>
-    public bool IsWanted => _reservedBytes > 0 && budget.HasWaiters;
+    public bool IsWanted => _reservedBytes > 0 && (_other ?? budget).HasWaiters;
 
     /// <summary>Waits until the budget has so many more bytes for this buffer.</summary>
     public async ValueTask ReserveAsync(int bytes, CancellationToken cancellation)
@@ -30,12 +31,24 @@ internal sealed class BatchBuffer(ByteBudget budget) : IBufferWriter<byte>, IDis
         _reservedBytes += bytes;
     }
 
+    /// <summary>
+    /// Gives up all memory, and waits for that of one large batch in another budget. A pool would round its size up to
+    /// twice as much, and keep it.
+    /// </summary>
+    public async ValueTask ReserveLargeAsync(ByteBudget large, int bytes, CancellationToken cancellation)
+    {
+        Dispose();
+        await large.TakeAsync(bytes, cancellation).ConfigureAwait(false);
+        (_other, _reservedBytes) = (large, bytes);
+        _current = GC.AllocateUninitializedArray<byte>(bytes);
+    }
+
     /// <summary>Returns the part of the reservation that was not needed.</summary>
     public void ReturnUnused()
     {
-        var unused = Math.Max(0, _reservedBytes - _rented.Sum(array => (long)array.Length));
+        var unused = Math.Max(0, _reservedBytes - Math.Max(_current.Length, _rented.Sum(array => (long)array.Length)));
         _reservedBytes -= unused;
-        budget.Return(unused);
+        (_other ?? budget).Return(unused);
     }
 
     /// <summary>Returns what was written since the last call. It is valid until <see cref="Dispose"/>.</summary>
@@ -73,5 +86,6 @@ internal sealed class BatchBuffer(ByteBudget budget) : IBufferWriter<byte>, IDis
         _rented.Clear();
         (_current, _start, _end) = ([], 0, 0);
         ReturnUnused();
+        _other = null;
     }
 }

@@ -7,7 +7,8 @@ using Sampan.Queue.Machine;
 namespace Sampan.Queue.Kafka.Requests;
 
 /// <summary>Answers Fetch. There are no fetch sessions, so each request names all its partitions.</summary>
-internal sealed class FetchRequest(QueueStore store, ByteBudget responses)
+/// <remarks>Large batches have a budget of their own, because one could take all that the others have.</remarks>
+internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteBudget large)
 {
     /// <summary>The size at which a response gets no further batches.</summary>
     public const int ResponseBytesMax = 8 << 20;
@@ -130,7 +131,18 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses)
         var bytes = 0;
         foreach (var partition in led.Where(partition => partition.Error == KafkaError.None))
         {
-            ReadBatches(call, partition, Math.Max(0, bytesMax - bytes), isFirst: bytes == 0, buffer);
+            var limit = Math.Clamp(bytesMax - bytes, 0, partition.BytesMax);
+            limit = bytes == 0 ? Math.Max(limit, RecordBatch.HeaderBytes) : limit;
+
+            // The first batch of a response may exceed the client's limits, or the consumer could never pass it.
+            while ((limit = ReadBatches(call, partition, limit, buffer)) > 0 && bytes == 0)
+            {
+                if (limit > buffer.ReservedBytes)
+                {
+                    await buffer.ReserveLargeAsync(large, limit, cancellation).ConfigureAwait(false);
+                }
+            }
+
             bytes += partition.Batches.Length;
         }
 
@@ -138,22 +150,31 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses)
         return bytes;
     }
 
-    private void ReadBatches(KafkaCall call, Fetched partition, int bytesMax, bool isFirst, BatchBuffer buffer)
+    // Returns the size of the first batch if it does not fit; otherwise 0.
+    private int ReadBatches(KafkaCall call, Fetched partition, int bytesMax, BatchBuffer buffer)
     {
         if (!store.Leads(partition.Region)
             || store.Machines.Find(partition.Region) is not { State.IsRestored: false } machine)
         {
             partition.Error = KafkaError.NotLeaderOrFollower;
-            return;
+            return 0;
         }
 
+        var read = default(BatchRead);
         try
         {
             // The status is read first, so a batch that the read misses ends the wait.
             partition.Seen = machine.GetStatus(partition.Id);
             var cursor = call.Cursors.GetValueOrDefault(partition.Id);
-            var read = machine.ReadBatches(
-                partition.Id, partition.Offset, Math.Min(bytesMax, partition.BytesMax), isFirst, ref cursor, buffer);
+            read = machine.ReadBatches(partition.Id, partition.Offset, bytesMax, false, ref cursor, buffer);
+
+            // kafka-python 2.0, which uses this version, fails on a response that has only the batch of a gap.
+            while (call.Version == 4 && read.LengthBytes == RecordBatch.HeaderBytes)
+            {
+                _ = buffer.TakeWritten();
+                read = machine.ReadBatches(partition.Id, read.NextOffset, bytesMax, false, ref cursor, buffer);
+            }
+
             call.Cursors[partition.Id] = cursor;
             partition.Error = Partitions.ErrorOf(read.Outcome);
             (partition.StartOffset, partition.EndOffset) = (read.StartOffset, read.EndOffset);
@@ -166,6 +187,7 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses)
 
         var written = buffer.TakeWritten();
         partition.Batches = partition.Error == KafkaError.None ? written : default;
+        return read.OmittedBytes;
     }
 
     // Compares only sizes, so that a client that wants many bytes does not cause a read for each new batch.

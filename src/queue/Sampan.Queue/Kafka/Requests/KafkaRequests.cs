@@ -1,5 +1,6 @@
 using Sampan.Queue.Consumers;
 using Sampan.Queue.Hosting;
+using Sampan.Queue.Kafka.Connections;
 
 namespace Sampan.Queue.Kafka.Requests;
 
@@ -12,7 +13,8 @@ internal static class KafkaRequests
     /// <param name="report">Gets the reason of a failure that clients do not get.</param>
     public static IReadOnlyList<KafkaApi> Create(QueueStore store, long responsesBytesMax, Action<string> report)
     {
-        var (produce, offsets) = (new ProduceRequest(store), new OffsetRequests(store));
+        var large = new ByteBudget(responsesBytesMax / 2);
+        var (produce, offsets) = (new ProduceRequest(store), new OffsetRequests(store, large));
         var (topics, configs) = (new TopicRequests(store), new ConfigRequests(store));
         var metadata = new MetadataRequest(store, report);
         var heartbeats = new HeartbeatHandlers(store);
@@ -20,7 +22,7 @@ internal static class KafkaRequests
         [
             // Earlier releases of librdkafka compress nothing unless Produce begins with version 0.
             new(0, 0, 9, 9, produce.AnswerAsync),
-            new(1, 4, 12, 12, new FetchRequest(store, new(responsesBytesMax)).AnswerAsync),
+            new(1, 4, 12, 12, new FetchRequest(store, new(responsesBytesMax), large).AnswerAsync),
             new(2, 1, 7, 6, offsets.ListAsync),
             new(3, 0, 12, 9, metadata.AnswerAsync),
             new(19, 0, 7, 5, topics.CreateAsync),

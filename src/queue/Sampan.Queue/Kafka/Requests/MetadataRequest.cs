@@ -2,6 +2,7 @@ using System.Globalization;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
+using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 
 namespace Sampan.Queue.Kafka.Requests;
@@ -180,8 +181,9 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
             }
             else if (entry.Topic is null && ++created <= CreatedTopicsMax)
             {
+                var settings = DeadLetters.InheritSettings(entry.Name, view);
                 var result = await store.CreateTopicAsync(
-                    entry.Name, store.Options.DefaultPartitions, [], isDryRun: false, cancellation)
+                    entry.Name, store.Options.DefaultPartitions, settings, isDryRun: false, cancellation)
                     .ConfigureAwait(false);
                 (entry.Topic, entry.Error) = (result.Topic, TopicRequests.ErrorOf(result.Status));
                 if (result is { Topic: null, Reason: { } reason })

@@ -2,13 +2,14 @@ using System.Buffers;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
+using Sampan.Queue.Kafka.Connections;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Records;
 
 namespace Sampan.Queue.Kafka.Requests;
 
 /// <summary>Answers ListOffsets, DeleteRecords and DescribeLogDirs.</summary>
-internal sealed class OffsetRequests(QueueStore store)
+internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
 {
     private const long Latest = -1;
     private const long Earliest = -2;
@@ -27,6 +28,15 @@ internal sealed class OffsetRequests(QueueStore store)
         });
         var led = await Partitions.FindLedAsync(store, topics, call.Rights.MaySee, cancellation).ConfigureAwait(false);
         await Partitions.CatchUpAsync(store, led, cancellation).ConfigureAwait(false);
+
+        // A search by time reads a whole batch.
+        using var reserved = new BatchBuffer(large);
+        if (led.Where(search => search.Wanted is not (Latest or Earliest)).Max(search => search.Topic?.BatchBytesMax)
+            is > RecordBatch.SizeBytesMax and int bytes)
+        {
+            await reserved.ReserveAsync(Math.Min(bytes, RecordBatch.LargeBytesMax), cancellation).ConfigureAwait(false);
+        }
+
         var (seen, buffer) = (new HashSet<PartitionId>(), new ArrayBufferWriter<byte>());
         foreach (var search in led.Where(search => search.Error == KafkaError.None))
         {

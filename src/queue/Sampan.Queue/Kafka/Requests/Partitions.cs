@@ -111,6 +111,7 @@ internal static class Partitions
         QueueOutcome.OldEpoch => KafkaError.InvalidProducerEpoch,
         QueueOutcome.TopicDropped => KafkaError.UnknownTopicOrPartition,
         QueueOutcome.OffsetOutOfRange => KafkaError.OffsetOutOfRange,
+        QueueOutcome.NoUpload => KafkaError.NotEnoughReplicas,
         QueueOutcome.Invalid => KafkaError.InvalidRecord,
         _ => KafkaError.NotLeaderOrFollower,
     };

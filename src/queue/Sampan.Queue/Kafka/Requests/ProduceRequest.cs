@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Delays;
@@ -5,6 +6,7 @@ using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
 using Sampan.Queue.Machine.Records;
+using Sampan.Queue.Machine.Uploads;
 using Sampan.Queue.Records;
 
 namespace Sampan.Queue.Kafka.Requests;
@@ -114,8 +116,11 @@ internal sealed class ProduceRequest(QueueStore store)
     private static (KafkaError, string?) CheckContents(KafkaCall call, Batch batch) => batch.Problem switch
     {
         BatchProblem.OldFormat => (KafkaError.UnsupportedForMessageFormat, "messages need the format of Kafka 0.11"),
-        _ when batch.Topic?.BatchBytesMax is { } limit && batch.Bytes.Length > limit =>
-            (KafkaError.MessageTooLarge, $"the batch has {batch.Bytes.Length} bytes, and max.message.bytes is {limit}"),
+        _ when batch.Topic?.BatchBytesMax is { } limit && batch.SizeBytes > limit =>
+            (KafkaError.MessageTooLarge, $"the batch has {batch.SizeBytes} bytes, and max.message.bytes is {limit}"),
+        _ when batch.SizeBytes > RecordBatch.LargeBytesMax => (
+            KafkaError.MessageTooLarge,
+            $"the batch has {batch.SizeBytes} bytes, and no topic accepts more than {RecordBatch.LargeBytesMax}"),
         BatchProblem.None when !call.Rights.IsRoot && batch.Producer >= 0
             && !NextProducerId.BelongsTo(batch.Producer, call.User) =>
             (KafkaError.ClusterAuthorizationFailed, "the producer ID belongs to another user"),
@@ -247,7 +252,9 @@ internal sealed class ProduceRequest(QueueStore store)
         if (batch.Topic?.HasAppendTime == true)
         {
             batch.AppendTime = store.Time.GetUtcNow().ToUnixTimeMilliseconds();
-            batch.Bytes = BatchWriter.WithAppendTime(bytes, batch.AppendTime);
+
+            // The request owns these bytes, and a copy would double the memory of a large batch.
+            BatchWriter.SetAppendTime(MemoryMarshal.AsMemory(batch.Bytes).Span, batch.AppendTime);
         }
         else if (RecordBatch.MaxTimestamp(bytes) < RecordBatch.BaseTimestamp(bytes))
         {
@@ -272,23 +279,51 @@ internal sealed class ProduceRequest(QueueStore store)
     private async Task AppendAllAsync(KafkaCall call, List<Batch> batches, CancellationToken cancellation)
     {
         var accepted = batches.FindAll(batch => batch.Error == KafkaError.None);
-        var region = accepted.FirstOrDefault()?.Region ?? default;
-        await _admission.RunAsync(region, accepted.Sum(batch => (long)batch.Bytes.Length), async () =>
+        while (accepted.FindIndex(batch => batch.Bytes.Length > RecordBatch.SizeBytesMax) is >= 0 and var large)
         {
-            Task[] appends =
-            [
-                .. accepted.GroupBy(batch => (batch.Region, batch.Resumes)).SelectMany(Pack)
-                    .Select(packed => AppendAsync(packed, cancellation)),
-            ];
-            call.Proposed?.TrySetResult();
-            await Task.WhenAll(appends).ConfigureAwait(false);
-            return accepted.TrueForAll(batch => batch.Error == KafkaError.None);
-        }).ConfigureAwait(false);
+            // A large batch gets its offset with its last part, so the connection's later batches must wait for that.
+            await AppendSmallAsync(accepted[..large], proposed: null, cancellation).ConfigureAwait(false);
+            await AppendLargeAsync(accepted[large], cancellation).ConfigureAwait(false);
+            accepted.RemoveRange(0, large + 1);
+        }
+
+        await AppendSmallAsync(accepted, call.Proposed, cancellation).ConfigureAwait(false);
         foreach (var batch in batches)
         {
             // This error leaves open whether the batch is stored. The producer retries both batches.
             await batch.RequirePreviousAsync(KafkaError.RequestTimedOut).ConfigureAwait(false);
             batch.Stored?.TrySetResult(batch.Error == KafkaError.None);
+        }
+    }
+
+    private Task AppendSmallAsync(List<Batch> batches, TaskCompletionSource? proposed, CancellationToken cancellation)
+    {
+        var region = batches.FirstOrDefault()?.Region ?? default;
+        return _admission.RunAsync(region, batches.Sum(batch => (long)batch.Bytes.Length), async () =>
+        {
+            Task[] appends =
+            [
+                .. batches.GroupBy(batch => (batch.Region, batch.Resumes)).SelectMany(Pack)
+                    .Select(packed => AppendAsync(packed, cancellation)),
+            ];
+            proposed?.TrySetResult();
+            await Task.WhenAll(appends).ConfigureAwait(false);
+            return batches.TrueForAll(batch => batch.Error == KafkaError.None);
+        });
+    }
+
+    // A topic can allow such a batch only if all members know the commands: see SettingAdmission.
+    private async Task AppendLargeAsync(Batch batch, CancellationToken cancellation)
+    {
+        try
+        {
+            var upload = new BatchUpload(batch.Id, batch.Bytes) { Resumes = batch.Resumes };
+            var appends = new LargeAppends(store, _admission);
+            batch.Complete(await appends.RunAsync(batch.Region, upload, cancellation).ConfigureAwait(false));
+        }
+        catch (RaftException failure)
+        {
+            (batch.Error, batch.Message) = (Partitions.ErrorOf(failure), failure.Message);
         }
     }
 
@@ -302,9 +337,7 @@ internal sealed class ProduceRequest(QueueStore store)
             var results = await store.ProposeAsync(batches[0].Region, command, cancellation).ConfigureAwait(false);
             foreach (var (position, batch) in batches.Index())
             {
-                var result = QueueCommands.ResultAt(results.Span, position);
-                (batch.Error, batch.Offset) = (Partitions.ErrorOf(result.Outcome), result.Offset);
-                batch.StartOffset = result.StartOffset;
+                batch.Complete(QueueCommands.ResultAt(results.Span, position));
             }
         }
         catch (RaftException failure)
@@ -339,7 +372,11 @@ internal sealed class ProduceRequest(QueueStore store)
         // -1 if the messages keep the timestamps of their producer.
         public long AppendTime { get; set; } = -1;
 
-        public BatchProblem Problem { get; } = RecordBatch.Check(bytes.Span);
+        public BatchProblem Problem { get; } = RecordBatch.Check(bytes.Span, RecordBatch.LargeBytesMax);
+
+        // See OversizedBatch, which leaves only the header.
+        public long SizeBytes =>
+            _received.Length == RecordBatch.HeaderBytes ? RecordBatch.SizeBytes(_received.Span) : _received.Length;
 
         public bool HasHeader => Problem is not (BatchProblem.Corrupt or BatchProblem.OldFormat);
 
@@ -353,6 +390,9 @@ internal sealed class ProduceRequest(QueueStore store)
         public TaskCompletionSource<bool>? Stored { get; set; }
 
         public Task<bool>? Previous { get; set; }
+
+        public void Complete(PartitionResult result) =>
+            (Error, Offset, StartOffset) = (Partitions.ErrorOf(result.Outcome), result.Offset, result.StartOffset);
 
         public async ValueTask RequirePreviousAsync(KafkaError otherwise)
         {
