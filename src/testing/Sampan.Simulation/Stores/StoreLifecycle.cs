@@ -259,7 +259,7 @@ internal sealed class StoreLifecycle : IWorkerAlarm
     // An entry has all keys that move, two batches of messages, the members of a consumer group, or all alarms.
     private static int CommandBytesOf(SimulationWorld world) => world.Regions is not null || world.Sagas is not null
         ? 8192
-        : world.Shape.Workload == SimulatedWorkload.ConsumerGroups ? 65_536
+        : world.Shape.Workload == SimulatedWorkload.ConsumerGroups ? 14_000
         : world.Shape.Workload >= SimulatedWorkload.Queue ? 4096 : 1024;
 
     private static StoreOptions DrawOptions(SimulationWorld world, SimulatedStore owner, Prng prng) => new()
