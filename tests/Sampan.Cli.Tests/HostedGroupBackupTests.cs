@@ -26,7 +26,7 @@ public sealed class HostedGroupBackupTests : IDisposable
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
         var refused = await CommandRun.OfAsync(
             "group", group, "save", Path.Combine(_folder, "backup"), "--endpoint", store.Options.ClientUrls[0]);
-        Assert.Contains("the message queue, which has no backup", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("the message queue: use `sampan backup`", refused.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ internal static class FuzzTargets
         LogTargets.Header, LogTargets.Records, LogTargets.Segment,
         FileTargets.Manifest, FileTargets.Identity, FileTargets.EtcdSnapshot,
         RequestTargets.Grpc, RequestTargets.Command, RequestTargets.Query,
-        QueueTargets.State, QueueTargets.Compaction, QueueTargets.Upload,
+        QueueTargets.State, QueueTargets.Compaction, QueueTargets.Upload, QueueTargets.Backup,
         KafkaTargets.Request, KafkaTargets.Batch, KafkaTargets.Assignment, KafkaTargets.Oversized,
     ];
 

@@ -7,20 +7,17 @@ using Sampan.Server;
 
 namespace Sampan.Cli.Snapshots;
 
-/// <summary><c>sampan backup</c>: saves, checks and restores one file with all data except messages.</summary>
+/// <summary><c>sampan backup</c>: saves, checks and restores one file with the data of a cluster.</summary>
 internal static class BackupCommand
 {
-    /// <summary>What each command says about the message queue.</summary>
-    public const string NoMessages = "A backup has the settings of topics, but no messages or consumer offsets.";
-
     /// <summary>Creates the command.</summary>
     public static Command Create() => new ExplainedCommand(
         "backup",
-        "Backs up and restores a whole cluster, except its messages.",
+        "Backs up and restores a whole cluster.",
         """
-        One file holds the etcd keys and users, the key-value store with its rules, and
-        the settings of topics. All keys are from one point in time. The file holds no
-        messages or consumer offsets.
+        One file holds the etcd keys and users, the key-value store with its rules, the
+        settings of topics, delayed messages and dead letters. All keys are from one
+        point in time. With `save --messages`, so are all messages and consumer offsets.
 
         Examples:
           sampan backup save cluster.backup --endpoints 10.0.0.1:2379
@@ -79,10 +76,15 @@ internal static class BackupCommand
             Add("etcd revision", etcd.Revision);
             Add("users", etcd.Users);
             Add("topics", backup.Topics);
-            table.AddTexts("messages", "not in a backup");
+            Add("messages", backup.Queue.Messages);
+            Add("consumer groups", backup.Queue.Groups);
         }
 
         Printing.Console(output).Write(table);
+        foreach (var note in backup.Notes)
+        {
+            output.WriteLine(PlainText.Line(note));
+        }
 
         void Add(string name, long number) => table.AddTexts(name, number.ToString(CultureInfo.InvariantCulture));
     }

@@ -5,6 +5,7 @@ using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Backups;
 using Sampan.Regions.Backups;
 using Sampan.Server;
 
@@ -27,6 +28,10 @@ internal static class BackupSaveCommand
             "Raises an alarm if this backup fails, or if the next one with this option does not succeed within this "
             + "time, such as 26h. With `never`, the cluster expects no further backup. Not for embedded stores.",
             allowsNever: true);
+        var messages = new Option<bool>("--messages")
+        {
+            Description = "Saves all messages and consumer offsets, not only delayed messages and dead letters.",
+        };
         var command = new ExplainedCommand(
             "save",
             "Saves a backup of a running cluster.",
@@ -39,7 +44,7 @@ internal static class BackupSaveCommand
               sampan backup save cluster.backup --alarm-after 26h
             """)
         {
-            file, alarm,
+            file, messages, alarm,
         };
         connection.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
@@ -51,7 +56,8 @@ internal static class BackupSaveCommand
                     .ConfigureAwait(false);
             }
 
-            var code = await connection.RunClientAsync(parsed, client => SaveAsync(client, path, console, cancellation))
+            var save = new Request(path, parsed.GetValue(messages));
+            var code = await connection.RunClientAsync(parsed, client => SaveAsync(client, save, console, cancellation))
                 .ConfigureAwait(false);
             if (parsed.GetValue(alarm) is not { } limit)
             {
@@ -59,7 +65,8 @@ internal static class BackupSaveCommand
             }
 
             var reported = await connection
-                .RunAsync(parsed, cluster => ReportAsync(cluster.Connection, code == 0, limit)).ConfigureAwait(false);
+                .RunAsync(parsed, cluster => ReportAsync(cluster.Connection, code == 0, save.Omission, limit))
+                .ConfigureAwait(false);
             return reported == 0 || code != 0 ? code : await Running.FailAsync(
                 console, "The backup is saved, but --alarm-after had no effect. It needs members of `sampan server`.")
                 .ConfigureAwait(false);
@@ -68,20 +75,27 @@ internal static class BackupSaveCommand
     }
 
     private static async Task<int> SaveAsync(
-        SampanClient client, string path, InvocationConfiguration console, CancellationToken cancellation)
+        SampanClient client, Request save, InvocationConfiguration console, CancellationToken cancellation)
     {
+        var path = save.Path;
         for (var attempt = 1; ; attempt++)
         {
             string reason;
             try
             {
-                var hasEtcd = await BackupArchive.SaveAsync(
-                    new OsFileSystem(), Path.GetFullPath(path), write => ReceiveAsync(client, write, cancellation))
-                    .ConfigureAwait(false);
-                var limits = hasEtcd ? BackupCommand.NoMessages : "It has the key-value store, but no other groups.";
+                await BackupArchive.SaveAsync(
+                    new OsFileSystem(),
+                    Path.GetFullPath(path),
+                    write => ReceiveAsync(client, save.HasMessages, write, cancellation),
+                    save.Check).ConfigureAwait(false);
                 await Running.WriteLineAsync(
-                    console.Output, $"Saved {path}: {Amounts.Bytes(new FileInfo(path).Length)}. {limits}")
+                    console.Output, $"Saved {path}: {Amounts.Bytes(new FileInfo(path).Length)}. {save.Notes[0]}")
                     .ConfigureAwait(false);
+                foreach (var warning in save.Notes.Skip(1))
+                {
+                    await Running.WriteLineAsync(console.Error, warning).ConfigureAwait(false);
+                }
+
                 return 0;
             }
             catch (RaftException failure) when (failure.Code == RaftErrorCode.ConnectionLost && attempt < AttemptsMax)
@@ -92,6 +106,10 @@ internal static class BackupSaveCommand
             catch (RaftException failure) when (failure.Code == RaftErrorCode.UnknownGroup)
             {
                 reason = "The member runs an earlier release. Use `sampan snapshot save` and `sampan kv export`.";
+            }
+            catch (NotSupportedException unable)
+            {
+                reason = unable.Message;
             }
             catch (StorageDamagedException)
             {
@@ -107,11 +125,12 @@ internal static class BackupSaveCommand
     }
 
     private static async Task ReceiveAsync(
-        SampanClient client, Func<ReadOnlyMemory<byte>, Task> write, CancellationToken cancellation)
+        SampanClient client, bool hasMessages, Func<ReadOnlyMemory<byte>, Task> write, CancellationToken cancellation)
     {
         using var silence = new CancellationTokenSource(_silenceMax, new BootTimeProvider());
         using var either = CancellationTokenSource.CreateLinkedTokenSource(silence.Token, cancellation);
-        await foreach (var part in client.Group(0).ReadBackupAsync(either.Token).ConfigureAwait(false))
+        var parts = client.Group(0).ReadClusterAsync(hasMessages, either.Token);
+        await foreach (var part in parts.ConfigureAwait(false))
         {
             await write(part).ConfigureAwait(false);
             silence.CancelAfter(_silenceMax);
@@ -119,7 +138,8 @@ internal static class BackupSaveCommand
     }
 
     // This also runs after the command was interrupted.
-    private static async Task<int> ReportAsync(EtcdConnection cluster, bool hasSucceeded, TimeSpan limit)
+    private static async Task<int> ReportAsync(
+        EtcdConnection cluster, bool hasSucceeded, string? omission, TimeSpan limit)
     {
         var alarms = new ClusterAlarms(cluster);
         if (!hasSucceeded)
@@ -139,6 +159,33 @@ internal static class BackupSaveCommand
             : new EtcdTransaction().Put(BackupContents.DueKey, due, revision);
         await cluster.WriteAsync(change, CancellationToken.None).ConfigureAwait(false);
         await alarms.EndAllAsync(BackupContents.Alarm).ConfigureAwait(false);
+        if (omission is not null)
+        {
+            await alarms.RaiseAsync(BackupContents.Alarm, $"The last backup lacks messages of {omission}.", Failed)
+                .ConfigureAwait(false);
+        }
+
         return 0;
+    }
+
+    private sealed record Request(string Path, bool HasMessages)
+    {
+        public string[] Notes { get; private set; } = ["It has the key-value store, but no other groups."];
+
+        public string? Omission { get; private set; }
+
+        // Runs before the new file replaces the previous one.
+        public void Check(BackupArchive backup)
+        {
+            var messages = new SavedMessages(backup);
+            if (HasMessages && !messages.HasAll)
+            {
+                throw new NotSupportedException(
+                    "The member runs an earlier release, or is an embedded store. Upgrade it, or omit --messages.");
+            }
+
+            Notes = backup.Find(RecordKind.Etcd) is null ? Notes : messages.Describe();
+            Omission = messages.Omissions?.FirstOrDefault();
+        }
     }
 }

@@ -17,7 +17,7 @@ internal static class SnapshotCommand
         """
         Snapshots use etcd's format, so you can restore a snapshot of etcd in Sampan and
         the other way around. A snapshot does not contain the key-value store; back that
-        up with `sampan backup`. Neither file contains messages.
+        up with `sampan backup`. The same applies to the message queue.
 
         Examples:
           sampan snapshot save backup.db --endpoints 10.0.0.1:2379

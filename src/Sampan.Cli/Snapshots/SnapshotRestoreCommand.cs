@@ -142,10 +142,11 @@ internal static class SnapshotRestoreCommand
 
             var others = restore.Member.Members.Where(member => member != restore.Member.Self).ToArray();
             await console.Output.WriteLineAsync(done).ConfigureAwait(false);
-            await console.Output.WriteLineAsync(from.IsBackup
-                ? BackupCommand.NoMessages
-                : "The key-value store and the message queue begin empty: a snapshot contains neither.")
-                .ConfigureAwait(false);
+            foreach (var note in restore.Notes)
+            {
+                await Running.WriteLineAsync(console.Output, note).ConfigureAwait(false);
+            }
+
             await console.Output.WriteLineAsync(others.Length == 0
                 ? "Start it with the same settings."
                 : $"Restore {string.Join(" and ", others.Select(member => member.Name))} from the same file, then "

@@ -93,8 +93,8 @@ internal static class SnapshotSaveCommand
     {
         // The message queue also uses the placement group.
         var warning = await ExistsAsync(client, CatalogAccess.Id.Value).ConfigureAwait(false)
-            ? "The snapshot does not contain the message queue, whose messages have no backup. Back up its topics "
-                + "and the key-value store with `sampan backup save`."
+            ? "The snapshot does not contain the message queue. Back up the queue and the key-value store with "
+                + "`sampan backup save --messages`."
             : await ExistsAsync(client, RegionNumber.Placement.Value).ConfigureAwait(false)
             ? "The snapshot does not contain the key-value store. Back it up with `sampan backup save`."
             : null;

@@ -19,6 +19,7 @@ namespace Sampan.Queue.Catalog;
 [JsonSerializable(typeof(TopicResult))]
 [JsonSerializable(typeof(ListTopics))]
 [JsonSerializable(typeof(Topic[]))]
+[JsonSerializable(typeof(SavedGroup))]
 [JsonSerializable(typeof(SaveMembership))]
 [JsonSerializable(typeof(CommitOffsets))]
 [JsonSerializable(typeof(SaveShares))]

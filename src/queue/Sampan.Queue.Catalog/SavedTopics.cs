@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Sampan.Queue.Catalog;
 
-/// <summary>The topics in a backup, with their partitions and settings, and without messages or offsets.</summary>
+/// <summary>The topics in a backup, with their partitions and settings.</summary>
 internal static class SavedTopics
 {
     /// <summary>Marks a restored topic until the new catalog knows its first producer ID.</summary>
@@ -17,10 +17,10 @@ internal static class SavedTopics
         json is null ? [] : JsonSerializer.Deserialize(json, CatalogJson.Default.TopicArray) ?? [];
 
     /// <summary>
-    /// Adds topics to an empty catalog. Returns them with new IDs, as if they had been deleted and created again,
-    /// because their messages are gone.
+    /// Adds topics to an empty catalog. They get new IDs, as if they had been deleted and created again,
+    /// because clients can know later messages of the former topics.
     /// </summary>
-    public static Topic[] Restore(CatalogState state, Topic[] topics, IReadOnlyList<ulong> regions)
+    public static void Restore(CatalogState state, Topic[] topics, IReadOnlyList<ulong> regions)
     {
         var next = 0;
         (state.LastTopicId, state.Version) = (topics.Max(topic => topic.Id), 1);
@@ -30,7 +30,5 @@ internal static class SavedTopics
             state.Topics.Add(topic.Name, new(topic.Name, ++state.LastTopicId, places, topic.Settings, AnyProducer));
             state.RaiseFormatFor(topic);
         }
-
-        return [.. state.Topics.Values];
     }
 }

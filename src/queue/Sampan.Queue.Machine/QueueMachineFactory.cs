@@ -61,6 +61,9 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
     /// <summary>Called on any thread, once for each file that is found damaged. The replica continues.</summary>
     public Action<StorageDamagedException> OnDamage { get; init; } = static _ => { };
 
+    /// <summary>Called on any thread. While it returns true, obsolete files stay, for a backup.</summary>
+    public Func<bool> KeepsFiles { get; init; } = static () => false;
+
     /// <summary>The number of state machines.</summary>
     public int Count
     {
@@ -192,7 +195,8 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
         machine?.Close();
     }
 
-    private RegionFolder FolderOf(GroupId group)
+    /// <summary>Returns the folder of a region, which need not exist.</summary>
+    public RegionFolder FolderOf(GroupId group)
     {
         lock (_gate)
         {
@@ -206,6 +210,7 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
                 {
                     WaitForDisk = WaitForDisk,
                     OnDamage = OnDamage,
+                    KeepsFiles = KeepsFiles,
                 };
             }
 

@@ -111,6 +111,7 @@ internal static class QueueQueries
         {
             (_, 0) => ReadOnlyMemory<byte>.Empty,
             (TimestampKind, 29) => Encode(machine.FindTimestamp(reader.Partition(), reader.Int64(), reader.Int64())),
+            (SavedPartitions.QueryKind, _) => SavedPartitions.Answer(machine.State, reader),
             (PartitionsKind, 9) => AnswerPartitions(machine, reader.Int64()),
             (BatchesKind, 25) => AnswerBatches(machine, reader.Partition(), reader.Int64(), reader.Int32()),
             (PartKind, 25) => AnswerPart(machine, reader.Partition(), reader.Int64(), reader.Int32()),

@@ -171,7 +171,7 @@ internal sealed class GroupRequests(
     {
         Divert(host.Disk.HasDamagedKeys() ? DiskState.Low : DiskState.Stopped);
         return request.Group == 0
-            ? host.SendBackupAsync(SendAsync, cancellation)
+            ? host.SendBackupAsync(request.Messages, SendAsync, cancellation)
             : host.Backups.SendAsync(Find(request.Group), SendAsync, cancellation);
 
         Task SendAsync(ReadOnlyMemory<byte> part) => send(new() { Part = UnsafeByteOperations.UnsafeWrap(part) });

@@ -59,7 +59,11 @@ public sealed class RemoteGroup
     /// write all parts to it, in this order. The file is complete if the enumeration ends without an exception.
     /// </summary>
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(CancellationToken cancellation = default) =>
-        _channel.ReadBackupAsync(cancellation);
+        _channel.ReadBackupAsync(hasMessages: false, cancellation);
+
+    /// <summary>For group 0, reads the file of <c>sampan backup</c>, with or without all messages.</summary>
+    internal IAsyncEnumerable<ReadOnlyMemory<byte>> ReadClusterAsync(
+        bool hasMessages, CancellationToken cancellation) => _channel.ReadBackupAsync(hasMessages, cancellation);
 
     /// <summary>Returns the answer to a linearizable query in the format of the group's state machine.</summary>
     internal async Task<ReadOnlyMemory<byte>> ReadAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation)

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Sampan.Etcd.Machine.Backup;
 using Sampan.Io;
+using Sampan.Queue.Backups;
 using Sampan.Queue.Catalog;
 using Sampan.Regions.Backups;
 using Sampan.Server.Discovery;
@@ -23,12 +24,24 @@ public sealed record BackupContents(
     /// <summary>The key with the time at which the next backup is overdue, in the format "u".</summary>
     public const string DueKey = $"{StoreRegistry.Root}/backup/due";
 
+    /// <summary>The numbers of messages, and of consumer groups with offsets.</summary>
+    public (long Messages, int Groups) Queue { get; init; }
+
+    /// <summary>Sentences that say which messages the backup has, and which it lacks.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
     /// <summary>Reads and checks a whole file.</summary>
     public static BackupContents Read(IFileSystem files, string path)
     {
         using var backup = new BackupArchive(files, path);
         var topics = SavedTopics.Decode(backup.Read(RecordKind.Topics));
-        return new(backup.Time, backup.Count(), backup.ReadRules()?.Length ?? 0, topics.Length, ReadEtcd(backup));
+        var (messages, etcd) = (new SavedMessages(backup), ReadEtcd(backup));
+        messages.Check();
+        return new(backup.Time, backup.Count(), backup.ReadRules()?.Length ?? 0, topics.Length, etcd)
+        {
+            Queue = (messages.Count, messages.Groups.Count),
+            Notes = etcd is null ? [] : messages.Describe(),
+        };
     }
 
     /// <summary>Reads etcd's part of a backup; null if there is none.</summary>

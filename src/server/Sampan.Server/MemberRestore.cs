@@ -12,6 +12,7 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Queue.Backups;
 using Sampan.Regions.Backups;
 using Sampan.Server.Alarms;
 using Sampan.Server.Discovery;
@@ -51,6 +52,9 @@ public sealed class MemberRestore
 
     /// <summary>The member.</summary>
     public InitialMember Member { get; }
+
+    /// <summary>After a restore, sentences that say what the new cluster has of the message queue.</summary>
+    public IReadOnlyList<string> Notes { get; private set; } = [];
 
     /// <summary>Returns etcd's state after a recovery, with a raised revision and paused sagas.</summary>
     public static ISnapshotWriter Recover(RestoredState state, DateTimeOffset now)
@@ -96,11 +100,10 @@ public sealed class MemberRestore
             throw new SampanException($"group {EtcdGroup.Id} has etcd's data, so no other backup can replace it");
         }
 
-        // Members that an earlier release has restored lack the keys below or the offsets, so their IDs differ.
-        var mark = (HasSagas(state) ? " marked" : string.Empty)
-            + (FindOtherRestoredKeys(state).Length > 0 ? " roots" : string.Empty)
-            + (DeadLetterChecks.MaybeMarkLost(state) ? " lost" : string.Empty)
-            + (backup?.Find(RecordKind.Topics) is null ? string.Empty : " offsets");
+        var messages = backup is null ? null : new SavedMessages(backup);
+        Notes = messages?.Describe()
+            ?? ["The key-value store and the message queue begin empty: a snapshot contains neither."];
+        var mark = Mark(state, backup, messages);
         var origin = string.Create(
             CultureInfo.InvariantCulture, $"{Convert.ToHexStringLower(hash)} {raisedBy}{mark}{Describe(groups)}\n");
         var members = Member.WithOrigin(origin);
@@ -120,7 +123,7 @@ public sealed class MemberRestore
         }
 
         var raise = (ulong)Math.Max(raisedBy, StoreRestore.DefaultRaise);
-        var restored = backup is null ? [] : Plan(backup, members, raise);
+        var restored = backup is null || messages is null ? [] : Plan(backup, messages, members, raise);
         var path = PathOf(Member);
         DataParents.Create(_files, path);
         var first = new FirstState(_files, path)
@@ -152,6 +155,14 @@ public sealed class MemberRestore
         bool IsOwn(Configuration group) => group.IsVoter(new ReplicaId(members.Self.Id));
     }
 
+    // Members that an earlier release has restored lack this data, so their IDs must differ.
+    private static string Mark(RestoredState state, BackupArchive? backup, SavedMessages? messages) =>
+        (HasSagas(state) ? " marked" : string.Empty)
+        + (FindOtherRestoredKeys(state).Length > 0 ? " roots" : string.Empty)
+        + (DeadLetterChecks.MaybeMarkLost(state, messages) ? " lost" : string.Empty)
+        + (messages?.Partitions.Count > 0 ? " messages" : string.Empty)
+        + (backup?.Find(RecordKind.Topics) is null ? string.Empty : " offsets");
+
     // No earlier release can open the new cluster, and a hold would keep its offsets from continuing at the time.
     private static void EndHold(RestoredState state) => state.Delete(FeatureTable.HoldKey);
 
@@ -174,10 +185,10 @@ public sealed class MemberRestore
             .Select(parts => $"{string.Join('/', parts[..^4])}/restored").Except([RestoredKey], StringComparer.Ordinal),
     ];
 
-    private List<FirstGroup> Plan(BackupArchive backup, InitialMember members, ulong raise)
+    private List<FirstGroup> Plan(BackupArchive backup, SavedMessages messages, InitialMember members, ulong raise)
     {
         var layout = new RestoredGroups(backup, members.Members.Select(member => member.Id), raise);
-        var plan = new RestorePlan(backup, layout);
+        var plan = new RestorePlan(backup, layout) { Messages = messages, Target = (_files, PathOf(Member)) };
         var none = new Dictionary<string, string>(StringComparer.Ordinal);
         var defaults = ServerOptions.From(Settings.Gather(none, none, filePath: null));
         var member = new ServerMember(defaults, _files, new BootTimeProvider(), NullLoggerFactory.Instance, []);

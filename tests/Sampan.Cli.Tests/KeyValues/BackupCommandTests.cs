@@ -26,7 +26,7 @@ public sealed class BackupCommandTests : IDisposable
     [Fact]
     public async Task A_stored_backup_of_three_members_is_restored_on_one()
     {
-        Assert.Matches(@"(?s)key-value keys\W+4.*topics\W+1.*not in a", await RunAsync("backup", "status", _stored));
+        Assert.Matches(@"(?s)key-value keys\W+4.*topics\W+1.*no messages", await RunAsync("backup", "status", _stored));
         await using var member = await RestoreAsync(_stored);
         var url = member.Options.ClientUrls[0];
         using var client = Connect(url);
@@ -225,7 +225,7 @@ public sealed class BackupCommandTests : IDisposable
         (string Name, string Value)[] flags = [("data-dir", DataPath), ("initial-advertise-peer-urls", urls[0])];
         var said = await RunAsync(
             ["backup", "restore", file, .. flags.Select(one => $"--{one.Name}={one.Value}"), .. more]);
-        Assert.Contains("no messages", said, StringComparison.Ordinal);
+        Assert.Contains("consumer offsets", said, StringComparison.Ordinal);
         var all = flags.ToDictionary(StringComparer.Ordinal);
         (all["listen-peer-urls"], all["listen-client-urls"]) = (urls[0], urls[1]);
         all["listen-kafka-address"] = new Uri(urls[2]).Authority;

@@ -1,11 +1,16 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
 using Sampan.Base;
+using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Backups;
+using Sampan.Queue.Catalog;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Compaction;
 using Sampan.Queue.Machine.State;
 using Sampan.Queue.Machine.Uploads;
+using Sampan.Regions.Backups;
 using Sampan.Server.Tests.Queue;
 using Sampan.Testing.Files;
 
@@ -59,7 +64,48 @@ internal static class QueueTargets
         FixedBytes = 4 << 20,
     };
 
+    /// <summary>The records of messages and offsets in a backup with a correct hash.</summary>
+    public static FuzzTarget Backup { get; } = new()
+    {
+        Name = "queue-backup",
+        Decode = records =>
+        {
+            var files = new SimulatedFileSystem(new Prng(1));
+            byte[] bytes = [.. BackupArchive.FirstLine, .. Record(RecordKind.Time, [1, .. new byte[7]]), .. records];
+            using (var file = files.Open("/backup", FileOpenMode.CreateNew))
+            {
+                file.Write(0, [.. bytes, .. SHA256.HashData(bytes)]);
+            }
+
+            try
+            {
+                using var backup = new BackupArchive(files, "/backup");
+                var messages = new SavedMessages(backup);
+                messages.Check();
+                messages.Groups.ForEach(group => group.Restore(new CatalogState()));
+                return () => [];
+            }
+            catch (StorageDamagedException)
+            {
+                return null;
+            }
+        },
+        Seeds = () =>
+        [
+            [
+                .. Record(RecordKind.Messages, [.. SavedMessages.EncodePlace("7-0-1-1", 0), .. new byte[100]]),
+                .. Record(RecordKind.Partition, StateAfter(Commands().Last())),
+            ],
+            Record(RecordKind.Offsets, new SavedGroup("g", [new("t", [new(0, 1, "")])]).Encode()),
+            Record(RecordKind.Omissions, "t: reason\n"u8),
+        ],
+        FixedBytes = 16 << 20,
+    };
+
     private static PartitionId Id => new(7, 0);
+
+    private static byte[] Record(RecordKind kind, ReadOnlySpan<byte> bytes) =>
+        [.. BackupArchive.HeaderOf(kind, bytes.Length), .. bytes];
 
     private static IEnumerable<byte[]> Commands() =>
     [

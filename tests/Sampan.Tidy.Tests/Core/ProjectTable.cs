@@ -133,14 +133,15 @@ internal static class ProjectTable
                 "Placement", "Regions.Machine", "RocksDb", "Storage", "Store", "Transport",
             ])
         {
-            Namespace = Embedded, MayLock = true, Friends = ["Cli", "Queue", "Server", "Server.Tests", "Simulation"],
+            Namespace = Embedded, MayLock = true,
+            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", "Simulation"],
         },
         new(
             "Queue.Catalog",
             ProjectKind.Pure,
             ["Base", "Commands", "Model"])
         {
-            Friends = ["Cli", "Queue", "Server", "Server.Tests", "Simulation"],
+            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", "Simulation"],
         },
         new(
             "Queue.Machine",

@@ -176,8 +176,13 @@ internal sealed class StoreHost : IDisposable
 
     /// <summary>Sends the file of <c>sampan backup</c> in parts, or throws a <see cref="RaftException"/>.</summary>
     public Task SendBackupAsync(Func<ReadOnlyMemory<byte>, Task> receive, CancellationToken cancellation) =>
+        SendBackupAsync(hasMessages: false, receive, cancellation);
+
+    /// <summary>The same, with or without all messages of the queue.</summary>
+    public Task SendBackupAsync(
+        bool hasMessages, Func<ReadOnlyMemory<byte>, Task> receive, CancellationToken cancellation) =>
         _declared.Ranges.Select(range => range.SendBackupAsync).FirstOrDefault(send => send is not null)
-            ?.Invoke(this, receive, cancellation) ?? throw new RaftException(
+            ?.Invoke(this, hasMessages, receive, cancellation) ?? throw new RaftException(
                 RaftErrorCode.InvalidRequest,
                 RequestOutcome.NotApplied,
                 "The application has no key-value store. Save its groups with `sampan group save`.");

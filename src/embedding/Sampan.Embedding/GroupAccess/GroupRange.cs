@@ -77,6 +77,10 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     public virtual string? NameOf(GroupId group, ReadOnlyMemory<byte> command) =>
         (Machines as ICommandCatalog)?.NameOf(group, command);
 
-    /// <summary>Sends one backup of all these groups; null if each group has its own.</summary>
-    public Func<StoreHost, Func<ReadOnlyMemory<byte>, Task>, CancellationToken, Task>? SendBackupAsync { get; init; }
+    /// <summary>Sends one backup of all these groups, with all messages if true; null if each has its own.</summary>
+    public Func<StoreHost, bool, Func<ReadOnlyMemory<byte>, Task>, CancellationToken, Task>? SendBackupAsync
+    {
+        get;
+        init;
+    }
 }

@@ -24,6 +24,9 @@ internal enum Question : byte
     /// <summary>The receiver must not delete its files of a queue region. An answer with bytes is a failure.</summary>
     KeepFiles = 11,
 
+    /// <summary>The receiver keeps its files of messages for a backup, and may let writes to the queue wait.</summary>
+    Backup = 15,
+
     /// <summary>The receiver reports the time of its system clock.</summary>
     Clock = 20,
 

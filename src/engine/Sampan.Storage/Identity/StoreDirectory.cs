@@ -31,7 +31,8 @@ public sealed class StoreDirectory : IDisposable
     // operator who passes etcd's data directory to Sampan expects to find the keys in it.
     private static readonly string[] _dataNames = ["log", "snapshots", "member"];
 
-    private static readonly string[] _restoredNames = ["log", "snapshots", FirstState.OriginName, UnfinishedName];
+    private static readonly string[] _restoredNames =
+        ["log", "snapshots", "queue", FirstState.OriginName, UnfinishedName];
 
     // Files that an interrupted first start leaves, and those in the root of a file system.
     private static readonly string[] _emptyNames = [LockName, TemporaryName, IdentityName, LostAndFound];

@@ -25,6 +25,11 @@ internal sealed record SetMember(ulong Store, string Host, int Port) : ICommand<
             {
                 state.Topics[topic.Name] = topic with { FirstProducerId = state.FirstProducerId };
             }
+
+            foreach (var group in state.Consumers.Groups.Values.Where(group => group.UsedAt == SavedGroup.AnyTime))
+            {
+                group.UsedAt = context.Time;
+            }
         }
 
         var id = state.Members.TryGetValue(Store, out var known) ? known.KafkaId : state.NextKafkaId++;

@@ -39,6 +39,10 @@ internal static class DelayedTopic
     public static PartitionId StageOf(PartitionId partition, int stage) =>
         partition with { Number = partition.Number + (stage * PartitionsPerStage) };
 
+    /// <summary>The inverse of <see cref="StageOf"/>. The partitions of other topics have the stage 0.</summary>
+    public static (int Stage, int Number) Split(PartitionId partition) =>
+        Math.DivRem(partition.Number, PartitionsPerStage);
+
     /// <summary>Returns how long messages wait in one of the stages 1 to 9: 1, 4, 16 ... 65,536 seconds.</summary>
     public static long WaitMillisecondsOf(int stage) => 1000L << (2 * (stage - 1));
 

@@ -60,6 +60,12 @@ internal sealed partial class CommandApplier
 
         foreach (var partition in _state.Sorted().ToArray())
         {
+            // Otherwise the retention would delete the messages of an old backup before a consumer could read them.
+            lock (_state.Gate)
+            {
+                partition.Files.ForEach(file => file.Renew(timeTicks));
+            }
+
             AddGap(partition, timeTicks, toClock: true);
         }
 

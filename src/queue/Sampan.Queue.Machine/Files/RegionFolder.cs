@@ -47,6 +47,9 @@ internal sealed class RegionFolder
     /// <summary>See <see cref="QueueMachineFactory.OnDamage"/>.</summary>
     public required Action<StorageDamagedException> OnDamage { get; init; }
 
+    /// <summary>See <see cref="QueueMachineFactory.KeepsFiles"/>.</summary>
+    public required Func<bool> KeepsFiles { get; init; }
+
     /// <summary>The files that wait for a repair.</summary>
     public DamagedFiles Damaged { get; } = new();
 
@@ -267,12 +270,12 @@ internal sealed class RegionFolder
         }
     }
 
-    /// <summary>Deletes an obsolete file, unless a read, a transfer or another program uses it.</summary>
+    /// <summary>Deletes an obsolete file, unless a read, a transfer, a backup or another program uses it.</summary>
     public bool TryDelete(string name)
     {
         lock (_gate)
         {
-            if (_senders > 0 || !_cache.TryClose(FolderPath, name))
+            if (_senders > 0 || KeepsFiles() || !_cache.TryClose(FolderPath, name))
             {
                 return false;
             }

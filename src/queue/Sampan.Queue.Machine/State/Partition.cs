@@ -97,6 +97,21 @@ internal sealed class Partition
         return false;
     }
 
+    /// <summary>Returns a partition with the same offsets, and without producers and incomplete files.</summary>
+    public Partition CopyTo(
+        PartitionId id, IEnumerable<PartitionFile> files, IEnumerable<KeyValuePair<PartitionId, long>> sources)
+    {
+        var copy = new Partition(id) { StartOffset = StartOffset, EndOffset = EndOffset };
+        (copy.Revision, copy.CleanOffset) = (Revision, CleanOffset);
+        copy.Files.AddRange(files);
+        foreach (var (source, endOffset) in sources)
+        {
+            copy.Sources[source] = endOffset;
+        }
+
+        return copy;
+    }
+
     /// <summary>Must be called for each change.</summary>
     public void MarkChanged()
     {

@@ -52,7 +52,7 @@ internal sealed class PartitionFile
     public long EndOffset { get; private set; }
 
     /// <summary>The log's time of the first batch.</summary>
-    public long FirstTimeTicks { get; }
+    public long FirstTimeTicks { get; private set; }
 
     /// <summary>The log's time of the last batch.</summary>
     public long LastTimeTicks { get; private set; }
@@ -228,6 +228,25 @@ internal sealed class PartitionFile
             Crc = Crc,
             Index = [new IndexEntry(0, 0, RecordBatch.MaxTimestamp(header))],
         };
+
+    /// <summary>Describes the same file in a restored partition.</summary>
+    public PartitionFile CopyTo(PartitionId partition, uint crc, long upload) =>
+        new(partition, BaseOffset, FirstTimeTicks, Revision)
+        {
+            Upload = upload,
+            EndOffset = EndOffset,
+            LastTimeTicks = LastTimeTicks,
+            MaxTimestamp = MaxTimestamp,
+            BatchBytes = BatchBytes,
+            LengthBytes = LengthBytes,
+            Crc = crc,
+            Index = Index,
+            MessageCount = MessageCount,
+            TombstoneMs = TombstoneMs,
+        };
+
+    /// <summary>Lets the age of the messages count from this time.</summary>
+    public void Renew(long timeTicks) => (FirstTimeTicks, LastTimeTicks) = (timeTicks, timeTicks);
 
     /// <summary>Whether the fields that were read agree with each other.</summary>
     public bool Validate() => BaseOffset >= 0 && EndOffset > BaseOffset && BatchBytes >= RecordBatch.HeaderBytes

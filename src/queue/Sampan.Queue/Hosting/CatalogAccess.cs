@@ -3,6 +3,7 @@ using Sampan.GroupAccess;
 using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Backups;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Catalog.Consumers;
@@ -47,6 +48,9 @@ internal sealed class CatalogAccess
 
     /// <summary>Returns the name of a store, for a message.</summary>
     public required Func<ulong, string> NameOf { get; init; }
+
+    /// <summary>Lets proposals wait for a backup.</summary>
+    public required BackupHolds Holds { private get; init; }
 
     /// <summary>Declares the group to the store.</summary>
     public GroupRange Range { get; }
@@ -121,9 +125,12 @@ internal sealed class CatalogAccess
     /// <summary>
     /// Proposes a command, which is applied at most once, and only in <paramref name="term"/> if given.
     /// </summary>
-    public ValueTask<TResult> ProposeAsync<TResult>(
-        ICommand<CatalogState, TResult> command, ulong? term, CancellationToken cancellation) =>
-        _client.Value.ProposeAsync(command, term, cancellation);
+    public async ValueTask<TResult> ProposeAsync<TResult>(
+        ICommand<CatalogState, TResult> command, ulong? term, CancellationToken cancellation)
+    {
+        using var write = await Holds.BeginWriteAsync().ConfigureAwait(false);
+        return await _client.Value.ProposeAsync(command, term, cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Returns why the catalog cannot begin to use format 2 for a feature; null if it can, or has.</summary>
     public async Task<RaftException?> FindFormatObstacleAsync(Feature feature, CancellationToken cancellation)

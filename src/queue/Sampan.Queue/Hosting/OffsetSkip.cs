@@ -1,14 +1,12 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Health;
-using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
-using Sampan.Queue.Machine.State;
 
 namespace Sampan.Queue.Hosting;
 
@@ -114,19 +112,8 @@ internal sealed class OffsetSkip(QueueStore queue, Func<StoreHost> host)
         return QueueCommands.Skip(NextProducerId.LowestAt(now), firstOffset: isEmpty ? first : 0, partitions);
     }
 
-    /// <summary>Returns the first snapshot of a region, for the topics of a backup.</summary>
-    public static ISnapshotWriter PlanRestore(IEnumerable<Topic> topics, GroupId region)
-    {
-        var state = new QueueState { IsRestored = true };
-        foreach (var id in topics.SelectMany(topic => PartitionsOf(topic, region)))
-        {
-            state.Partitions.Add(id, new Partition(id));
-        }
-
-        return new FrozenFiles((QueueState.FileName, QueueState.Join(state.Freeze().Parts)));
-    }
-
-    private static IEnumerable<PartitionId> PartitionsOf(Topic topic, GroupId region) =>
+    /// <summary>Returns the partitions of a topic that are in one region.</summary>
+    public static IEnumerable<PartitionId> PartitionsOf(Topic topic, GroupId region) =>
         Enumerable.Range(0, topic.Partitions).Where(number => topic.Regions[number] == region.Value)
             .Select(number => new PartitionId(topic.Id, number));
 

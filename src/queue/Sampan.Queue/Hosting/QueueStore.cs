@@ -4,6 +4,7 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Queue.Backups;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Consumers;
@@ -18,7 +19,8 @@ namespace Sampan.Queue.Hosting;
 /// </summary>
 internal sealed class QueueStore
 {
-    private const string Folder = "queue";
+    /// <summary>The folder of all regions, in the data directory.</summary>
+    public const string Folder = "queue";
 
     // The first topic waits for the placement group, for the regions, and for all their voters.
     private const int RequestTimeoutsOfFirstTopic = 4;
@@ -46,7 +48,8 @@ internal sealed class QueueStore
         _host = host;
         _retries = new RequestRetries(options.RequestTimeout, time);
         _leaderless = new LeaderlessRegions(options.ElectionTimeout, time);
-        Catalog = new CatalogAccess(options, host, time) { NameOf = store => regions.Replicas.State.NameOf(store) };
+        Holds = new BackupHolds(time);
+        Catalog = new(options, host, time) { NameOf = store => regions.Replicas.State.NameOf(store), Holds = Holds };
         Consumers = new CoordinatorHost(Catalog, options, time);
         Disk = new DiskWait(time, warning => host().Events.OnRemark(warning));
         Machines = new QueueMachineFactory(
@@ -57,6 +60,7 @@ internal sealed class QueueStore
             Fail)
         {
             WaitForDisk = Disk.Wait,
+            KeepsFiles = () => Holds.KeepsFiles && !regions.Space.RefusesMessages,
             OnDamage = damage => options.Events.OnDamage(damage.Message),
         };
         Settings = new SettingAdmission(this, host);
@@ -99,6 +103,9 @@ internal sealed class QueueStore
 
     /// <summary>The checks of the settings of topics.</summary>
     public SettingAdmission Settings { get; }
+
+    /// <summary>What running backups need from this member.</summary>
+    public BackupHolds Holds { get; }
 
     /// <summary>The gaps in offsets.</summary>
     public OffsetSkip Skips { get; }
@@ -222,6 +229,7 @@ internal sealed class QueueStore
     public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
         GroupId region, ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
+        using var write = await Holds.BeginWriteAsync().ConfigureAwait(false);
         if ((Range.ObjectionOfDisk(command.Span, region) ?? ObjectionTo(region)) is { } objection)
         {
             throw objection;

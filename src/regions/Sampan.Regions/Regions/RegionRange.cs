@@ -29,8 +29,8 @@ internal sealed class RegionRange : GroupRange
         _store = store;
         Shared = store;
         IsMovable = true;
-        SendBackupAsync = (host, receive, ended) =>
-            host.Backups.SendAsync(send => new BackupRun(host, store, send, ended).RunAsync(), receive, ended);
+        SendBackupAsync = (host, hasMessages, receive, ended) => host.Backups.SendAsync(
+            send => new BackupRun(host, store, send, ended).RunAsync(hasMessages), receive, ended);
     }
 
     /// <inheritdoc/>

@@ -151,7 +151,7 @@ internal sealed class GroupChannel : IGroupChannel
 
     /// <summary>Reads the state on one store as a backup file, in parts.</summary>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(
-        [EnumeratorCancellation] CancellationToken cancellation)
+        bool hasMessages, [EnumeratorCancellation] CancellationToken cancellation)
     {
         AsyncServerStreamingCall<SaveResponse>? call = null;
         try
@@ -161,7 +161,7 @@ internal sealed class GroupChannel : IGroupChannel
                 {
                     call?.Dispose();
                     call = endpoint.Client.Save(
-                        new SaveRequest { Group = _group }, endpoint.OptionsFor(cancellation));
+                        new SaveRequest { Group = _group, Messages = hasMessages }, endpoint.OptionsFor(cancellation));
                     await MoveNextAsync(endpoint, call, cancellation).ConfigureAwait(false);
                     return endpoint;
                 },

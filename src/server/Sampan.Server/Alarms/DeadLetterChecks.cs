@@ -1,6 +1,7 @@
 using Sampan.Etcd.Machine.Backup;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Backups;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
@@ -27,17 +28,18 @@ internal sealed class DeadLetterChecks(QueueStore queue) : IAlarmChecks
     public static string AlarmOf(string topic) => AlarmKeys.NameOf(Name + topic[..^DeadLetters.Suffix.Length]);
 
     /// <summary>
-    /// A backup has the alarms of dead letters, but no messages. This adds a cause that only a person ends, and returns
-    /// whether there was such an alarm.
+    /// A restored file can have the alarm of dead letters that it lacks. This adds a cause that only a person ends, and
+    /// returns whether there was such an alarm.
     /// </summary>
-    public static bool MaybeMarkLost(RestoredState state)
+    public static bool MaybeMarkLost(RestoredState state, SavedMessages? messages)
     {
         var alarms = state.FindKeys(StoreAlarms.Keys.Items + Name).Where(IsOwn)
+            .Where(key => messages?.Lacks(key[(key.LastIndexOf('/') + 1)..]) != false)
             .Select(key => StoreAlarms.Keys.Split(key)?.Name).OfType<string>().Distinct(StringComparer.Ordinal)
             .ToList();
         alarms.ForEach(alarm => state.Put(
             $"{StoreAlarms.Keys.ItemsOf(alarm)}lost",
-            "These dead letters were lost in a restore, because a backup contains no messages. After you have dealt "
+            "These dead letters were lost in a restore, because the file did not contain them. After you have dealt "
                 + $"with the loss: `sampan alarms end {alarm}`"));
         return alarms.Count > 0;
     }

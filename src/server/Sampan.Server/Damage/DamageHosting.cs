@@ -33,6 +33,7 @@ internal sealed class DamageHosting : ServerPart
         member.Cluster.DescribeCopies = _keys.DescribeCopies;
         host.Questions.Answer(Question.FilePart, _repairs.AnswerPart);
         host.Questions.Answer(Question.KeepFiles, _repairs.AnswerKeep);
+        host.Questions.AnswerLater(Question.Backup, _queue.Holds.AnswerAsync);
     }
 
     /// <summary>The background check.</summary>

@@ -95,7 +95,7 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
         if (QueueGroups.Has(group))
         {
             throw new GrpcException(
-                GrpcStatusCode.InvalidArgument, $"group {group} belongs to the message queue, which has no backup");
+                GrpcStatusCode.InvalidArgument, $"group {group} belongs to the message queue: use `sampan backup`");
         }
     }
 

@@ -1,4 +1,5 @@
 using Sampan.Model;
+using Sampan.Queue.Backups;
 using Sampan.Queue.Hosting;
 using Sampan.Regions.Backups;
 using Sampan.Server.Parts;
@@ -18,6 +19,10 @@ internal sealed class ServerParts(ServerMember member) : IServerParts
     /// <inheritdoc/>
     public Task<bool> HasGroupAsync(GroupId group, CancellationToken cancellation) =>
         member.Etcd.HasGroupAsync(group, cancellation);
+
+    /// <inheritdoc/>
+    public IMessageBackup BeginMessages(bool hasAll, CancellationToken cancellation) =>
+        new MessageBackup(member.Queue.Store, member.Host, hasAll, cancellation);
 
     /// <summary>The etcd keys come last, because their view would have to be disposed if a later part failed.</summary>
     public async Task<FrozenPart[]> FreezeAsync(CancellationToken cancellation)

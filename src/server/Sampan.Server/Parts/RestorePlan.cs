@@ -1,3 +1,5 @@
+using Sampan.Io;
+using Sampan.Queue.Backups;
 using Sampan.Regions.Backups;
 using Sampan.Storage.Recovery;
 
@@ -8,6 +10,12 @@ internal sealed class RestorePlan(BackupArchive backup, RestoredGroups layout)
 {
     /// <summary>The backup.</summary>
     public BackupArchive Backup => backup;
+
+    /// <summary>Its messages and offsets.</summary>
+    public required SavedMessages Messages { get; init; }
+
+    /// <summary>The data directory, which exists when the states of the groups are written.</summary>
+    public required (IFileSystem Files, string Path) Target { get; init; }
 
     /// <summary>Distributes groups over the members.</summary>
     public RestoredGroups Layout => layout;

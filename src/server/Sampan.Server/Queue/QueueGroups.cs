@@ -3,6 +3,7 @@ using Sampan.Grpc;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Queue.Backups;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
@@ -99,15 +100,18 @@ internal sealed class QueueGroups : ServerPart, IDisposable
         }
 
         var regions = plan.Layout.PlanQueue();
-        plan.Groups.Add(plan.Layout.Typed(
-            CatalogAccess.Id,
-            CatalogCommands.CreateSet(),
-            state => topics = SavedTopics.Restore(state, topics, [.. regions.Select(region => region.Key.Value)])));
+        Dictionary<long, Topic> restored = [];
+        plan.Groups.Add(plan.Layout.Typed(CatalogAccess.Id, CatalogCommands.CreateSet(), state =>
+        {
+            SavedTopics.Restore(state, topics, [.. regions.Select(region => region.Key.Value)]);
+            plan.Messages.Groups.ForEach(group => group.Restore(state));
+            restored = topics.ToDictionary(topic => topic.Id, topic => state.Topics[topic.Name]);
+        }));
         plan.Groups.AddRange(regions.Select(region => new FirstGroup
         {
             Group = region.Key,
             Members = region.Value,
-            State = OffsetSkip.PlanRestore(topics, region.Key),
+            State = new RestoredQueueRegion(region.Key, plan.Messages, restored, plan.Target.Files, plan.Target.Path),
         }));
     }
 

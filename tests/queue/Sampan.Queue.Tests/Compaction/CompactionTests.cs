@@ -88,6 +88,16 @@ public sealed class CompactionTests : IDisposable
     }
 
     [Fact]
+    public void Age_of_restored_messages_counts_from_the_first_command()
+    {
+        _leader.Send("a=1");
+        Replica.Machine.State.IsRestored = true;
+        Replica.TimeTicks += TimeSpan.TicksPerDay;
+        _leader.Send("b=2");
+        Assert.Null(Replica.Machine.PlanRetention(Id, new(1000, -1), Replica.TimeTicks));
+    }
+
+    [Fact]
     public void Unreadable_batch_stays_with_the_tombstones_that_may_delete_its_keys()
     {
         var garbage = BatchWriter.Wrap("no gzip"u8, 1, 1, (0, 0), flags: 1);

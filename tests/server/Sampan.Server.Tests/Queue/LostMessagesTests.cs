@@ -57,6 +57,7 @@ public sealed class LostMessagesTests : IDisposable
         {
             await SendAsync(first, [Dead]);
             await UntilAlarmAsync(first, hasLetters: true);
+            QueueMembers.DamageOnlyFile(first);
             await CommandRun.OfAsync("backup", "save", backup, "--endpoints", options.ClientUrls[0]);
         }
 

@@ -45,6 +45,13 @@ internal static class QueueMembers
         member.Server.Queue.Machines.Find(new GroupId(topic.Regions[partition]))
             ?.GetStatus(new PartitionId(topic.Id, partition));
 
+    public static void DamageOnlyFile(TestStore member)
+    {
+        var paths = Directory.GetFiles($"{member.Options.DataPath}/queue", "*-0-0", SearchOption.AllDirectories);
+        using var file = new OsFileSystem().Open(paths.Single(), FileOpenMode.ReadWrite);
+        file.Write(RecordBatch.HeaderBytes, [0xFF]);
+    }
+
     public static async Task UntilAsync(Func<bool> condition)
     {
         var time = new BootTimeProvider();

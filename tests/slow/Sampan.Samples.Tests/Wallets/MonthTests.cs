@@ -153,7 +153,7 @@ public sealed class MonthTests : IAsyncLifetime, IDisposable
         await _customers[^1].PayMuchAsync("house");
     }
 
-    // The instances keep running. The backup has no messages, so the loss comes when all of them are handled.
+    // The instances keep running. The backup lacks later messages, so the loss comes when all are handled.
     private async Task LoseTheClusterAsync()
     {
         await Task.WhenAll(_customers.Select(one => one.CheckStatementsAsync()));

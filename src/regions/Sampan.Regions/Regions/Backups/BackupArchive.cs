@@ -50,6 +50,9 @@ internal sealed class BackupArchive : IDisposable
     /// <summary>The beginning of the file.</summary>
     public static ReadOnlySpan<byte> FirstLine => "sampan backup, format 1\n"u8;
 
+    /// <summary>Whether the backup has all messages and committed offsets.</summary>
+    public bool HasAllMessages => BeginsWith(FirstLineOf(hasMessages: true));
+
     /// <summary>The hash, which identifies the backup.</summary>
     public byte[] Hash { get; }
 
@@ -60,6 +63,12 @@ internal sealed class BackupArchive : IDisposable
     public long LengthBytes => _file.LengthBytes;
 
     private long EndOfRecords => LengthBytes - SHA256.HashSizeInBytes;
+
+    /// <summary>
+    /// An earlier release skips the records of messages. So it can still restore an ordinary backup after a rollback,
+    /// and only a backup with all messages has a format that it refuses.
+    /// </summary>
+    public static byte[] FirstLineOf(bool hasMessages) => [.. hasMessages ? "sampan backup, format 2\n"u8 : FirstLine];
 
     /// <summary>Whether a file begins like a backup of any format.</summary>
     public static bool IsOne(IFileSystem files, string path)
@@ -80,9 +89,11 @@ internal sealed class BackupArchive : IDisposable
     }
 
     /// <summary>Receives a backup into a file, which is replaced only by a complete and correct one.</summary>
-    /// <returns>Whether it has etcd's data.</returns>
-    public static async Task<bool> SaveAsync(
-        IFileSystem files, string path, Func<Func<ReadOnlyMemory<byte>, Task>, Task> read)
+    public static async Task SaveAsync(
+        IFileSystem files,
+        string path,
+        Func<Func<ReadOnlyMemory<byte>, Task>, Task> read,
+        Action<BackupArchive>? check = null)
     {
         using var backup = new Sampan.Storage.Backups.NewBackup(files, path);
         await read(part =>
@@ -90,18 +101,20 @@ internal sealed class BackupArchive : IDisposable
             backup.Write(part.Span);
             return Task.CompletedTask;
         }).ConfigureAwait(false);
-        var hasEtcd = false;
         backup.Complete(written =>
         {
             using var archive = new BackupArchive(files, written);
-            hasEtcd = archive.Find(RecordKind.Etcd) is not null;
+            check?.Invoke(archive);
         });
-        return hasEtcd;
     }
 
     /// <summary>Finds a record that precedes the regions; null if there is none.</summary>
-    public Place? Find(RecordKind kind) => ListFrom(FirstLine.Length)
-        .TakeWhile(record => record.Kind != RecordKind.Region).FirstOrDefault(record => record.Kind == kind);
+    public Place? Find(RecordKind kind) => List().FirstOrDefault(record => record.Kind == kind);
+
+    /// <summary>Lists the records that precede the regions, from the first one or after a given one.</summary>
+    public IEnumerable<Place> List(Place? after = null) =>
+        ListFrom(after is null ? FirstLine.Length : after.Start + after.LengthBytes)
+            .TakeWhile(record => record.Kind != RecordKind.Region);
 
     /// <summary>Reads a small record that precedes the regions; null if there is none.</summary>
     public byte[]? Read(RecordKind kind) => Find(kind) is { } record ? Read(record) : null;
@@ -140,7 +153,7 @@ internal sealed class BackupArchive : IDisposable
     private byte[] CheckHash()
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var (all, buffer) = (new Place(default, 0, EndOfRecords), new byte[BufferBytes]);
+        var (all, buffer) = (new Place(default, 0, EndOfRecords), new byte[Math.Min(BufferBytes, LengthBytes)]);
         for (var offset = 0L; Read(all, offset, buffer) is > 0 and var count; offset += count)
         {
             hash.AppendData(buffer.AsSpan(0, count));
@@ -149,7 +162,7 @@ internal sealed class BackupArchive : IDisposable
         var actual = hash.GetHashAndReset();
         return EndOfRecords < 0 || !actual.SequenceEqual(Read(new Place(default, EndOfRecords, actual.Length)))
             ? throw Damaged()
-            : FirstLine.SequenceEqual(Read(new Place(default, 0, FirstLine.Length))) ? actual
+            : BeginsWith(FirstLine) || HasAllMessages ? actual
             : throw new StorageDamagedException($"{_path} has a format that needs a later version of Sampan");
     }
 
@@ -167,13 +180,17 @@ internal sealed class BackupArchive : IDisposable
         }
     }
 
-    private byte[] Read(Place record)
+    /// <summary>Reads a small record.</summary>
+    public byte[] Read(Place record)
     {
         var bytes = record.LengthBytes <= RecordBytesMax ? new byte[record.LengthBytes] : throw Damaged();
         return Read(record, 0, bytes) == bytes.Length ? bytes : throw Damaged();
     }
 
-    private StorageDamagedException Damaged() => new($"{_path} is truncated or damaged. Use another copy");
+    /// <summary>Returns the exception for a wrong record.</summary>
+    public StorageDamagedException Damaged() => new($"{_path} is truncated or damaged. Use another copy");
+
+    private bool BeginsWith(ReadOnlySpan<byte> line) => line.SequenceEqual(Read(new Place(default, 0, line.Length)));
 
     /// <summary>Where the bytes of a record are.</summary>
     internal sealed record Place(RecordKind Kind, long Start, long LengthBytes);

@@ -25,9 +25,23 @@ internal sealed class BackupRun(
     private static readonly GroupId _first = RegionNumber.ToGroup(RegionNumber.First);
 
     private readonly List<FrozenPart> _parts = [];
+    private IMessageBackup? _messages;
 
     /// <summary>Sends the file. Throws a <see cref="RaftException"/> if a part of the cluster is unavailable.</summary>
-    public async Task RunAsync()
+    public async Task RunAsync(bool hasMessages)
+    {
+        _messages = store.ServerParts?.BeginMessages(hasMessages, cancellation);
+        try
+        {
+            await RepeatAsync(hasMessages && _messages is not null).ConfigureAwait(false);
+        }
+        finally
+        {
+            await (_messages?.EndAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+    }
+
+    private async Task RepeatAsync(bool hasMessages)
     {
         var directory = new RegionDirectory(group => new RegionChannel(group, host), _timeout, host.Time);
         var failures = new Dictionary<GroupId, int>();
@@ -41,9 +55,10 @@ internal sealed class BackupRun(
             };
             try
             {
-                if (await TryFreezeAsync(regions).ConfigureAwait(false))
+                if (await (_messages?.TryFreezeAsync(() => TryFreezeAsync(regions)) ?? TryFreezeAsync(regions))
+                    .ConfigureAwait(false))
                 {
-                    await SendAsync(regions).ConfigureAwait(false);
+                    await SendAsync(regions, hasMessages).ConfigureAwait(false);
                     return;
                 }
             }
@@ -103,16 +118,17 @@ internal sealed class BackupRun(
         }
     }
 
-    private async Task SendAsync(FrozenRegions regions)
+    private async Task SendAsync(FrozenRegions regions, bool hasMessages)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var renewedAt = host.Time.GetTimestamp();
-        await WriteAsync(BackupArchive.FirstLine.ToArray()).ConfigureAwait(false);
+        await WriteAsync(BackupArchive.FirstLineOf(hasMessages)).ConfigureAwait(false);
         foreach (var part in _parts)
         {
             await AddAsync(part).ConfigureAwait(false);
         }
 
+        await (_messages?.SendAsync(AddAsync) ?? Task.CompletedTask).ConfigureAwait(false);
         foreach (var (region, report) in regions.List())
         {
             var description = new ByteWriter();

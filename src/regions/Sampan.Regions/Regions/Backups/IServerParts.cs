@@ -10,4 +10,7 @@ internal interface IServerParts
 
     /// <summary>Freezes its parts, while the writes of all regions wait.</summary>
     Task<FrozenPart[]> FreezeAsync(CancellationToken cancellation);
+
+    /// <summary>Begins the backup of all messages, or else of the delayed messages and dead letters.</summary>
+    IMessageBackup BeginMessages(bool hasAll, CancellationToken cancellation);
 }

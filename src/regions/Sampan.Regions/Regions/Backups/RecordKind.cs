@@ -20,4 +20,16 @@ internal enum RecordKind : byte
 
     /// <summary>Keys of the preceding region, as the result of a scan.</summary>
     Keys = 6,
+
+    /// <summary>A part of a file of messages, which the next <see cref="Partition"/> describes.</summary>
+    Messages = 7,
+
+    /// <summary>The state of a queue region with one partition.</summary>
+    Partition = 8,
+
+    /// <summary>The committed offsets of a consumer group, as JSON.</summary>
+    Offsets = 9,
+
+    /// <summary>The topics that could not be read completely. Absent if the release could not save messages.</summary>
+    Omissions = 10,
 }

@@ -1,0 +1,64 @@
+using Sampan.Queue.Machine.Format;
+using Sampan.Queue.Machine.State;
+
+namespace Sampan.Queue.Machine;
+
+/// <summary>Describes partitions for a backup, in the format of a region's state.</summary>
+internal static class SavedPartitions
+{
+    /// <summary>The first byte of the query.</summary>
+    public const byte QueryKind = 15;
+
+    /// <summary>Asks for the partitions of these topics.</summary>
+    public static byte[] Query(IReadOnlyList<long> topics)
+    {
+        var query = new byte[1 + (topics.Count * 8)];
+        var writer = new FieldWriter(query);
+        writer.Byte(QueryKind);
+        foreach (var topic in topics)
+        {
+            writer.Int64(topic);
+        }
+
+        return query;
+    }
+
+    /// <summary>Answers the query. No command is applied during the call.</summary>
+    public static byte[] Answer(QueueState state, FieldReader query)
+    {
+        var topics = new HashSet<long>();
+        while (query.HasMore)
+        {
+            topics.Add(query.Int64());
+        }
+
+        return Encode(state.Sorted().Where(partition => topics.Contains(partition.Id.Topic))
+            .Select(partition => partition.CopyTo(partition.Id, partition.Files, partition.Sources)));
+    }
+
+    /// <summary>Returns a state with these partitions, whose offsets the first command raises.</summary>
+    public static byte[] Encode(IEnumerable<Partition> partitions)
+    {
+        var state = new QueueState { IsRestored = true };
+        foreach (var partition in partitions)
+        {
+            state.Partitions[partition.Id] = partition;
+        }
+
+        state.Uploads.LastId = state.Files.Select(file => file.Upload).DefaultIfEmpty().Max();
+        return QueueState.Join(state.Freeze().Parts);
+    }
+
+    /// <summary>Returns the partitions, ordered by ID; null if the bytes are damaged or have a later format.</summary>
+    public static Partition[]? Decode(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            return QueueState.Decode(bytes)?.Sorted().ToArray();
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,128 @@
+using System.Text;
+using Sampan.Base;
+using Sampan.Health;
+using Sampan.Queue.Catalog;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Format;
+using Sampan.Queue.Machine.State;
+using Sampan.Regions.Backups;
+
+namespace Sampan.Queue.Backups;
+
+/// <summary>
+/// The messages and offsets in a backup. Only the list of files is in memory. A wrong record causes the exception of
+/// <see cref="BackupArchive.Damaged"/>.
+/// </summary>
+internal sealed class SavedMessages
+{
+    private readonly BackupArchive _backup;
+
+    // For each partition, the record after which the parts of its files begin.
+    private readonly Dictionary<PartitionId, BackupArchive.Place?> _starts = [];
+
+    /// <summary>Reads everything except the files.</summary>
+    public SavedMessages(BackupArchive backup)
+    {
+        (_backup, HasAll) = (backup, backup.HasAllMessages);
+        BackupArchive.Place? previous = null;
+        foreach (var record in backup.List().Where(record => record.Kind != RecordKind.Messages))
+        {
+            if (record.Kind == RecordKind.Partition)
+            {
+                var partition = SavedPartitions.Decode(backup.Read(record)) is [var one] ? one : throw backup.Damaged();
+                (Partitions[partition.Id], _starts[partition.Id]) = (partition, previous);
+            }
+            else if (record.Kind == RecordKind.Offsets)
+            {
+                Groups.Add(SavedGroup.Decode(backup.Read(record)) ?? throw backup.Damaged());
+            }
+            else if (record.Kind == RecordKind.Omissions)
+            {
+                Omissions = Encoding.UTF8.GetString(backup.Read(record))
+                    .Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            }
+
+            previous = record;
+        }
+    }
+
+    /// <summary>Whether the backup has all topics and the committed offsets.</summary>
+    public bool HasAll { get; }
+
+    /// <summary>The partitions, with the topic IDs of the former cluster.</summary>
+    public SortedDictionary<PartitionId, Partition> Partitions { get; } = [];
+
+    /// <summary>The consumer groups.</summary>
+    public List<SavedGroup> Groups { get; } = [];
+
+    /// <summary>"TOPIC: reason" for each incomplete topic; null if the backup's release saved no messages.</summary>
+    public string[]? Omissions { get; }
+
+    /// <summary>The number of messages.</summary>
+    public long Count => Partitions.Values.Sum(partition => partition.GetStatus().CountFrom(0));
+
+    /// <summary>Encodes the beginning of a record with a part of a file.</summary>
+    public static byte[] EncodePlace(string name, int positionBytes) => StoreQuestions.Encode(writer =>
+    {
+        writer.Write(name);
+        writer.Write(positionBytes);
+    });
+
+    /// <summary>Encodes the names of topics, each with its reason.</summary>
+    public static byte[] EncodeOmissions(IEnumerable<KeyValuePair<string, string>> topics) => Encoding.UTF8.GetBytes(
+        string.Concat(topics.Select(topic => $"{topic.Key}: {topic.Value.ReplaceLineEndings(" ")}\n")));
+
+    /// <summary>Returns a line that says which messages the backup has, and then the warnings.</summary>
+    public string[] Describe() =>
+    [
+        HasAll ? "The backup has all messages and consumer offsets."
+        : Omissions is null ? "The backup is from an earlier release, and has no messages or consumer offsets."
+        : "The backup has delayed messages and dead letters. Other messages and consumer offsets need "
+            + "`save --messages`.",
+        .. (Omissions ?? []).Select(line => $"Warning: the backup lacks messages of {line}."),
+    ];
+
+    /// <summary>Whether the backup lacks messages of a topic with dead letters.</summary>
+    public bool Lacks(string topic) =>
+        Omissions?.Any(line => line.StartsWith($"{topic}:", StringComparison.Ordinal)) != false;
+
+    /// <summary>Passes the parts of a partition's files to a receiver, and checks that they are complete.</summary>
+    public void ReadFiles(Partition partition, Action<PartitionFile, int, ReadOnlyMemory<byte>> write)
+    {
+        var files = partition.Files.ToDictionary(file => file.Name, StringComparer.Ordinal);
+        var reached = new Dictionary<PartitionFile, (int LengthBytes, uint Crc)>();
+        foreach (var record in _backup.List(_starts[partition.Id]).TakeWhile(one => one.Kind == RecordKind.Messages))
+        {
+            var bytes = _backup.Read(record);
+            var reader = new FieldReader(bytes);
+            var name = reader.Bytes(reader.Byte());
+            var position = reader.Int32();
+
+            // An omitted partition can have left parts, even with the same name.
+            if (!reader.IsDamaged && files.TryGetValue(Encoding.ASCII.GetString(name), out var file))
+            {
+                var part = bytes.AsMemory(1 + name.Length + 4);
+                var (length, crc) = position == 0 ? default : reached.GetValueOrDefault(file);
+                if (position == length && part.Length <= file.LengthBytes - length)
+                {
+                    reached[file] = (length + part.Length, Crc32C.Append(crc, part.Span));
+                    write(file, position, part);
+                }
+            }
+        }
+
+        if (partition.Files.Exists(file => reached.GetValueOrDefault(file) != (file.LengthBytes, file.Crc)))
+        {
+            throw _backup.Damaged();
+        }
+    }
+
+    /// <summary>Reads all files, as a restore does.</summary>
+    public void Check()
+    {
+        foreach (var partition in Partitions.Values)
+        {
+            ReadFiles(partition, static (_, _, _) => { });
+        }
+    }
+}
