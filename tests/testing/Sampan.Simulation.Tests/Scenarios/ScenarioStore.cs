@@ -100,6 +100,8 @@ internal sealed class ScenarioStore : IStateMachineFactory, IStoreEvents, IWorke
                 return;
             }
 
+            // Otherwise it could recycle a segment that the writer frees at a later simulated time.
+            process.Runner.RunAfter("log-spares", "log-writer");
             process.Post(() =>
             {
                 _groups = built.Groups;
