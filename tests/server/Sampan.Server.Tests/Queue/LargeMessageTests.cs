@@ -45,6 +45,12 @@ public sealed class LargeMessageTests : IDisposable
         Assert.InRange(await waiting, 8_500_000, 8_501_000);
         Assert.True(large.TakeAsync(1, default).AsTask().IsCompleted);
 
+        // Version 4 gets no response with only a gap.
+        var region = member.Server.Queue.Catalog.View.Topics[0].Regions[0];
+        await member.Server.Queue.ProposeAsync(new(region), QueueCommands.Skip(-1, 0), default);
+        await socket.ProduceAsync("t", KafkaFrames.Batch(500));
+        Assert.InRange(await FetchAsync(offset: 4), 500, 999);
+
         async Task<int> FetchAsync(int offset)
         {
             var request = KafkaFrames.Request($"1 4 i-1 i0 i0 i999 b0 #1 't #1 i0 l{offset} i999").AsMemory(11);
@@ -53,6 +59,22 @@ public sealed class LargeMessageTests : IDisposable
             using var lease = call.Lease;
             return call.Response.GetParts().Sum(part => part.Length);
         }
+    }
+
+    [Fact]
+    public async Task The_next_large_response_reuses_the_memory_of_a_finished_one_only()
+    {
+        const int Bytes = 2_000_000;
+        var large = new ByteBudget(3 * Bytes);
+        using BatchBuffer first = new(large), second = new(large);
+        await first.ReserveLargeAsync(large, Bytes, default);
+        var memory = first.GetMemory();
+        first.Dispose();
+
+        await second.ReserveLargeAsync(large, Bytes, default);
+        await first.ReserveLargeAsync(large, Bytes, default);
+
+        Assert.Equal((true, false), (memory.Equals(second.GetMemory()), memory.Equals(first.GetMemory())));
     }
 
     [Theory]

@@ -10,6 +10,9 @@ internal sealed class ByteBudget(long limitBytes)
     private readonly LinkedList<(long Bytes, TaskCompletionSource Granted)> _waiting = [];
     private long _takenBytes;
 
+    /// <summary>The arrays for callers that have taken megabytes.</summary>
+    public LargeArrays Arrays { get; } = new();
+
     /// <summary>Whether a caller waits.</summary>
     public bool HasWaiters
     {

@@ -246,7 +246,7 @@ internal sealed class KafkaConnection : IDisposable
         }
 
         var frame = new Frame(
-            size <= PooledBytesMax ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size),
+            size <= PooledBytesMax ? ArrayPool<byte>.Shared.Rent(size) : BudgetOf(size).Arrays.Rent(size),
             size,
             ownBytes,
             sharedBytes);
@@ -375,6 +375,10 @@ internal sealed class KafkaConnection : IDisposable
         if (frame.Size <= PooledBytesMax)
         {
             ArrayPool<byte>.Shared.Return(frame.Buffer);
+        }
+        else
+        {
+            BudgetOf(frame.Size).Arrays.Return(frame.Buffer);
         }
 
         BudgetOf(frame.Size).Return(frame.SharedBytes);

@@ -13,6 +13,7 @@ internal sealed class BatchBuffer(ByteBudget budget) : IBufferWriter<byte>, IDis
 
     private readonly List<byte[]> _rented = [];
     private byte[] _current = [];
+    private byte[] _large = [];
     private ByteBudget? _other;
     private int _start;
     private int _end;
@@ -31,16 +32,13 @@ internal sealed class BatchBuffer(ByteBudget budget) : IBufferWriter<byte>, IDis
         _reservedBytes += bytes;
     }
 
-    /// <summary>
-    /// Gives up all memory, and waits for that of one large batch in another budget. A pool would round its size up to
-    /// twice as much, and keep it.
-    /// </summary>
+    /// <summary>Gives up all memory, and waits for that of one large batch in another budget.</summary>
     public async ValueTask ReserveLargeAsync(ByteBudget large, int bytes, CancellationToken cancellation)
     {
         Dispose();
         await large.TakeAsync(bytes, cancellation).ConfigureAwait(false);
         (_other, _reservedBytes) = (large, bytes);
-        _current = GC.AllocateUninitializedArray<byte>(bytes);
+        _current = _large = large.Arrays.Rent(bytes);
     }
 
     /// <summary>Returns the part of the reservation that was not needed.</summary>
@@ -84,7 +82,8 @@ internal sealed class BatchBuffer(ByteBudget budget) : IBufferWriter<byte>, IDis
     {
         _rented.ForEach(array => ArrayPool<byte>.Shared.Return(array));
         _rented.Clear();
-        (_current, _start, _end) = ([], 0, 0);
+        _other?.Arrays.Return(_large);
+        (_current, _large, _start, _end) = ([], [], 0, 0);
         ReturnUnused();
         _other = null;
     }
