@@ -14,6 +14,7 @@ x-settings: &settings
   SAMPAN_LISTEN_PEER_URLS: http://0.0.0.0:2380
   SAMPAN_INITIAL_CLUSTER: a=http://a:2380,b=http://b:2380,c=http://c:2380
   SAMPAN_LISTEN_KAFKA_ADDRESS: 0.0.0.0:9092,host=0.0.0.0:9093
+  SAMPAN_KAFKA_REQUIRE_REPLICAS: "true"
   SAMPAN_ENABLE_UI: "true"
 
 services:
