@@ -111,12 +111,13 @@ internal static class DeadCommand
         for (var partition = 0; partition < dead.Partitions; partition++)
         {
             var status = queue.Find(dead, partition).GetValueOrDefault();
-            for (var offset = status.StartOffset; offset < status.EndOffset;)
+            if (retry is not null)
             {
-                offset = retry is null
-                    ? status.EndOffset
-                    : await moves.CopyAsync(status with { StartOffset = offset }, retry).ConfigureAwait(false);
-                var trim = QueueCommands.Trim(new PartitionTrim(status.Partition, offset));
+                await moves.RetryAsync(status, retry).ConfigureAwait(false);
+            }
+            else if (status.StartOffset < status.EndOffset)
+            {
+                var trim = QueueCommands.Trim(new PartitionTrim(status.Partition, status.EndOffset));
                 await queue.ProposeAsync(dead.Regions[partition], trim).ConfigureAwait(false);
             }
 
@@ -124,7 +125,15 @@ internal static class DeadCommand
         }
 
         await SayRemovedAsync(parsed, count, retry).ConfigureAwait(false);
-        return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+        var code = await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+        if (code == 0 && retry is null && (await queue.ReadStatusesAsync(dead).ConfigureAwait(false))
+            .Sum(status => status.CountFrom(0)) is > 0 and var left)
+        {
+            var note = $"Kept {MessageLines.Count(left, Noun)} that arrived meanwhile, or that another command moved.";
+            await RegionCommand.SayAsync(parsed, note).ConfigureAwait(false);
+        }
+
+        return code;
     }
 
     private static Task<int> SayRemovedAsync(ParseResult parsed, long count, Topic? retry)

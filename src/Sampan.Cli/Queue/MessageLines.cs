@@ -20,7 +20,7 @@ internal static class MessageLines
         ParseResult parsed, QueueAccess queue, MessageSearch search, IEnumerable<int> partitions, long start, int limit)
     {
         await queue.ReadPartitionsAsync([search.Topic]).ConfigureAwait(false);
-        var (shown, count) = (0, 0L);
+        var (shown, readable, count) = (0, 0, 0L);
         foreach (var partition in partitions)
         {
             var status = queue.Find(search.Topic, partition).GetValueOrDefault();
@@ -34,13 +34,14 @@ internal static class MessageLines
                     var lines = message.Describe((text, lengthMax) => PlainText.Line(text, lengthMax));
                     await RegionCommand.SayAsync(parsed, lines).ConfigureAwait(false);
                     shown++;
+                    readable += message.Damage is null ? 1 : 0;
                 }
             }
         }
 
         var more = shown == limit && count > shown ? " --limit shows more." : string.Empty;
-        var verb = search.FindsAll ? "Showed" : "Found";
-        await RegionCommand.SayAsync(parsed, $"{verb} {QueueAccess.Number(shown)} of {Count(count, "message")}.{more}")
+        var (verb, sum) = search.FindsAll ? ("Showed", shown) : ("Found", readable);
+        await RegionCommand.SayAsync(parsed, $"{verb} {QueueAccess.Number(sum)} of {Count(count, "message")}.{more}")
             .ConfigureAwait(false);
         return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
     }

@@ -100,8 +100,9 @@ internal sealed class CompactionJob(QueueStore queue, Func<StoreHost> host)
             foreach (var status in machine.GetPartitions())
             {
                 var (id, last) = (status.Partition, FindFailure(status.Partition));
-                var rules = RulesOf(queue.Catalog.View.FindTopic(id.Topic));
-                var run = new CompactionRun(machine, id, rules, options);
+                var topic = queue.Catalog.View.FindTopic(id.Topic);
+                var (rules, expand) = (RulesOf(topic), Decompression.For(topic?.BatchBytesMax));
+                var run = new CompactionRun(machine, id, rules, options with { Expand = expand });
                 if (run.IsDue && queue.Leads(machine.Group))
                 {
                     relevant.Add(id);

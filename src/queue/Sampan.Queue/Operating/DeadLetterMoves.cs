@@ -10,11 +10,28 @@ namespace Sampan.Queue.Operating;
 /// <summary>Retries and deletes the dead letters of one topic.</summary>
 internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
 {
-    /// <summary>
-    /// Copies the first messages of a partition, and returns the offset after them. If this is interrupted and
-    /// repeated, the targets skip the messages that they have.
-    /// </summary>
-    public async Task<long> CopyAsync(PartitionStatus source, Topic retry)
+    /// <summary>Moves these letters of a partition to the topic for retries.</summary>
+    public async Task RetryAsync(PartitionStatus letters, Topic retry)
+    {
+        while (letters.StartOffset < letters.EndOffset)
+        {
+            var end = await CopyAsync(letters, retry).ConfigureAwait(false);
+            if (!await TryMoveAsync(letters with { EndOffset = end }, []).ConfigureAwait(false))
+            {
+                // Another retry does no harm. But letters that have moved to the end would count as sent.
+                var now = (await queue.ReadStatusesAsync(dead).ConfigureAwait(false))[letters.Partition.Number];
+                end = now.EndOffset == letters.EndOffset && now.StartOffset > letters.StartOffset
+                    ? now.StartOffset
+                    : throw ChangedMeanwhile();
+            }
+
+            letters = letters with { StartOffset = end };
+        }
+    }
+
+    // Copies the first messages of a partition, and returns the offset after them. If this is interrupted and repeated,
+    // the targets skip the messages that they have.
+    private async Task<long> CopyAsync(PartitionStatus source, Topic retry)
     {
         var (first, end) = await ReadFirstAsync(source).ConfigureAwait(false);
         if (first is [{ SizeBytes: > BatchWriter.MessageBytesMax } large])
@@ -63,11 +80,23 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
             var end = offset == status.StartOffset ? offset : status.EndOffset;
             for (var rest = status with { EndOffset = end }; rest.StartOffset < end;)
             {
-                rest = rest with { StartOffset = (await ReadFirstAsync(rest).ConfigureAwait(false)).End };
+                var (messages, next) = await ReadFirstAsync(rest).ConfigureAwait(false);
+                if (messages is [{ SizeBytes: > BatchWriter.MessageBytesMax } other] && other.Offset != offset)
+                {
+                    RequireRoom(other, dead);
+                }
+
+                rest = rest with { StartOffset = next };
+            }
+
+            var letter = status with { StartOffset = offset, EndOffset = offset + 1 };
+            if (retry is not null && (await ReadFirstAsync(letter).ConfigureAwait(false)).Messages
+                is [{ SizeBytes: > BatchWriter.MessageBytesMax } large])
+            {
+                RequireRoom(large, retry);
             }
 
             await MoveToEndAsync(status with { EndOffset = offset }).ConfigureAwait(false);
-            var letter = status with { StartOffset = offset, EndOffset = offset + 1 };
             if (retry is not null)
             {
                 await CopyAsync(letter, retry).ConfigureAwait(false);
@@ -102,27 +131,42 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
             messages = [];
         }
 
+        if (!await TryMoveAsync(first, messages).ConfigureAwait(false))
+        {
+            throw ChangedMeanwhile();
+        }
+    }
+
+    private async Task<bool> TryMoveAsync(PartitionStatus first, List<BatchMessage> messages)
+    {
+        var id = first.Partition;
         PartitionBatch[] batches =
             messages is [var one, ..] ? [new(id, BatchWriter.Write(messages, one.Timestamp))] : [];
         var command = QueueCommands.Move(id, first.StartOffset, first.EndOffset, batches);
         var result = await queue.ProposeAsync(dead.Regions[id.Number], command).ConfigureAwait(false);
-        if (QueueCommands.ResultAt(result.Span, 0).Outcome != QueueOutcome.Done)
+        return QueueCommands.ResultAt(result.Span, 0).Outcome == QueueOutcome.Done;
+    }
+
+    private CommandException ChangedMeanwhile() => new(
+        $"Another command has changed {dead.Name} meanwhile, so this one stopped. Look at its letters again: some of "
+        + "them may have been retried already");
+
+    private static void RequireRoom(in BatchMessage letter, Topic target)
+    {
+        if (BatchWriter.Write([letter], letter.Timestamp).Length is var bytes && bytes > target.BatchBytesMax)
         {
-            throw new CommandException($"Another command has changed {dead.Name} meanwhile. Look at its letters again");
+            throw new CommandException(
+                $"The dead letter at offset {letter.Offset} has {bytes} bytes without compression, and "
+                + $"max.message.bytes of {target.Name} is {target.BatchBytesMax}. Raise it with `sampan topics set`. "
+                + "This and the remaining dead letters were kept");
         }
     }
 
     // Copies a letter that is too large for one command. A repeated call stores nothing.
     private async Task UploadAsync(PartitionId source, BatchMessage letter, Topic target, int number)
     {
+        RequireRoom(letter, target);
         var batch = BatchWriter.Write([letter], letter.Timestamp);
-        if (batch.Length > target.BatchBytesMax)
-        {
-            throw new CommandException(
-                $"A dead letter has {batch.Length} bytes, and max.message.bytes of {target.Name} is "
-                + $"{target.BatchBytesMax}. It and the remaining dead letters were kept");
-        }
-
         var upload = new BatchUpload(new PartitionId(target.Id, number), batch) { Source = (source, letter.Offset) };
         while (upload.Result is null)
         {
@@ -142,7 +186,7 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
     {
         var (next, batches) = await queue.ReadBatchesAsync(dead, source.Partition.Number, source.StartOffset)
             .ConfigureAwait(false);
-        var leaving = new LeavingMessages(source.StartOffset, Decompression.Expand);
+        var leaving = new LeavingMessages(source.StartOffset, Decompression.For(dead.BatchBytesMax));
         foreach (var batch in BatchParser.Split(batches))
         {
             if (!leaving.TryAdd(batch))
@@ -151,7 +195,7 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
             }
         }
 
-        if (leaving.TooLarge is { } large && large.SizeBytes <= dead.BatchBytesMax)
+        if (leaving.TooLarge is { } large)
         {
             return large.Offset < source.EndOffset ? ([large], large.Offset + 1) : ([], source.EndOffset);
         }

@@ -46,7 +46,7 @@ internal sealed class MessageSearch(RegionAccess regions, Topic topic)
         {
             try
             {
-                found.AddRange(BatchReader.Read(batch)
+                found.AddRange(BatchParser.Read(batch, Decompression.For(topic.BatchBytesMax))
                     .Where(message => message.Offset >= offset && message.Offset < status.EndOffset
                         && (key is null || message.Key?.Span.SequenceEqual(key) == true))
                     .Select(message => new FoundMessage(topic.Name, number, message))

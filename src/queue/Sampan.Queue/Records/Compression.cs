@@ -10,7 +10,7 @@ namespace Sampan.Queue.Records;
 /// </summary>
 internal static class Compression
 {
-    /// <summary>The inverse of <see cref="Decompression.Expand"/>.</summary>
+    /// <summary>The inverse of <see cref="Decompression"/>.</summary>
     public static ReadOnlyMemory<byte> Compress(int compression, ReadOnlyMemory<byte> bytes)
     {
         if (compression is 0 or 2)

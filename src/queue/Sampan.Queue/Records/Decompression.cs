@@ -18,14 +18,26 @@ internal static class Decompression
     /// <summary>Throws an <see cref="InvalidDataException"/> if the bytes are damaged or expand too much.</summary>
     /// <param name="compression">0 none, 1 gzip, 2 Snappy, 3 LZ4, 4 Zstandard.</param>
     /// <param name="bytes">What follows the header of the batch.</param>
-    public static ReadOnlyMemory<byte> Expand(int compression, ReadOnlyMemory<byte> bytes)
+    public static ReadOnlyMemory<byte> Expand(int compression, ReadOnlyMemory<byte> bytes) =>
+        Expand(compression, bytes, isLarge: bytes.Length > Machine.RecordBatch.SizeBytesMax);
+
+    /// <summary>
+    /// Returns the function for a topic with this limit. If it allows large batches, a small one may expand as far,
+    /// because a compaction can have made it from a large one.
+    /// </summary>
+    public static Machine.Records.Decompressor For(int? batchBytesMax) =>
+        batchBytesMax > Machine.RecordBatch.SizeBytesMax
+            ? (compression, bytes) => Expand(compression, bytes, isLarge: true)
+            : Expand;
+
+    private static ReadOnlyMemory<byte> Expand(int compression, ReadOnlyMemory<byte> bytes, bool isLarge)
     {
         if (compression == 0)
         {
             return bytes;
         }
 
-        var output = new ExpandedBytes(bytes.Length);
+        var output = new ExpandedBytes(isLarge);
         try
         {
             if (compression == 2)

@@ -43,6 +43,14 @@ public sealed class DecompressionTests
     }
 
     [Fact]
+    public void A_small_batch_expands_further_only_in_a_topic_with_large_messages()
+    {
+        var small = Compress(4, new byte[20_000_000]);
+        Assert.Equal(20_000_000, Decompression.For(2_000_000)(4, small).Length);
+        Assert.Throws<InvalidDataException>(() => Decompression.For(1_048_588)(4, small));
+    }
+
+    [Fact]
     public void The_window_that_a_Zstandard_frame_announces_takes_no_memory()
     {
         // The frame has a window of 1 GiB, no size, and one block with one byte.
