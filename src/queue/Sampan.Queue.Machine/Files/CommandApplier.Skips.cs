@@ -63,7 +63,10 @@ internal sealed partial class CommandApplier
             // Otherwise the retention would delete the messages of an old backup before a consumer could read them.
             lock (_state.Gate)
             {
-                partition.Files.ForEach(file => file.Renew(timeTicks));
+                foreach (var file in partition.Files)
+                {
+                    file.Renew(timeTicks);
+                }
             }
 
             AddGap(partition, timeTicks, toClock: true);
