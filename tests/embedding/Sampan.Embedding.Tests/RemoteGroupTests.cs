@@ -28,39 +28,40 @@ public sealed class RemoteGroupTests : IDisposable
             status = await local.Group.WaitForChangeAsync(status, CancellationToken.None);
         }
 
-        foreach (var (before, channel) in new[] { remote, local, remote }.Index())
+        // Without a session, a command whose connection was replaced can still take effect, also after its retry.
+        var unknown = 0;
+        foreach (var channel in new[] { remote, local, remote })
         {
-            while (!await TryProposeAsync(channel, local, before))
-            {
-                // The stores connect.
-                await Task.Yield();
-            }
+            unknown += (await SendAsync(() => channel.ProposeAsync("x"u8.ToArray(), term: null, default))).Lost;
         }
 
-        var read = await remote.ReadAsync(default, ReadConsistency.Linearizable, CancellationToken.None);
-        Assert.Equal(3, Assert.Single(read.Answer.ToArray()));
-        read = await local.ReadAsync(default, ReadConsistency.Linearizable, CancellationToken.None);
-        Assert.Equal(3, Assert.Single(read.Answer.ToArray()));
+        foreach (var channel in new[] { remote, local })
+        {
+            var (read, _) = await SendAsync(() => channel.ReadAsync(default, ReadConsistency.Linearizable, default));
+            Assert.InRange(Assert.Single(read.Answer.ToArray()), 3, 3 + unknown);
+        }
+
         await Assert.ThrowsAsync<RaftException>(
             async () => await remote.ProposeAsync("x"u8.ToArray(), term: 1, CancellationToken.None));
     }
 
-    private static async Task<bool> TryProposeAsync(LocalChannel channel, LocalChannel local, int before)
+    // Repeats a request while the stores connect, and counts the attempts that lost their connection.
+    private static async Task<(T Result, int Lost)> SendAsync<T>(Func<ValueTask<T>> send)
     {
-        try
+        for (var lost = 0; ; await Task.Yield())
         {
-            await channel.ProposeAsync("x"u8.ToArray(), term: null, CancellationToken.None);
-            return true;
-        }
-        catch (RaftException exception) when (exception.Code == RaftErrorCode.Unavailable)
-        {
-            Assert.Equal(RequestOutcome.NotApplied, exception.Outcome);
-            return false;
-        }
-        catch (RaftException exception) when (exception.Code == RaftErrorCode.ConnectionLost)
-        {
-            // A connection can be replaced while the stores connect. Without a session, only the state tells more.
-            return (await local.ReadAsync(default, ReadConsistency.Linearizable, default)).Answer.Span[0] > before;
+            try
+            {
+                return (await send(), lost);
+            }
+            catch (RaftException exception) when (exception.Code == RaftErrorCode.Unavailable)
+            {
+                Assert.Equal(RequestOutcome.NotApplied, exception.Outcome);
+            }
+            catch (RaftException exception) when (exception.Code == RaftErrorCode.ConnectionLost)
+            {
+                lost++;
+            }
         }
     }
 
