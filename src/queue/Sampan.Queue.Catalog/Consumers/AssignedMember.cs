@@ -33,7 +33,7 @@ internal sealed class AssignedMember(Consumer consumer)
     /// <summary>When it is removed, unless it sends a request or waits for an answer.</summary>
     public Instant ExpiresAt { get; private set; }
 
-    /// <summary>When it is removed, unless it has given up partitions or joined again as it was told.</summary>
+    /// <summary>When it is removed, unless it has revoked its partitions or rejoined, as requested.</summary>
     public Instant? Deadline { get; set; }
 
     /// <summary>Whether it had not begun to read the partitions that it must give up.</summary>
