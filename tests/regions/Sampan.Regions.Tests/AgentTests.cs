@@ -9,6 +9,7 @@ using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Moves;
 using Sampan.Routing;
 using Sampan.Testing;
+using Sampan.TestSupport;
 
 namespace Sampan.Regions.Tests;
 
@@ -75,10 +76,7 @@ public sealed class AgentTests
         var state = new PlacementState();
         state.Regions[1] = new KnownRegion { Region = 1, Goal = Goal.OfLeader(gone) };
         cluster.Kill(gone);
-        while (store.Host.Transport?.IsConnected(new StoreId(gone)) == true)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(() => store.Host.Transport?.IsConnected(new StoreId(gone)) != true);
 
         var agent = new RegionAgent(store.Host, RegionsOf(store), ReporterOf(store), _late);
 

@@ -84,13 +84,8 @@ public sealed class MissingLibraryTests
     private static PlacementState KnownTo(TestCluster cluster, ulong store) => Assert.IsType<RegionStore>(
         cluster.Store(store).Host.Find(RegionNumber.ToGroup(RegionNumber.First))?.Shared).Replicas.State;
 
-    private static async Task WaitAsync(TestCluster cluster, Func<PlacementState, bool> isReached)
-    {
-        while (!await cluster.Group<PlacementState>(1).ReadAsync(isReached))
-        {
-            // Each read waits for the leader.
-        }
-    }
+    private static Task WaitAsync(TestCluster cluster, Func<PlacementState, bool> isReached) =>
+        Fixture.Decisions.WaitAsync(cluster.Group<PlacementState>(1), isReached);
 
     private Task<TestCluster> StartAsync(int stores) =>
         TestCluster.StartAsync(stores, groups => groups.AddKeyValues(options => options.FindProblem = () => _problem));

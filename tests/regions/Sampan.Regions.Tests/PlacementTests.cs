@@ -105,15 +105,9 @@ public sealed class PlacementTests
         await store.PutAsync("a", "2");
     }
 
-    private static async Task WaitAsync(Group<PlacementState> placement, Func<PlacementState, bool> isReached)
-    {
-        while (!await placement.ReadAsync(state =>
-            state.Regions.Values.All(region => region.Goal is null && region.Report?.Voters.Length == 3)
-            && isReached(state)))
-        {
-            // Each read waits for the leader.
-        }
-    }
+    private static Task WaitAsync(Group<PlacementState> placement, Func<PlacementState, bool> isReached) =>
+        Fixture.Decisions.WaitAsync(placement, state => isReached(state)
+            && state.Regions.Values.All(region => region.Goal is null && region.Report?.Voters.Length == 3));
 
     private static ulong[] StoresOf(PlacementState state) =>
         [.. state.Regions.Values.SelectMany(region => region.Report?.Voters ?? []).Distinct().Order()];

@@ -1,9 +1,12 @@
+using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.State;
+using Sampan.Regions.Agents;
+using Sampan.TestSupport;
 using static Sampan.Regions.Tests.Fixture.Decisions;
 
 namespace Sampan.Regions.Tests;
@@ -74,8 +77,46 @@ public sealed class QueuePlacementTests
                 one => one.Region == _first && one.Text.StartsWith("continue", StringComparison.Ordinal)).Text));
     }
 
+    /// <summary>A leader that has lost its majority still leads for an election timeout.</summary>
+    [Fact]
+    public async Task Chosen_store_does_not_report_the_lost_group()
+    {
+        await using var cluster = await StartWithoutJobsAsync();
+        await cluster.Store(1).Raft.CreateAsync(RegionNumber.ToGroup(_first), StoreHost.VotersOn([1, 2, 3]), default);
+        var reporter = new RegionReporter(cluster.Store(1).Host, StoreOf(cluster), new KeyValueOptions());
+        var state = new PlacementState();
+        await Poll.UntilAsync(() => reporter.Next(state, led: [_first], isRegular: false)?.Regions.Length == 1);
+
+        QueueRegions.Ensure(state, _first).Rescuer = 1;
+
+        Assert.Equal(0, reporter.Next(state, led: [_first], isRegular: false)?.Regions.Length);
+    }
+
+    [Fact]
+    public async Task Late_report_of_the_lost_group_does_not_end_the_rescue()
+    {
+        await using var cluster = await StartWithoutJobsAsync();
+        var (store, placement) = (cluster.Store(1), cluster.Group<PlacementState>(1, RegionNumber.Placement.Value));
+        await store.Raft.CreateAsync(RegionNumber.ToGroup(_first), StoreHost.VotersOn([1, 2, 3]), default);
+        var report = new Report
+        {
+            Store = new ReportedStore { Store = 1, Incarnation = "1", TotalBytes = 1L << 40, FreeBytes = 1L << 40 },
+            Regions = [new() { Region = _first, Term = 1, Version = 0, Leader = 1, Voters = [1, 2, 3], Learners = [] }],
+        };
+        await placement.ProposeAsync(report);
+        var rescue = await placement.ProposeAsync(new BeginRescue("test"));
+        var deciding = new PlacementLeader(store.Host, new(), new(), new(placement.Raft.Status.Term, default))
+            .TryDecideAsync(store.Raft, placement.Raft, TimeSpan.FromMinutes(1));
+        await WaitAsync(placement, state => state.Regions[_first].Rescuer == 1);
+
+        await placement.ProposeAsync(report);
+
+        await deciding;
+        Assert.Equal(rescue, await placement.ReadAsync(state => state.Rescue));
+    }
+
     // As in a server, the first region of keys exists only on demand.
-    private static void Declare(SampanGroups groups, bool hasKeys)
+    private static void Declare(SampanGroups groups, bool hasKeys, bool hasJobs = true)
     {
         var store = new RegionStore(hasKeys ? new() : new() { FindProblem = () => "the library is missing" });
         store.Queue.HasKafkaAddress = true;
@@ -91,8 +132,11 @@ public sealed class QueuePlacementTests
             store.Open(AppContext.BaseDirectory, new Io.OsFileSystem(), TimeProvider.System);
         }
 
-        groups.AddJob("manage regions", store.ManageAsync);
-        groups.AddJob("decide on regions", store.DecideAsync);
+        if (hasJobs)
+        {
+            groups.AddJob("manage regions", store.ManageAsync);
+            groups.AddJob("decide on regions", store.DecideAsync);
+        }
     }
 
     private static RegionStore StoreOf(TestCluster cluster) =>
@@ -101,13 +145,8 @@ public sealed class QueuePlacementTests
     private static Task<IReadOnlyList<GroupId>> DemandAsync(TestCluster cluster) =>
         StoreOf(cluster).Queue.DemandAsync(cluster.Store(1).Host, CancellationToken.None);
 
-    private static async Task WaitAsync(Group<PlacementState> placement, Func<PlacementState, bool> isReached)
-    {
-        while (!await placement.ReadAsync(isReached))
-        {
-            // Each read waits for the leader.
-        }
-    }
+    private static Task<TestCluster> StartWithoutJobsAsync() =>
+        TestCluster.StartAsync(1, groups => Declare(groups, hasKeys: false, hasJobs: false));
 
     private sealed class EmptyRegions()
         : GroupRange(RegionNumber.ToGroup(_first).Value, ulong.MaxValue, new EmptyMachine(), isDynamic: true)

@@ -16,7 +16,7 @@ public sealed class RescueTests
         await using var cluster = await TestCluster.StartAsync(5, groups => groups.AddKeyValues());
         var placement = cluster.Group<PlacementState>(1);
         await placement.ProposeAsync(new PauseDecisions(DateTimeOffset.MaxValue));
-        await WaitAsync(state => state.Stores.Count == 5 && state.Regions.GetValueOrDefault(1UL) is
+        await WaitAsync(placement, state => state.Stores.Count == 5 && state.Regions.GetValueOrDefault(1UL) is
         {
             Goal: null, Report.Voters.Length: 3,
         });
@@ -47,7 +47,8 @@ public sealed class RescueTests
 
         await RemoveAsync(placement, 4);
         await RemoveAsync(placement, 5);
-        await WaitAsync(state => state.Warnings.Any(warning => warning.Contains("rescue", StringComparison.Ordinal)));
+        await WaitAsync(
+            placement, state => state.Warnings.Any(warning => warning.Contains("rescue", StringComparison.Ordinal)));
         Assert.Null(await RescueAsync());
 
         // The client from before finds the new owner, and the old replica is deleted.
@@ -59,23 +60,15 @@ public sealed class RescueTests
         Assert.Equal(revision, (await store.GetAsync("c"))?.Revision);
         await store.PutAsync("c", "new");
         Assert.True((await cluster.Store(2).KeyValues().GetAsync("c"))?.Revision > uint.MaxValue);
-        await WaitAsync(state => state.Warnings.Length == 0 && !state.Regions.ContainsKey(1)
+        await WaitAsync(placement, state => state.Warnings.Length == 0 && !state.Regions.ContainsKey(1)
             && state.Regions.Values.All(region => region.Report is { Keys: null } or { Voters: [1, 2, 3] }));
-        await WaitAsync(state => !cluster.Store(3).Raft.TryGet(RegionNumber.ToGroup(1), out _));
+        await WaitAsync(placement, state => !cluster.Store(3).Raft.TryGet(RegionNumber.ToGroup(1), out _));
 
         async Task<string?> RescueAsync()
         {
             var number = await placement.ProposeAsync(new BeginRescue("test"));
-            await WaitAsync(state => state.Rescue == 0);
+            await WaitAsync(placement, state => state.Rescue == 0);
             return await placement.ReadAsync(state => state.Decisions.Single(one => one.Number == number).Failure);
-        }
-
-        async Task WaitAsync(Func<PlacementState, bool> isReached)
-        {
-            while (!await placement.ReadAsync(isReached))
-            {
-                // Each read waits for the leader.
-            }
         }
     }
 }

@@ -5,6 +5,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
+using Sampan.Placement.State;
 using Sampan.Sessions;
 
 namespace Sampan.Regions.Agents;
@@ -32,13 +33,14 @@ internal sealed class QueueRescue(
     public async Task RunAsync(StoreId[] stores, QueuePlacement? recovered)
     {
         var state = await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false);
-        var alone = new List<GroupId>();
+        var (alone, continued) = (new List<GroupId>(), new List<ulong>());
         var all = state.Regions.Keys.Union(groups.List().Select(group => RegionNumber.Of(group.Id)));
         foreach (var region in all.Where(RegionNumber.IsQueue).ToArray())
         {
             var known = state.Regions.GetValueOrDefault(region);
             if (stores.Contains(new StoreId(known?.Rescuer ?? 0)))
             {
+                continued.Add(region);
                 continue;
             }
 
@@ -58,6 +60,7 @@ internal sealed class QueueRescue(
                 await KeepFilesAsync(stores.Except([best.Store]), region, state).ConfigureAwait(false);
                 await client.ProposeAsync(new RescueQueueRegion(region, store.Value, reason), term.Token, term.Ended)
                     .ConfigureAwait(false);
+                continued.Add(region);
             }
             else if (recovered is not null)
             {
@@ -69,7 +72,7 @@ internal sealed class QueueRescue(
         }
 
         // The skips come last, when all regions have leaders, because each retry makes the gaps larger.
-        await WaitForRescuersAsync().ConfigureAwait(false);
+        await WaitForRescuersAsync(continued).ConfigureAwait(false);
         for (var i = 0; recovered is not null && i < alone.Count; i++)
         {
             await SkipAsync(alone[i], recovered).ConfigureAwait(false);
@@ -115,21 +118,26 @@ internal sealed class QueueRescue(
         }
     }
 
-    private async Task WaitForRescuersAsync()
+    // A late report of the lost group also clears the rescuer. The next attempt then chooses a store again.
+    private async Task WaitForRescuersAsync(List<ulong> continued)
     {
         var begun = host.Time.GetTimestamp();
         while (await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false) is var state
-            && QueueRegions.Of(state).FirstOrDefault(region => region.Rescuer != 0) is { } waiting)
+            && QueueRegions.Of(state).FirstOrDefault(region => IsWaiting(state, region)) is { } waiting)
         {
-            if (host.Time.GetElapsedTime(begun) > _limit)
+            if (waiting.Rescuer == 0 || host.Time.GetElapsedTime(begun) > _limit)
             {
+                var store = waiting is { Rescuer: 0, Report: { } late } ? late.Leader : waiting.Rescuer;
                 throw new RaftException(
                     RaftErrorCode.TimedOut,
                     RequestOutcome.Unknown,
-                    $"{state.NameOf(waiting.Rescuer)} has not continued region {RegionNumber.NameOf(waiting.Region)}");
+                    $"{state.NameOf(store)} has not continued region {RegionNumber.NameOf(waiting.Region)}");
             }
 
             await Task.Delay(_interval, host.Time, term.Ended).ConfigureAwait(false);
         }
+
+        bool IsWaiting(PlacementState state, KnownRegion region) => region.Rescuer != 0
+            || (continued.Contains(region.Region) && region.Report is { } report && state.IsLost(report));
     }
 }

@@ -183,6 +183,14 @@ internal sealed class RegionReporter
             return null;
         }
 
+        // A leader without a majority still leads for a while. Its report would count as that of the continued group.
+        if (state.Regions.GetValueOrDefault(RegionNumber.Of(group.Id))?.Rescuer > 0
+            && _host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true
+            && RegionRescue.IsLost(status.Configuration, placement.Status.Configuration))
+        {
+            return null;
+        }
+
         var members = MemberStores.Of(status.Configuration, state);
         return new ReportedRegion
         {
