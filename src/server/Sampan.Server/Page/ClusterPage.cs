@@ -14,7 +14,7 @@ internal sealed class ClusterPage
     private static readonly string[] _modules =
     [
         "alarms", "elements", "keys", "leases", "members", "messages", "metrics", "page", "problems", "queue",
-        "records", "regions", "sagas", "services", "state", "text", "users",
+        "records", "regions", "sagas", "services", "state", "tenants", "text", "users",
     ];
 
     private static readonly FrozenDictionary<string, (string Type, byte[] Content)> _files =

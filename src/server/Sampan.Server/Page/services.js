@@ -5,6 +5,7 @@ import { element, find, setText } from './elements.js';
 import { showAlarms } from './alarms.js';
 import { read, readNames, root, row, rowsMax, showTable, time, tryRow } from './records.js';
 import { showSagas } from './sagas.js';
+import { showTenants } from './tenants.js';
 import { act } from './users.js';
 
 const releasesMax = 10;
@@ -88,13 +89,13 @@ const allowed = part => part.catch(error => {
 });
 
 async function showServices() {
-  const parts = [showInstances(), showDocuments(), showJobs(), showSagas(), showAlarms()];
+  const parts = [showInstances(), showDocuments(), showTenants(), showJobs(), showSagas(), showAlarms()];
   const counts = await Promise.all(parts.map(allowed));
   if (counts.every(count => count === null)) {
     await parts[0];
   }
 
-  const names = ['instance', 'document', 'trigger', 'saga', 'alarm'];
+  const names = ['instance', 'document', 'tenant', 'trigger', 'saga', 'alarm'];
   const texts = counts.map((count, at) => `${number(count ?? 0)} ${names[at]}${count === 1 ? '' : 's'}`)
     .filter((_, at) => counts[at] !== null);
   const hidden = names.filter((_, at) => counts[at] === null).map(name => `${name}s`);

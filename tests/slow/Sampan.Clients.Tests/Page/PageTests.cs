@@ -25,6 +25,14 @@ public sealed class PageTests
             """{"release":7,"rollout":{"release":8,"percent":10,"labels":{"version":"1.5.0"}},"author":"ann"}"""),
         ("config/orders/releases/7", """{"author":"bob","values":{"Db:Password":"jwe:{}"}}"""),
         ("config/orders/releases/8", """{"author":"ann","note":"faster","values":{"Payments:Timeout":"5"}}"""),
+        ("config/shards-crm/current", """{"release":2}"""),
+        ("config/shards-crm/releases/1", """{"values":{"Shards:crm:Places:acme":"a","Shards:crm:Places:old":"a"}}"""),
+        (
+            "config/shards-crm/releases/2",
+            """
+            {"format":2,"changes":{"previous":1,"first":1,"unset":["Shards:crm:Places:old"],
+            "set":{"Shards:crm:Places:new":"b","ShardMarks:crm:Suspended:acme":"true"}}}
+            """),
         (
             "jobs/night/triggers/mail/daily%2Freport",
             """{"status":"paused","trigger":{"NextFireTimeUtc":"2030-01-01T06:00:00+00:00"}}"""),
@@ -49,8 +57,8 @@ public sealed class PageTests
         browser.Expect("#member-rows", "leader");
         Assert.Contains($"http://{cluster.Endpoints[2]}", browser.TextOf("#member-rows"), StringComparison.Ordinal);
 
-        // The links of the page come before the field.
-        browser.Type(string.Concat(Enumerable.Repeat(Keys.Tab, 6)) + "app/" + Keys.Enter);
+        // The links of the page and the button for services come before the field.
+        browser.Type(string.Concat(Enumerable.Repeat(Keys.Tab, 7)) + "app/" + Keys.Enter);
         browser.Expect("#keys-note", "2 keys");
         browser.Expect("#key-rows", Markup);
         browser.Type(Keys.Tab + Keys.Tab + Keys.Enter);
@@ -63,8 +71,13 @@ public sealed class PageTests
         browser.Expect("#key-rows", "abc");
         browser.Type(Keys.Tab + Keys.Tab + Keys.Tab + Keys.Enter);
         browser.Expect("#lease-rows", $"app/{Markup}");
-        browser.Type(Keys.Tab + Keys.Enter);
-        browser.Expect("#services-note", "1 instance, 1 document, 1 trigger, 0 sagas, and 0 alarms");
+        browser.TypeAt("#services-show", Keys.Enter);
+        browser.Expect("#services-note", "1 instance, 2 documents, 2 tenants, 1 trigger, 0 sagas, and 0 alarms");
+        browser.Expect("#tenant-rows", "acme\tcrm\ta\tsuspended\nnew\tcrm\tb\tactive");
+        Assert.Equal(
+            "sagas-table,tenants-table,queue,regions",
+            browser.Read(
+                "[...document.querySelectorAll('#regions,#queue,#tenants-table,#sagas-table')].map(e => e.id).join()"));
         browser.Expect("#instance-rows", "draining, disabled");
         browser.Expect("#document-rows", "release 8: version=1.5.0 and 10 %");
         browser.Expect("#job-rows", "mail.daily/report");
@@ -213,8 +226,8 @@ public sealed class PageTests
         using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");
         browser.Expect("#problems .bad", $"1 alarm is active: sagas.transfer.withdraw.undo.\n{Markup}");
 
-        // The links, the buttons of the alarm, the search for keys and the button for leases come before.
-        browser.Type(string.Concat(Enumerable.Repeat(Keys.Tab, 11)) + Keys.Enter);
+        // The links and the buttons of the alarm come before.
+        browser.Type(string.Concat(Enumerable.Repeat(Keys.Tab, 8)) + Keys.Enter);
         browser.Expect("#services-note", "1 saga, and 1 alarm");
         browser.Expect("#saga-rows", Markup);
         browser.Expect("#alarm-rows", Markup);
@@ -325,7 +338,7 @@ public sealed class PageTests
         await PostAsync(http, "auth/enable", new { });
         using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");
         browser.Expect("#problems", "The alarms are unknown without a user");
-        browser.Type(string.Concat(Enumerable.Repeat(Keys.Tab, 7)) + Keys.Enter);
+        browser.Type(string.Concat(Enumerable.Repeat(Keys.Tab, 8)) + Keys.Enter);
         browser.Expect("#sign-in", "only to its users");
         Assert.DoesNotContain("secret", browser.TextOf("#keys"), StringComparison.Ordinal);
         browser.Type("root" + Keys.Tab + "wrong" + Keys.Enter);
@@ -352,11 +365,11 @@ public sealed class PageTests
         await PostAsync(http, "auth/enable", new { });
         using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");
         browser.Expect("#problems", "The alarms are unknown without a user");
-        browser.Type(string.Concat(Enumerable.Repeat(Keys.Tab, 10)) + Keys.Enter);
+        browser.Type(string.Concat(Enumerable.Repeat(Keys.Tab, 7)) + Keys.Enter);
         browser.Expect("#sign-in", "only to its users");
         browser.Type("ann" + Keys.Tab + "right" + Keys.Enter);
         browser.Expect(
-            "#services-note", "This user may not read all instances, documents, triggers, and alarms.");
+            "#services-note", "This user may not read all instances, documents, tenants, triggers, and alarms.");
         browser.Read("document.querySelector('#saga-rows button').focus()");
         browser.Type(Keys.Enter + Keys.Tab + Keys.Enter);
         browser.Expect("#services-note", "The user ann may not change this.");
