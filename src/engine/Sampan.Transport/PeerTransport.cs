@@ -405,6 +405,11 @@ public sealed class PeerTransport : ITransport, IDisposable
             _streams.TryAdd(stream, true);
             return stream;
         }
+        catch (ObjectDisposedException)
+        {
+            // Stop has closed the socket just when it had connected.
+            return null;
+        }
         catch (SocketException)
         {
             // The other side has already closed the connection.
@@ -569,9 +574,9 @@ public sealed class PeerTransport : ITransport, IDisposable
         var thread = new Thread(body) { IsBackground = true, Name = name };
         lock (_threads)
         {
+            // Stop joins the listed threads, which fails for a thread that has not been started.
+            thread.Start();
             _threads.Add(thread);
         }
-
-        thread.Start();
     }
 }

@@ -139,6 +139,39 @@ public sealed class BothDialTests : IDisposable
     }
 
     [Fact]
+    public void A_store_can_stop_while_it_learns_addresses_and_connects()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        for (var round = 0; round < 50; round++)
+        {
+            var handler = new TestHandler(1, 10);
+            var transport = Create(1, handler);
+            using var begun = new ManualResetEventSlim();
+            transport.Start(handler);
+            var learning = new Thread(() =>
+            {
+                for (var store = 2UL; store < 10; store++)
+                {
+                    transport.SetAddresses(new StoreId(store), [$"{listener.LocalEndpoint}"]);
+                    begun.Set();
+                }
+            });
+            learning.Start();
+            begun.Wait();
+
+            var failure = Record.Exception(transport.Stop);
+
+            learning.Join();
+            Assert.Null(failure);
+            while (listener.Pending())
+            {
+                listener.AcceptSocket().Dispose();
+            }
+        }
+    }
+
+    [Fact]
     public void An_advertised_address_must_be_one()
     {
         var failure = Assert.Throws<ArgumentException>(() => new PeerTransportOptions
