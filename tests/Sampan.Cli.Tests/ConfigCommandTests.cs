@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Cli.Tests;
 
@@ -28,10 +29,7 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
             options.Check<Limits>("Limits");
         });
         Assert.Equal(("1", "http://a/?b=c"), (program["A"], program["Url"]));
-        while (!(await RunAsync("status", "orders")).Contains(" one ", StringComparison.Ordinal))
-        {
-            // The program reports its release after it has started.
-        }
+        await Poll.UntilContainsAsync(" one ", () => RunAsync("status", "orders"));
 
         Assert.Equal(
             "Release 2 of orders is for instance=two. See `sampan config status orders`.\n",

@@ -92,10 +92,7 @@ public sealed class DevTests : IDisposable
         {
             var first = (await StoresAsync(dev))[0].Endpoint;
             await SucceedAsync(first, "kv", "put", "key", "value");
-            while (!(await SucceedAsync(first, "region", "list")).Contains("store1", StringComparison.Ordinal))
-            {
-                // The leader of the region reports it soon.
-            }
+            await Poll.UntilContainsAsync("store1", () => SucceedAsync(first, "region", "list"));
 
             dev.Signal("-INT");
             await dev.EndAsync();

@@ -77,5 +77,11 @@ public sealed class StatusCommandTests : IDisposable
         await CallAsync<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
             new AuthUserGrantRoleRequest { User = "root", Role = "root" });
         await CallAsync<AuthEnableRequest, AuthEnableResponse>(new AuthEnableRequest());
+
+        // Only the first login hashes the password, which takes longer on a busy machine than a command waits.
+        foreach (var user in new[] { "root", "ann" })
+        {
+            await CallAsync<AuthenticateRequest, AuthenticateResponse>(new() { Name = user, Password = "secret" });
+        }
     }
 }

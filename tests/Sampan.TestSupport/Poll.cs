@@ -8,7 +8,7 @@ namespace Sampan.TestSupport;
 /// </summary>
 public static class Poll
 {
-    private const int PauseMillisecondsMax = 50;
+    private const int PauseMillisecondsMax = 20;
 
     // Only a cluster that hangs needs so long.
     private static readonly TimeSpan _limit = TimeSpan.FromMinutes(5);

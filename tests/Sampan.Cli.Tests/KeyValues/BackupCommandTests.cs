@@ -195,10 +195,7 @@ public sealed class BackupCommandTests : IDisposable
         await using (var old = await SampanStore.StartAsync(options, all => all.AddKeyValues(kv => kv.Rules.Add(rule))))
         {
             await old.KeyValues().PutAsync("a", "saved");
-            while (await CountRulesAsync(old) == 0)
-            {
-                await Task.Yield();
-            }
+            await Poll.UntilAsync(async () => await CountRulesAsync(old) > 0);
 
             await old.SaveKeyValuesAsync(FilePath);
             token = await old.KeyValues().PutAsync("a", "lost");

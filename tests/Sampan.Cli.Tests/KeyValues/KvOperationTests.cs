@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Sampan.AspNetCore.Tests;
 using Sampan.Cli.KeyValues;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Cli.Tests.KeyValues;
 
@@ -120,12 +121,9 @@ public sealed class KvOperationTests : IDisposable
             Assert.Equal(1, (await CommandRun.OfAsync("kv", "get", "a", "--endpoints", EndpointOf(stores[0]))).Code);
             var metrics = await stores[0].Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
             Assert.Matches(@"\nsampan_regions_request_failures_total\{kind=""read"",reason=""\w+""\} [1-9]", metrics);
-            CommandRun status;
-            do
-            {
-                status = await CommandRun.OfAsync("status", "--endpoints", EndpointOf(stores[0]));
-            }
-            while (!status.Error.Contains("key-value store fail, because region 1", StringComparison.Ordinal));
+            var status = await Poll.UntilAsync(
+                () => CommandRun.OfAsync("status", "--endpoints", EndpointOf(stores[0])),
+                run => run.Error.Contains("key-value store fail, because region 1", StringComparison.Ordinal));
 
             Assert.Equal(1, status.Code);
             var json = await CommandRun.OfAsync("status", "--json", "--endpoints", EndpointOf(stores[0]));

@@ -1,5 +1,6 @@
 using Sampan.Cli.Regions;
 using Sampan.Placement.State;
+using Sampan.TestSupport;
 
 namespace Sampan.Cli.Tests.KeyValues;
 
@@ -72,13 +73,7 @@ public sealed class RegionCommandTests : IDisposable
         Assert.Contains("was not draining", await RunAsync("member", "drain", "single", "--end"));
 
         // Members report their regions soon after a change.
-        async Task UntilListedAsync(string keys)
-        {
-            while (!(await RunAsync("region", "list")).Contains(keys, StringComparison.Ordinal))
-            {
-                // Each command reads the regions again.
-            }
-        }
+        Task UntilListedAsync(string keys) => Poll.UntilContainsAsync(keys, () => RunAsync("region", "list"));
     }
 
     [Fact]

@@ -109,10 +109,7 @@ public sealed partial class QueueCommandTests : IDisposable
         // A delayed message still counts when it has moved from its partition to a hidden one.
         Headers headers = [new Header("topic", [.. "orders"u8]), new Header("delay", [.. "30d"u8])];
         await producer.ProduceAsync("sampan.delayed", new() { Value = "later", Headers = headers });
-        while (!(await RunAsync("topics read sampan.delayed")).Contains("0 of 0", StringComparison.Ordinal))
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilContainsAsync("0 of 0", () => RunAsync("topics read sampan.delayed"));
 
         Assert.Contains("sampan.delayed 3 1 ", await RunAsync("topics"));
     }

@@ -279,6 +279,10 @@ public sealed class SagasCommandTests(SharedClusters clusters)
         await TestUsers.AddAsync(
             cluster, "bob", TestUsers.PermissionOf(Permission.Types.Type.Read, "/sampan/sagas/"));
         await cluster.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
+
+        // Only the first login hashes the password, which takes longer on a busy machine than a command waits.
+        await Task.WhenAll(((string[])["ann", "bob"]).Select(user =>
+            cluster.CallAsync<AuthenticateRequest, AuthenticateResponse>(new() { Name = user, Password = "secret" })));
         Assert.Matches("│ transfer +│ 1 +│ waiting +│", await RunAsync("transfer", "--user", "ann:secret"));
         Assert.StartsWith(
             "No instance", await RunAsync("retry", "transfer", "1", "--user", "ann:secret"), StringComparison.Ordinal);

@@ -136,11 +136,8 @@ public sealed class LibraryEntriesTests : IDisposable
     private static async Task AssertSeenAsync(ChildProcess member, ServerOptions options)
     {
         var warning = $"Warning: on member {options.Name}, {Missing}";
-        while (!(await member.WhileRunningAsync(RunAsync("region list", options))).Output.Contains(
-            warning, StringComparison.Ordinal))
-        {
-            // Each call waits for the leader of the placement group.
-        }
+        await Poll.UntilContainsAsync(
+            warning, async () => (await member.WhileRunningAsync(RunAsync("region list", options))).Output);
 
         var status = await RunAsync("status", options);
         Assert.Equal(1, status.Code);

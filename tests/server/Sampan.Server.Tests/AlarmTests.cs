@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Sampan.Protocol.Etcd;
 using Sampan.Server.Options;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Clocks;
 
 namespace Sampan.Server.Tests;
@@ -22,10 +23,7 @@ public sealed class AlarmTests : IDisposable
         var leader = cluster.Stores[Array.IndexOf(logged, await Task.WhenAny(logged))];
 
         // After the message, the record has the number of items.
-        while ((await leader.GetAsync("/sampan/announced/log"))?.Contains("\"count\":1", StringComparison.Ordinal)
-            is not true)
-        {
-        }
+        await Poll.UntilContainsAsync("\"count\":1", async () => $"{await leader.GetAsync("/sampan/announced/log")}");
 
         await leader.DisposeAsync();
         var others = cluster.Stores.Where(store => store != leader).ToArray();
@@ -46,10 +44,7 @@ public sealed class AlarmTests : IDisposable
         await store.PutAsync($"{root}/sagas/transfer/open/1", "{}");
         await store.PutAsync($"{root}/services/orders/10.0.0.7:80", "{\"uris\":{\"http\":\"http://10.0.0.7:80\"}}");
         await store.PutAsync($"{root}/alarms/services.orders/instances", "No instance");
-        while (await store.GetAsync($"{root}/alarms/services.orders/instances") is not null)
-        {
-            // The leader ends the alarm when it has seen the instance.
-        }
+        await Poll.UntilAsync(() => store.GetAsync($"{root}/alarms/services.orders/instances"), text => text is null);
 
         await store.CallAsync<DeleteRangeRequest, DeleteRangeResponse>(
             new DeleteRangeRequest { Key = ByteString.CopyFromUtf8($"{root}/services/orders/10.0.0.7:80") });

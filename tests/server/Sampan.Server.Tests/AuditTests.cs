@@ -70,6 +70,9 @@ public sealed class AuditTests : IDisposable
         await member.CallAsync<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
             new() { User = "root", Role = "root" });
         await member.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
+
+        // Only the first login hashes the password, which takes longer on a busy machine than a command waits.
+        await member.CallAsync<AuthenticateRequest, AuthenticateResponse>(new() { Name = "ann", Password = "p" });
         (string[] Command, string User, string Line)[] requests =
         [
             (["config", "get", "shop"], "ann", "was denied .*KV/"),

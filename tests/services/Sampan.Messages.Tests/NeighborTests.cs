@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Messaging;
 using Sampan.Tenants;
 using Sampan.Testing;
+using Sampan.TestSupport;
 using static Sampan.Messages.Tests.MessageApp;
 
 namespace Sampan.Messages.Tests;
@@ -110,7 +111,7 @@ public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue
         var handled = Channel.CreateUnbounded<Order>();
         await using var first = await StartAsync(queue, AddBoth, HandleAsync);
         await first.SendAsync($"{_topic}-reports", "report", 0);
-        await UntilAsync(() => !reports.IsEmpty);
+        await Poll.UntilAsync(() => !reports.IsEmpty);
         await first.SendAsync($"{_topic}-reports", "report", 1);
         await using var second = await StartAsync(queue, AddBoth, HandleAsync);
         await using var third = await StartAsync(queue, AddBoth, HandleAsync);
@@ -156,7 +157,7 @@ public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue
         var stopping = first.DisposeAsync();
 
         // The second instance then has three partitions of the topic, and shares those of the retries.
-        await UntilAsync(() => second.Log.All.Any(line => line.Contains("handles 4", StringComparison.Ordinal)
+        await Poll.UntilAsync(() => second.Log.All.Any(line => line.Contains("handles 4", StringComparison.Ordinal)
             || line.Contains("handles 5", StringComparison.Ordinal)));
         _released.SetResult();
         await stopping;
@@ -174,14 +175,14 @@ public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue
             app.Services.GetRequiredService<EtcdSharedSession>(),
             new HandlerSettings(_topic) { Group = _topic });
         TopicPartition[] partitions = [new(_topic, 1), new(_topic, 10)];
-        await UntilAsync(() => handovers.TryLock(partitions[1..]));
+        await Poll.UntilAsync(() => handovers.TryLock(partitions[1..]));
         Assert.Equal(partitions[1..], handovers.FindLocked(partitions));
-        await UntilAsync(() => handovers.TryUnlock(partitions[1]));
+        await Poll.UntilAsync(() => handovers.TryUnlock(partitions[1]));
 
         using var earlier = new ConsumerBuilder<Ignore, Ignore>(
             new ConsumerConfig { BootstrapServers = queue.Server.KafkaAddress, GroupId = _topic }).Build();
         earlier.Subscribe(_topic);
-        await UntilAsync(() => earlier.Consume(_soon) is null && earlier.Assignment.Count > 0);
+        await Poll.UntilAsync(() => earlier.Consume(_soon) is null && earlier.Assignment.Count > 0);
         Assert.False(handovers.TryLock(partitions));
         earlier.Close();
     }
@@ -233,16 +234,6 @@ public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue
             {
                 time.Advance(Stalls.Patience);
             }
-        }
-    }
-
-    private static async Task UntilAsync(Func<bool> isTrue)
-    {
-        using var limit = new CancellationTokenSource(Limit);
-        while (!isTrue())
-        {
-            await Task.Yield();
-            limit.Token.ThrowIfCancellationRequested();
         }
     }
 

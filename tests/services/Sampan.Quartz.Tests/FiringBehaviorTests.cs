@@ -1,4 +1,5 @@
 using Quartz;
+using Sampan.TestSupport;
 
 namespace Sampan.Quartz.Tests;
 
@@ -327,10 +328,7 @@ public sealed class FiringBehaviorTests(SharedStores stores)
     // The store has no event for the end of a job, so these ask until it has its result.
     private static async Task GoneAsync(JobProgram program)
     {
-        while (await program.Scheduler.Exists(_job))
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => !await program.Scheduler.Exists(_job));
     }
 
     private static Task GoneAsync(JobProgram program, string trigger) =>

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Quartz;
 using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Network;
 
 namespace Sampan.Quartz.Tests;
@@ -202,10 +203,7 @@ public sealed class NodeTests(SharedStores stores)
             await Task.Yield();
         }
 
-        while (await first.Scheduler.GetTriggerState(new TriggerKey("once")) != TriggerState.None)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => await first.Scheduler.GetTriggerState(new("once")) == TriggerState.None);
     }
 
     [Theory]
@@ -226,10 +224,7 @@ public sealed class NodeTests(SharedStores stores)
         end.SetResult();
         await program.Lines.WhenAsync("the end of the job DEFAULT.job could not be stored yet: No endpoint answered");
         link.Open();
-        while (await program.Scheduler.GetTriggerState(new TriggerKey("once")) != TriggerState.None)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => await program.Scheduler.GetTriggerState(new("once")) == TriggerState.None);
 
         using var observer = cluster.Connect();
         Assert.Empty((await observer.ReadAsync(EtcdRange.Prefix("/sampan/jobs/outage/firings/"), default)).All);

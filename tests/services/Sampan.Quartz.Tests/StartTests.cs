@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Quartz;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Network;
 
 namespace Sampan.Quartz.Tests;
@@ -40,10 +41,7 @@ public sealed class StartTests(SharedStores stores)
         {
             (await program.Probe.NextAsync()).Trigger.Key.Name, (await program.Probe.NextAsync()).Trigger.Key.Name,
         }.Order());
-        while ((await check.CheckHealthAsync()).Status != HealthStatus.Healthy)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => (await check.CheckHealthAsync()).Status == HealthStatus.Healthy);
     }
 
     [Fact]

@@ -6,6 +6,7 @@ using Quartz.Impl.Triggers;
 using Quartz.Serialization.SystemTextJson;
 using Quartz.Serialization.SystemTextJson.Triggers;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Quartz.Tests;
 
@@ -34,10 +35,7 @@ public sealed class VersionTests(SharedStores stores)
             TriggerBuilder.Create().WithIdentity("once").ForJob(job).StartNow().Build());
         await program.Scheduler.Start();
         await program.Probe.NextAsync("once");
-        while (await program.Scheduler.GetTriggerState(new TriggerKey("once")) != TriggerState.None)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => await program.Scheduler.GetTriggerState(new("once")) == TriggerState.None);
 
         // Instances with the old version still run the job, too.
         var stored = Assert.Single((await program.Scheduler.QueryJobs(new JobQuery())).Items);
@@ -86,10 +84,7 @@ public sealed class VersionTests(SharedStores stores)
 
         await next.Scheduler.Start();
         await next.Probe.NextAsync("next");
-        while ((await check.CheckHealthAsync()).Status != HealthStatus.Healthy)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => (await check.CheckHealthAsync()).Status == HealthStatus.Healthy);
     }
 
     [Fact]

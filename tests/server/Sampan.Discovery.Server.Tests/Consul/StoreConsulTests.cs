@@ -117,9 +117,7 @@ public sealed class StoreConsulTests : IAsyncLifetime
         await Store.CallAsync<AuthUserAddRequest, AuthUserAddResponse>(new() { Name = "other", Password = "secret" });
 
         // The store has a lease too, as the server that checks services.
-        while (await Store.GetAsync("/sampan/consul/checker") is null)
-        {
-        }
+        await Poll.UntilAsync(() => Store.GetAsync("/sampan/consul/checker"), checker => checker is not null);
 
         await RequireUsersAsync();
         var before = await ReadLeasesAsync();

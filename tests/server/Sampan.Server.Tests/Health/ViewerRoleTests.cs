@@ -34,9 +34,12 @@ public sealed class ViewerRoleTests : IDisposable
         await Task.WhenAll(manual.Split("for key in ")[1].Split(';')[0].Split(' ')
             .Select(key => GrantAsync($"/sampan/{key}")));
 
+        // Only the first login hashes the password, which takes longer on a busy machine than a command waits.
+        await member.CallAsync<AuthenticateRequest, AuthenticateResponse>(new() { Name = "viewer", Password = "p" });
         foreach (var line in (string[])["alarms", "sagas", "services", "jobs", "config list"])
         {
-            Assert.Equal((line, 0), (line, (await RunAsync(line)).Code));
+            var run = await RunAsync(line);
+            Assert.True(run.Code == 0, $"{line}: {run.Error}");
         }
 
         Assert.Contains("may not read", (await RunAsync("kv get a")).Error, StringComparison.Ordinal);

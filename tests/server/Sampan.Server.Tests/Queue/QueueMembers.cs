@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using Confluent.Kafka;
 using Sampan.Io;
 using Sampan.Model;
@@ -52,14 +53,6 @@ internal static class QueueMembers
         file.Write(RecordBatch.HeaderBytes, [0xFF]);
     }
 
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        var time = new BootTimeProvider();
-        using var limit = new CancellationTokenSource(_limit, time);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20), time);
-        while (!condition())
-        {
-            await timer.WaitForNextTickAsync(limit.Token);
-        }
-    }
+    public static Task UntilAsync(Func<bool> isTrue, [CallerArgumentExpression(nameof(isTrue))] string what = "") =>
+        Poll.UntilAsync(isTrue, what);
 }
