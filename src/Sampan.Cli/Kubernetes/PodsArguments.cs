@@ -8,9 +8,21 @@ namespace Sampan.Cli.Kubernetes;
 /// <summary>The options that <c>sampan pods</c> and <c>sampan pods follow</c> share.</summary>
 internal sealed class PodsArguments
 {
+    private readonly Option<string?> _kubeconfig = new("--kubeconfig")
+    {
+        Description = "The kubeconfig. The default is that of kubectl, or in a pod, its service account.",
+        HelpName = "file",
+    };
+
+    private readonly Option<string?> _context = new("--context")
+    {
+        Description = "The context in the kubeconfig, instead of the current one.",
+        HelpName = "name",
+    };
+
     private readonly Option<string?> _server = new("--server")
     {
-        Description = "The API server, or `kubectl proxy`. In a pod, the default is the pod's own cluster.",
+        Description = "The API server or `kubectl proxy`, instead of a kubeconfig.",
         HelpName = "url",
     };
 
@@ -45,7 +57,7 @@ internal sealed class PodsArguments
     /// <summary>Adds the options to a command and its subcommands.</summary>
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { _server, _token, _authority, _within })
+        foreach (var option in new Option[] { _kubeconfig, _context, _server, _token, _authority, _within })
         {
             option.Recursive = true;
             command.Add(option);
@@ -64,7 +76,8 @@ internal sealed class PodsArguments
                 parsed.GetValue(_server),
                 parsed.GetValue(_token),
                 parsed.GetValue(_authority),
-                Environment.GetEnvironmentVariable);
+                Environment.GetEnvironmentVariable,
+                (parsed.GetValue(_kubeconfig), parsed.GetValue(_context)));
             using var api = new ApiClient(access, new BootTimeProvider());
             return await run(api).ConfigureAwait(false);
         }

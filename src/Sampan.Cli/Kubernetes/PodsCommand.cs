@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Output;
 using Sampan.Kubernetes.Pods;
@@ -14,24 +15,29 @@ internal static class PodsCommand
         pod is late. The command works with any Kubernetes cluster, and needs no Sampan
         cluster. See docs/operate/kubernetes-pods.md.
 
-        Examples, while `kubectl proxy` is running:
-          sampan pods --server http://127.0.0.1:8001
-          sampan pods shop/web-7f-x2 --server http://127.0.0.1:8001
+        Examples:
+          sampan pods
+          sampan pods --namespace shop --json
+          sampan pods shop/web-7f-x2
         """;
 
     /// <summary>Creates the command.</summary>
     public static Command Create()
     {
-        var (shared, name) = (new PodsArguments(), NameArgument());
+        var (shared, space) = (new PodsArguments(), NamespaceOption());
+        var name = NameArgument(space);
+        var isJson = new Option<bool>("--json") { Description = "Prints the late pods as JSON." };
         var command = new ExplainedCommand("pods", "Finds late pods and their causes, and repairs failing nodes.", Text)
         {
-            name, PodsFollowCommand.Create(shared, name),
+            name, space, isJson, PodsFollowCommand.Create(shared, name, [space, isJson]),
         };
         shared.AddTo(command);
         command.SetAction((parsed, cancellation) => shared.RunAsync(parsed, async api =>
         {
-            var (console, wanted, now) = (parsed.InvocationConfiguration, parsed.GetValue(name), Durations.Now);
-            var report = await PodReport.ReadAsync(api, wanted, shared.WithinOf(parsed), now, cancellation)
+            var (console, now) = (parsed.InvocationConfiguration, Durations.Now);
+            var wanted = parsed.GetValue(name)?.Split('/');
+            var scope = parsed.GetValue(space) ?? wanted?[0];
+            var report = await PodReport.ReadAsync(api, scope, wanted?[^1], shared.WithinOf(parsed), now, cancellation)
                 .ConfigureAwait(false);
             if (report.Problem is { } problem)
             {
@@ -39,7 +45,16 @@ internal static class PodsCommand
                     .ConfigureAwait(false);
             }
 
-            if (report.Pod is { } pod)
+            if (wanted is not null && report is { Pod: null, Late: [] })
+            {
+                return await Running.FailAsync(console, $"There is no pod {scope}/{wanted[^1]}.").ConfigureAwait(false);
+            }
+
+            if (parsed.GetValue(isJson))
+            {
+                await Running.WriteLineAsync(console.Output, JsonOf(report)).ConfigureAwait(false);
+            }
+            else if (report.Pod is { } pod)
             {
                 await Running.WriteLineAsync(console.Output, $"{pod.FullName} {StateOf(pod, report.Late)}.")
                     .ConfigureAwait(false);
@@ -48,10 +63,6 @@ internal static class PodsCommand
             else if (report.Late.Count > 0)
             {
                 WriteList(console.Output, report.Late);
-            }
-            else if (wanted is not null)
-            {
-                return await Running.FailAsync(console, $"There is no pod {wanted}.").ConfigureAwait(false);
             }
             else
             {
@@ -64,7 +75,23 @@ internal static class PodsCommand
         return command;
     }
 
-    private static Argument<string?> NameArgument()
+    private static Option<string?> NamespaceOption() => new("--namespace", "-n")
+    {
+        Description = "Reads only this namespace, instead of all.",
+        HelpName = "name",
+        CustomParser = parsed =>
+        {
+            var name = parsed.Tokens[^1].Value;
+            if (!name.All(letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter == '-'))
+            {
+                parsed.AddError($"--namespace is '{name}'; it must have only a to z, 0 to 9 and hyphens.");
+            }
+
+            return name;
+        },
+    };
+
+    private static Argument<string?> NameArgument(Option space)
     {
         var name = new Argument<string?>("POD")
         {
@@ -73,9 +100,11 @@ internal static class PodsCommand
         };
         name.Validators.Add(parsed =>
         {
-            if (parsed.Tokens is [var token] && token.Value.Split('/') is not [[not ('.' or '-'), ..], [_, ..]])
+            var prefix = parsed.GetResult(space) is null ? string.Empty : "namespace/";
+            if (parsed.Tokens is [var token]
+                && (prefix + token.Value).Split('/') is not [[not ('.' or '-'), ..], [_, ..]])
             {
-                parsed.AddError($"POD is '{token.Value}'; it must be NAMESPACE/NAME, such as default/web-0.");
+                parsed.AddError($"POD is '{token.Value}'; it must be NAMESPACE/NAME, or a NAME with --namespace.");
             }
         });
         return name;
@@ -92,6 +121,21 @@ internal static class PodsCommand
         { HasFailed: true } => $"has failed: {pod.Cause}",
         _ => "is starting, and is not late yet",
     };
+
+    private static string JsonOf(PodReport report)
+    {
+        var late = report.Late.Select(pod => new JsonObject
+        {
+            ["pod"] = pod.Name,
+            ["waitsSeconds"] = (long)pod.Waits.TotalSeconds,
+            ["phase"] = pod.Phase,
+            ["cause"] = pod.Cause.Name,
+            ["blames"] = pod.Cause.Blames,
+            ["node"] = pod.Node,
+            ["message"] = pod.Cause.Message,
+        });
+        return new JsonObject { ["checked"] = report.Count, ["late"] = new JsonArray([.. late]) }.ToString();
+    }
 
     private static void WriteList(TextWriter output, List<LatePod> pods)
     {

@@ -20,16 +20,15 @@ internal sealed class PodsFollowCommand
         logs its alarms. deploy/pods.yaml runs the command in Kubernetes. See
         docs/operate/kubernetes-pods.md.
 
-        Example, while `kubectl proxy` is running:
-          sampan pods follow --server http://127.0.0.1:8001 \
-            --endpoints 127.0.0.1:2379 --repair
+        Example:
+          sampan pods follow --endpoints 127.0.0.1:2379
         """;
 
     private readonly ConnectionOptions _connection = ConnectionOptions.ForServices();
     private readonly MetricsOption _metrics = new();
     private readonly Option<bool> _repair = new("--repair")
     {
-        Description = "Taints a node that fails pods, and evicts its pending pods. Requires --endpoints.",
+        Description = "Experimental: taints a node that fails pods, and evicts its pending pods. Requires --endpoints.",
     };
 
     private readonly Option<double> _objective = new("--objective")
@@ -52,7 +51,7 @@ internal sealed class PodsFollowCommand
     }
 
     /// <summary>Creates the command, which inherits the options and the argument of its parent.</summary>
-    public static Command Create(PodsArguments shared, Argument pod)
+    public static Command Create(PodsArguments shared, Argument pod, Option[] ofList)
     {
         var follow = new PodsFollowCommand();
         var command = new ExplainedCommand("follow", "Serves metrics of pods, raises alarms, and repairs nodes.", Text)
@@ -67,6 +66,10 @@ internal sealed class PodsFollowCommand
             if (parsed.GetResult(pod) is { Tokens: [var token] })
             {
                 parsed.AddError($"follow watches all pods; leave out '{token.Value}'.");
+            }
+            else if (Array.Find(ofList, option => parsed.GetResult(option) is { Implicit: false }) is { } given)
+            {
+                parsed.AddError($"{given.Name} is not an option of follow; leave it out.");
             }
             else if (parsed.GetValue(follow._repair) && !follow._connection.HasEndpoints(parsed))
             {

@@ -353,7 +353,7 @@ internal static class ProjectTable
             ["Alarms", "Base", "Configuration", "EtcdClient", "Grpc", "Io", "Locks", "Protocol"],
             FirstEventId: 23000)
         {
-            Packages = [Protobuf, "Grpc.Tools"], IsWeb = true, MayLock = true, Friends = ["Cli"],
+            Packages = [Protobuf, "Grpc.Tools", "YamlDotNet"], IsWeb = true, MayLock = true, Friends = ["Cli"],
         },
         new("Testing", ProjectKind.Async, ["Base", "Model", "Io", "MultiRaft.Abstractions", "Engine"])
         {
