@@ -114,6 +114,25 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
         Assert.Equal("horse\n", await RunAsync("get orders Pin --private-key ~/orders.key"));
     }
 
+    [Fact]
+    public async Task The_rollback_of_a_secret_asks_in_a_terminal_and_warns_in_a_script()
+    {
+        await RunAsync("readers add orders ~/orders.pub");
+        await SetAsync("exposed"u8.ToArray(), code: 0);
+        await SetAsync("new"u8.ToArray(), code: 0);
+        const string Script = """
+            mkfifo keys
+            script -qec "$0" /dev/null <> keys | { read -rd /; printf 'n\r' > keys; cat; }
+            """;
+        var (_, shown, _) = await ChildProcess.RunAsync(
+            new ProcessStartInfo("bash", ["-ec", Script, $"'{TestedProgram.Path}' config rollback orders {_cluster}"])
+            {
+                WorkingDirectory = _folder,
+            });
+        Assert.Contains("Nothing was changed.", shown, StringComparison.Ordinal);
+        await RunAsync("rollback orders", "warning: The rollback returns Pin to release 1.");
+    }
+
     private async Task RefuseMistakesAsync()
     {
         File.Copy($"{_folder}/recovery.pub", $"{_folder}/copy.pub");

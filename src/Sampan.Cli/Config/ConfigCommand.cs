@@ -153,6 +153,7 @@ internal static class ConfigCommand
     private static async Task RollBackAsync(ConfigDocument document, string? keyPath)
     {
         using var key = await document.LoadKeyAsync(keyPath).ConfigureAwait(false);
+        await SecretRisks.ConfirmRollbackAsync(document).ConfigureAwait(false);
         var (main, exposed) = await document.Publisher.RollBackAsync(key, document.Cancellation).ConfigureAwait(false);
         await document.WarnOfRemovedReadersAsync(exposed).ConfigureAwait(false);
         await document.ReportAsync(main).ConfigureAwait(false);

@@ -6,6 +6,7 @@ namespace Sampan.Cli.Config;
 /// <summary>A document of a running cluster, for one run of <c>sampan config</c>.</summary>
 internal sealed record ConfigDocument(
     string Name,
+    EtcdConnection Connection,
     DocumentReader Reader,
     DocumentPublisher Publisher,
     TimeProvider Time,

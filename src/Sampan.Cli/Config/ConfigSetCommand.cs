@@ -174,6 +174,8 @@ internal sealed class ConfigSetCommand
             throw DocumentDraft.NoReaders(document.Name);
         }
 
+        await SecretRisks.ConfirmReadersAsync(document.Connection, document.Error, document.Cancellation)
+            .ConfigureAwait(false);
         return await SecretInput.ReadAsync(document, name).ConfigureAwait(false);
     }
 

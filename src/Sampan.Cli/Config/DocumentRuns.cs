@@ -19,6 +19,7 @@ internal static class DocumentRuns
             var name = parsed.GetValue(document) ?? string.Empty;
             await run(new ConfigDocument(
                 name,
+                cluster.Connection,
                 new DocumentReader(cluster.Connection, name),
                 new DocumentPublisher(cluster.Connection, name, cluster.Author, cluster.Time),
                 cluster.Time,

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Sampan.Cli.Commands;
+using Sampan.Cli.Config;
 using Sampan.Cli.Connections;
 using Sampan.Kubernetes.Kms;
 using Sampan.Secrets;
@@ -97,6 +98,8 @@ internal static class KmsCommand
         var command = new Command("rotate", "Creates a new current key. Earlier keys stay readable.");
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
         {
+            await SecretRisks.ConfirmReadersAsync(
+                cluster.Connection, parsed.InvocationConfiguration.Error, cancellation).ConfigureAwait(false);
             var (id, readers) = await new KmsEditor(cluster.Connection).RotateAsync(cancellation).ConfigureAwait(false);
             await ReportRotationAsync(parsed, id, readers).ConfigureAwait(false);
             return 0;

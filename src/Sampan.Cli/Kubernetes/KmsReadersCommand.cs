@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Sampan.Cli.Commands;
+using Sampan.Cli.Config;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
 using Sampan.Kubernetes.Kms;
@@ -87,6 +88,8 @@ internal static class KmsReadersCommand
             using var key = PrivateKey.Load(parsed.GetRequiredValue(keyFile));
             await KmsCommand.WarnAsync(parsed, key.Warning).ConfigureAwait(false);
             var (editor, console) = (new KmsEditor(cluster.Connection), parsed.InvocationConfiguration);
+            await SecretRisks.ConfirmReadersAsync(cluster.Connection, console.Error, cancellation)
+                .ConfigureAwait(false);
             await change(parsed, editor, key, cancellation).ConfigureAwait(false);
             var (readers, skipped) = await editor.ResealAsync(key, cancellation).ConfigureAwait(false);
             await Running.WriteLineAsync(console.Output, $"The readers are now {KmsRecords.NamesOf(readers)}.")

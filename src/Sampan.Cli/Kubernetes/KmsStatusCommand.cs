@@ -24,7 +24,7 @@ internal static class KmsStatusCommand
         var command = new ExplainedCommand(
             "status",
             "Counts the secrets that each key protects.",
-            "The exit code is 1 until all secrets use the current key.")
+            "The exit code is 1 until all secrets use the current key, and if --prefix is wrong.")
         {
             prefix,
         };
@@ -37,10 +37,26 @@ internal static class KmsStatusCommand
             var records = await KmsRecords.ReadAsync(cluster.Connection, cancellation).ConfigureAwait(false);
             WriteTable(output, counts, records);
             var (code, advice) = Advise(counts, records.RequireCreated(), below);
+            if (code == 0 && counts.Total == 0
+                && !await IsOfApiServerAsync(cluster.Connection, below, cancellation).ConfigureAwait(false))
+            {
+                code = Running.Failed;
+                advice += " No API server uses this prefix; it must be the --etcd-prefix, followed by /secrets/.";
+            }
+
             await Running.WriteLineAsync(output, advice).ConfigureAwait(false);
             return code;
         }));
         return command;
+    }
+
+    // A new cluster can have no secrets, but it always has this namespace.
+    private static async Task<bool> IsOfApiServerAsync(EtcdConnection store, string prefix, CancellationToken stop)
+    {
+        var parts = prefix.TrimEnd('/').Split('/');
+        var key = $"{string.Join('/', parts[..^1])}/namespaces/default";
+        return parts[^1] is "secrets"
+            && (await store.ReadAsync(EtcdRange.Key(key), stop).ConfigureAwait(false)).Find(key) is not null;
     }
 
     private static void WriteTable(TextWriter output, SecretCounts counts, KmsRecords records)

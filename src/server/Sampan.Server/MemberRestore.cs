@@ -38,6 +38,12 @@ public sealed class MemberRestore
     /// </summary>
     public const string RestoredKey = $"{StoreRegistry.Root}/restored";
 
+    /// <summary>The alarm that stays after a restore, until an administrator has checked the readers.</summary>
+    public const string ReadersAlarm = "secrets.readers";
+
+    /// <summary>The key of that alarm.</summary>
+    public const string ReadersKey = $"{StoreRegistry.Root}/alarms/{ReadersAlarm}/default";
+
     /// <summary>Instead of a number by which the revision is raised: it continues at the time of the start.</summary>
     public const long ToClock = -1;
 
@@ -160,8 +166,25 @@ public sealed class MemberRestore
         (HasSagas(state) ? " marked" : string.Empty)
         + (FindOtherRestoredKeys(state).Length > 0 ? " roots" : string.Empty)
         + (DeadLetterChecks.MaybeMarkLost(state, messages) ? " lost" : string.Empty)
+        + (MaybeMarkReaders(state) ? " readers" : string.Empty)
         + (messages?.Partitions.Count > 0 ? " messages" : string.Empty)
         + (backup?.Find(RecordKind.Topics) is null ? string.Empty : " offsets");
+
+    private static bool MaybeMarkReaders(RestoredState state)
+    {
+        var hasReaders = state.FindKeys("/readers/")
+            .Any(key => key.Split('/') is ["", .., "kms", "readers", _] or ["", .., "config", _, "readers", _]);
+        if (hasReaders)
+        {
+            state.Put(
+                ReadersKey,
+                "A restore has brought back the readers of secrets from the time of the backup. Check `sampan kms "
+                + "readers` and `sampan config readers list`, and remove all readers that you had removed since, with "
+                + $"one command for each list. Then run `sampan alarms end {ReadersAlarm}`.");
+        }
+
+        return hasReaders;
+    }
 
     // No earlier release can open the new cluster, and a hold would keep its offsets from continuing at the time.
     private static void EndHold(RestoredState state) => state.Delete(FeatureTable.HoldKey);

@@ -105,6 +105,9 @@ public sealed class KmsCommandTests(SharedClusters clusters) : IClassFixture<Sha
     {
         using var site = await KmsSite.CreateAsync(clusters, kind);
         var status = $"status --prefix {site.Root}/secrets/";
+        var elsewhere = await site.RunAsync(status);
+        Assert.True(elsewhere.Code == 1 && elsewhere.Said.Contains("--etcd-prefix", StringComparison.Ordinal));
+        await site.Cluster.PutAsync($"{site.Root}/namespaces/default", "k8s");
         Assert.Contains("There are no secrets below", await site.SucceedAsync(status), StringComparison.Ordinal);
         var (earlier, current) = (await site.RotateAsync(), await site.RotateAsync());
         await Task.WhenAll(Enumerable.Range(0, 101).Select(i => PutAsync($"{i}", EncryptedWith(current))));
@@ -155,7 +158,7 @@ public sealed class KmsCommandTests(SharedClusters clusters) : IClassFixture<Sha
         Assert.True(code == 1 && added.Contains("private key: 0000", StringComparison.Ordinal), added);
         await using var plugin = await site.ServeAsync("node2");
         Assert.Equal("seed", await plugin.DecryptAsync(await plugin.EncryptAsync("seed")));
-        var said = rotated + added + await site.SucceedAsync("readers") + await site.SucceedAsync("status")
+        var said = rotated + added + await site.SucceedAsync("readers") + (await site.RunAsync("status")).Said
             + string.Concat(plugin.Lines.All);
         WrongRecords.AssertPlain(said);
         Assert.DoesNotContain(WrongRecords.EndOfLongText, said);
