@@ -37,6 +37,7 @@ internal static class SampanCommand
                 [
                     DevCommand.Create(), ServerCommand.Create(), StatusCommand.Create(), MemberCommand.Create(),
                     BackupCommand.Create(), SnapshotCommand.Create(), UpgradeCommand.Create(), AlarmsCommand.Create(),
+                    UsersCommand.Create(),
                 ]),
             new("Use the key-value store", [KvCommand.Create(), RegionCommand.Create(), RuleCommand.Create()]),
             new("Use the message queue", [TopicsCommand.Create(), ConsumersCommand.Create(), DeadCommand.Create()]),

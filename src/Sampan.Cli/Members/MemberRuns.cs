@@ -144,7 +144,7 @@ internal static class MemberRuns
     public static string Explain(RpcException exception) => GrpcClient.ReasonOf(exception) switch
     {
         "etcdserver: user name is empty" => $"The cluster needs a user: {UserArgument.HowToGive}.",
-        "etcdserver: permission denied" => "Only a user with the role root may change members.",
+        "etcdserver: permission denied" => "Only a user with the role root may change members or users.",
         "etcdserver: unhealthy cluster" => "The change was refused because a voter is not connected: etcdserver: "
             + $"unhealthy cluster. Start that member, or replace it first. {ReplacementCheck.JustStarted}",
         "etcdserver: re-configuration failed due to not enough started members" =>

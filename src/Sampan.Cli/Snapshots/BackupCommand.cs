@@ -29,7 +29,7 @@ internal static class BackupCommand
     };
 
     /// <summary>Creates the argument for the file.</summary>
-    public static Argument<string> File() => new("FILE") { Description = "The backup file." };
+    public static Argument<string> File() => new("FILE") { Description = "The backup file, or - for a pipe." };
 
     private static ExplainedCommand CreateStatus()
     {
@@ -47,22 +47,24 @@ internal static class BackupCommand
         {
             file,
         };
-        command.SetAction(async (parsed, _) =>
+        command.SetAction(async (parsed, stop) =>
         {
             var (path, console) = (parsed.GetValue(file) ?? string.Empty, parsed.InvocationConfiguration);
-            return DirectoryFailures.Of(path, () => Show(path, console.Output)) is { } failure
+            var failure = await BackupPipes.UseAsync(path, read => Show(path, read, console.Output), stop)
+                .ConfigureAwait(false);
+            return failure is not null
                 ? await Running.FailAsync(console, failure).ConfigureAwait(false)
                 : 0;
         });
         return command;
     }
 
-    private static void Show(string path, TextWriter output)
+    private static void Show(string given, string path, TextWriter output)
     {
         var backup = BackupContents.Read(new OsFileSystem(), path);
         var (regions, keys, revision) = backup.KeyValues;
         var table = Printing.Table("backup", string.Empty);
-        table.AddTexts("file", path);
+        table.AddTexts("file", given);
         table.AddTexts("time", backup.Time.ToString("u", CultureInfo.InvariantCulture));
         table.AddTexts("size", Amounts.Bytes(new FileInfo(path).Length));
         table.AddTexts("checksum", "correct");

@@ -15,7 +15,7 @@ namespace Sampan.Cli.Snapshots;
 internal static class BackupSaveCommand
 {
     private const string Failed = "failed";
-    private const int AttemptsMax = 3;
+    private const int AttemptsMax = 3, KeptMax = 10_000;
 
     private static readonly TimeSpan _silenceMax = TimeSpan.FromMinutes(3);
 
@@ -32,6 +32,7 @@ internal static class BackupSaveCommand
         {
             Description = "Saves all messages and consumer offsets, not only delayed messages and dead letters.",
         };
+        var keep = KeepOption();
         var command = new ExplainedCommand(
             "save",
             "Saves a backup of a running cluster.",
@@ -40,23 +41,24 @@ internal static class BackupSaveCommand
             replaced only after the new backup is complete. If the cluster requires a user,
             that user must have the role root.
 
-            Example:
-              sampan backup save cluster.backup --alarm-after 26h
+            Examples:
+              sampan backup save cluster.backup --alarm-after 26h --keep 7
+              sampan backup save - | gzip > cluster.backup.gz
             """)
         {
-            file, messages, alarm,
+            file, messages, alarm, keep,
         };
         connection.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
             var (path, console) = (parsed.GetValue(file) ?? string.Empty, parsed.InvocationConfiguration);
-            if (path is "-")
+            if (path is BackupPipes.Name && (parsed.GetValue(keep) is not null || !Console.IsOutputRedirected))
             {
-                return await Running.FailAsync(console, "FILE is \"-\"; name a file, which can be checked.")
-                    .ConfigureAwait(false);
+                var mistake = parsed.GetValue(keep) is null ? BackupPipes.NoPipe : "--keep needs a FILE other than -.";
+                return await Running.FailAsync(console, mistake).ConfigureAwait(false);
             }
 
-            var save = new Request(path, parsed.GetValue(messages));
+            var save = new Request(path, parsed.GetValue(messages), parsed.GetValue(keep));
             var code = await connection.RunClientAsync(parsed, client => SaveAsync(client, save, console, cancellation))
                 .ConfigureAwait(false);
             if (parsed.GetValue(alarm) is not { } limit)
@@ -65,7 +67,7 @@ internal static class BackupSaveCommand
             }
 
             var reported = await connection
-                .RunAsync(parsed, cluster => ReportAsync(cluster.Connection, code == 0, save.Omission, limit))
+                .RunAsync(parsed, cluster => ReportAsync(cluster.Connection, code == 0, save.Omissions, limit))
                 .ConfigureAwait(false);
             return reported == 0 || code != 0 ? code : await Running.FailAsync(
                 console, "The backup is saved, but --alarm-after had no effect. It needs members of `sampan server`.")
@@ -74,31 +76,34 @@ internal static class BackupSaveCommand
         return command;
     }
 
+    private static Option<int?> KeepOption() => new("--keep")
+    {
+        Description = "Adds the time to the name of FILE, and keeps only this many such files.",
+        HelpName = "number",
+        CustomParser = parsed => Numbers.Parse<int>(parsed, "--keep", (1, KeptMax)),
+    };
+
     private static async Task<int> SaveAsync(
         SampanClient client, Request save, InvocationConfiguration console, CancellationToken cancellation)
     {
-        var path = save.Path;
         for (var attempt = 1; ; attempt++)
         {
             string reason;
             try
             {
-                await BackupArchive.SaveAsync(
-                    new OsFileSystem(),
-                    Path.GetFullPath(path),
-                    write => ReceiveAsync(client, save.HasMessages, write, cancellation),
-                    save.Check).ConfigureAwait(false);
-                await Running.WriteLineAsync(
-                    console.Output, $"Saved {path}: {Amounts.Bytes(new FileInfo(path).Length)}. {save.Notes[0]}")
-                    .ConfigureAwait(false);
-                foreach (var warning in save.Notes.Skip(1))
+                await (save.Path is BackupPipes.Name
+                    ? PipeAsync(client, save, console.Error, cancellation)
+                    : WriteFileAsync(client, save, console.Output, cancellation)).ConfigureAwait(false);
+                foreach (var omission in save.Omissions)
                 {
-                    await Running.WriteLineAsync(console.Error, warning).ConfigureAwait(false);
+                    await Running.WriteLineAsync(console.Error, $"Warning: the backup lacks messages of {omission}.")
+                        .ConfigureAwait(false);
                 }
 
                 return 0;
             }
-            catch (RaftException failure) when (failure.Code == RaftErrorCode.ConnectionLost && attempt < AttemptsMax)
+            catch (RaftException failure)
+                when (failure.Code == RaftErrorCode.ConnectionLost && attempt < AttemptsMax && !save.HasPiped)
             {
                 // The member has stopped, so another one begins again.
                 continue;
@@ -124,6 +129,56 @@ internal static class BackupSaveCommand
         }
     }
 
+    private static async Task WriteFileAsync(
+        SampanClient client, Request save, TextWriter output, CancellationToken cancellation)
+    {
+        var (path, note) = (save.Path, "It has the key-value store, but no other groups.");
+        if (save.Kept is not null)
+        {
+            path = Directory.Exists(path)
+                ? throw new IOException($"{path} is a directory; name a file.")
+                : DatedBackups.PathOf(path, Durations.Now);
+            DatedBackups.DeleteParts(save.Path);
+        }
+
+        await BackupArchive.SaveAsync(
+            new OsFileSystem(),
+            Path.GetFullPath(path),
+            write => ReceiveAsync(client, save.HasMessages, write, cancellation),
+            backup =>
+            {
+                var messages = new SavedMessages(backup);
+                save.Check(messages.HasAll, messages.Omissions ?? []);
+                note = backup.Find(RecordKind.Etcd) is null ? note : messages.Describe()[0];
+            }).ConfigureAwait(false);
+        await Running.WriteLineAsync(output, $"Saved {path}: {Amounts.Bytes(new FileInfo(path).Length)}. {note}")
+            .ConfigureAwait(false);
+        if (save.Kept is { } kept)
+        {
+            DatedBackups.Trim(save.Path, path, kept);
+            await Running.WriteLineAsync(output, DatedBackups.Describe(save.Path)).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task PipeAsync(SampanClient client, Request save, TextWriter error, CancellationToken stop)
+    {
+        var stream = BackupPipes.OpenOutput();
+        await using var closing = stream.ConfigureAwait(false);
+        using var backup = new BackupOutput(stream);
+        await ReceiveAsync(client, save.HasMessages, WriteAsync, stop).ConfigureAwait(false);
+        save.Check(backup.HasAllMessages, backup.Omissions);
+        await backup.CompleteAsync(stop).ConfigureAwait(false);
+        var note = save.HasMessages ? string.Empty : " Ordinary messages and consumer offsets need `save --messages`.";
+        await Running.WriteLineAsync(error, $"Wrote {Amounts.Bytes(backup.LengthBytes)} to standard output.{note}")
+            .ConfigureAwait(false);
+
+        Task WriteAsync(ReadOnlyMemory<byte> part)
+        {
+            save.HasPiped = true;
+            return backup.WriteAsync(part, stop);
+        }
+    }
+
     private static async Task ReceiveAsync(
         SampanClient client, bool hasMessages, Func<ReadOnlyMemory<byte>, Task> write, CancellationToken cancellation)
     {
@@ -132,6 +187,7 @@ internal static class BackupSaveCommand
         var parts = client.Group(0).ReadClusterAsync(hasMessages, either.Token);
         await foreach (var part in parts.ConfigureAwait(false))
         {
+            silence.CancelAfter(Timeout.InfiniteTimeSpan);
             await write(part).ConfigureAwait(false);
             silence.CancelAfter(_silenceMax);
         }
@@ -139,7 +195,7 @@ internal static class BackupSaveCommand
 
     // This also runs after the command was interrupted.
     private static async Task<int> ReportAsync(
-        EtcdConnection cluster, bool hasSucceeded, string? omission, TimeSpan limit)
+        EtcdConnection cluster, bool hasSucceeded, string[] omissions, TimeSpan limit)
     {
         var alarms = new ClusterAlarms(cluster);
         if (!hasSucceeded)
@@ -159,7 +215,7 @@ internal static class BackupSaveCommand
             : new EtcdTransaction().Put(BackupContents.DueKey, due, revision);
         await cluster.WriteAsync(change, CancellationToken.None).ConfigureAwait(false);
         await alarms.EndAllAsync(BackupContents.Alarm).ConfigureAwait(false);
-        if (omission is not null)
+        if (omissions is [var omission, ..])
         {
             await alarms.RaiseAsync(BackupContents.Alarm, $"The last backup lacks messages of {omission}.", Failed)
                 .ConfigureAwait(false);
@@ -168,24 +224,17 @@ internal static class BackupSaveCommand
         return 0;
     }
 
-    private sealed record Request(string Path, bool HasMessages)
+    private sealed record Request(string Path, bool HasMessages, int? Kept)
     {
-        public string[] Notes { get; private set; } = ["It has the key-value store, but no other groups."];
+        // Bytes in a pipe cannot be taken back, so no other member can begin again.
+        public bool HasPiped { get; set; }
 
-        public string? Omission { get; private set; }
+        public string[] Omissions { get; private set; } = [];
 
-        // Runs before the new file replaces the previous one.
-        public void Check(BackupArchive backup)
-        {
-            var messages = new SavedMessages(backup);
-            if (HasMessages && !messages.HasAll)
-            {
-                throw new NotSupportedException(
-                    "The member runs an earlier release, or is an embedded store. Upgrade it, or omit --messages.");
-            }
-
-            Notes = backup.Find(RecordKind.Etcd) is null ? Notes : messages.Describe();
-            Omission = messages.Omissions?.FirstOrDefault();
-        }
+        // Runs before the new backup is completed.
+        public void Check(bool hasAllMessages, string[] omissions) => Omissions = hasAllMessages || !HasMessages
+            ? omissions
+            : throw new NotSupportedException(
+                "The member runs an earlier release, or is an embedded store. Upgrade it, or omit --messages.");
     }
 }

@@ -7,6 +7,7 @@ using Sampan.Etcd.Machine.Backup;
 using Sampan.Io;
 using Sampan.Server;
 using Sampan.Server.Options;
+using Sampan.Storage.Recovery;
 
 namespace Sampan.Cli.Snapshots;
 
@@ -41,27 +42,33 @@ internal static class SnapshotRestoreCommand
             HelpName = "path",
             Hidden = true,
         };
+        var once = new Option<bool>("--once")
+        {
+            Description = "Does nothing if the directory is already restored, or if the setting initial-cluster-state "
+                + "is existing. For a command that runs before each start.",
+        };
         Option[] ofSnapshots = [groups, isTrusted];
         var flags = _names.ToDictionary(name => name, FlagOf, StringComparer.Ordinal);
         var command = isBackup ? Describe("backup", "cluster.backup") : Describe("snapshot", "backup.db");
         command.Add(file);
-        foreach (var option in (Option[])[config, .. flags.Values, bump, .. isBackup ? [] : ofSnapshots])
+        foreach (var option in (Option[])[config, .. flags.Values, bump, .. isBackup ? [once] : ofSnapshots])
         {
             command.Add(option);
         }
 
-        command.SetAction((parsed, _) =>
+        command.SetAction((parsed, stop) =>
         {
             var given = flags
                 .Where(flag => parsed.GetValue(flag.Value) is not null)
                 .ToDictionary(
                     flag => flag.Key, flag => parsed.GetValue(flag.Value) ?? string.Empty, StringComparer.Ordinal);
             return RunAsync(
-                (parsed.GetValue(file) ?? string.Empty, parsed.GetValue(groups) ?? [], isBackup),
-                () => InitialMember.From(Settings.Gather(given, ServerCommand.Variables(), parsed.GetValue(config))),
+                (parsed.GetValue(file) ?? string.Empty, parsed.GetValue(groups) ?? [], isBackup, parsed.GetValue(once)),
+                () => Settings.Gather(given, ServerCommand.Variables(), parsed.GetValue(config)),
                 parsed.GetValue(bump) ?? MemberRestore.ToClock,
                 parsed.GetValue(isTrusted),
-                parsed.InvocationConfiguration);
+                parsed.InvocationConfiguration,
+                stop);
         });
         return command;
     }
@@ -96,6 +103,19 @@ internal static class SnapshotRestoreCommand
             + $"{identity.ClusterId:x}, with the data of {time:u}.");
     }
 
+    private static string RestoreSnapshot(
+        MemberRestore restore, string path, string[] groups, long bump, bool isTrusted)
+    {
+        using var file = BackupFile.Open(new OsFileSystem(), path, isTrusted);
+        var state = RestoredState.Read(file);
+        var keys = state.Keys;
+        var identity = restore.Run(state, file.Hash, bump, StoreRestore.Open(new OsFileSystem(), groups));
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"Restored {restore.Member.DataPath}: member {restore.Member.Self.Name} of the new cluster "
+            + $"{identity.ClusterId:x}. Keys: {keys}; revision: {state.Revision}.");
+    }
+
     private static Option<string?> FlagOf(string name)
     {
         var setting = Settings.All.Single(one => string.Equals(one.Name, name, StringComparison.Ordinal));
@@ -107,34 +127,33 @@ internal static class SnapshotRestoreCommand
     }
 
     private static async Task<int> RunAsync(
-        (string Path, string[] Groups, bool IsBackup) from,
-        Func<InitialMember> read,
+        (string Path, string[] Groups, bool IsBackup, bool IsOnce) from,
+        Func<Settings> read,
         long bump,
         bool isTrusted,
-        InvocationConfiguration console)
+        InvocationConfiguration console,
+        CancellationToken stop)
     {
         try
         {
-            var restore = new MemberRestore(new OsFileSystem(), read());
-            var done = string.Empty;
-            var failure = DirectoryFailures.Of(from.Path, () =>
-            {
-                restore.Check();
-                if (from.IsBackup)
-                {
-                    done = RestoreBackup(restore, from.Path, bump);
-                    return;
-                }
+            var settings = read();
+            var restore = new MemberRestore(new OsFileSystem(), InitialMember.From(settings));
+            var (done, failure) = (string.Empty, DirectoryFailures.Of(from.Path, restore.Check));
 
-                using var file = BackupFile.Open(new OsFileSystem(), from.Path, isTrusted);
-                var state = RestoredState.Read(file);
-                var keys = state.Keys;
-                var identity = restore.Run(state, file.Hash, bump, StoreRestore.Open(new OsFileSystem(), from.Groups));
-                done = string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"Restored {restore.Member.DataPath}: member {restore.Member.Self.Name} of the new cluster "
-                    + $"{identity.ClusterId:x}. Keys: {keys}; revision: {state.Revision}.");
-            });
+            // A member that has lost its data must get the data of the others, and not that of an old backup.
+            if (from.IsOnce && (settings["initial-cluster-state"] is "existing"
+                || (failure is not null && FirstState.OriginIn(new OsFileSystem(), restore.Member.DataPath) is { })))
+            {
+                await console.Output.WriteLineAsync("Nothing was restored, because this is not the first start.")
+                    .ConfigureAwait(false);
+                return 0;
+            }
+
+            failure ??= from.IsBackup
+                ? await BackupPipes.UseAsync(from.Path, path => done = RestoreBackup(restore, path, bump), stop)
+                    .ConfigureAwait(false)
+                : DirectoryFailures.Of(
+                    from.Path, () => done = RestoreSnapshot(restore, from.Path, from.Groups, bump, isTrusted));
             if (failure is not null)
             {
                 return await Running.FailAsync(console, failure).ConfigureAwait(false);

@@ -1,11 +1,16 @@
+using System.Diagnostics;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using Sampan.Cli.Snapshots;
 using Sampan.Io;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Protocol.Etcd;
 using Sampan.Server;
 using Sampan.Server.Options;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Cli.Tests.KeyValues;
 
@@ -49,13 +54,14 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restore_does_not_bring_back_the_alarm_that_its_backup_has_ended()
+    public async Task A_restore_ends_the_alarm_of_its_backup_and_raises_one_for_the_readers_of_secrets()
     {
         const string Overdue = "2020-01-01 00:00:00Z";
         await using (var old = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync())
         {
             string[] more = ["--alarm-after=1h", "--endpoints", old.Options.ClientUrls[0]];
             await old.PutAsync(BackupContents.DueKey, Overdue);
+            await old.PutAsync("/sampan/config/orders/readers/laptop", "{}");
             Assert.Equal(1, (await CommandRun.OfAsync(["backup", "save", _folder, .. more])).Code);
             await RunAsync(["backup", "save", FilePath, .. more]);
         }
@@ -64,6 +70,9 @@ public sealed class BackupCommandTests : IDisposable
         Assert.NotEqual(Overdue, await member.GetAsync(BackupContents.DueKey) ?? Overdue);
         var alarms = await CommandRun.OfAsync("alarms", "--endpoints", member.Options.ClientUrls[0]);
         Assert.DoesNotMatch("cluster.backup", alarms.Output);
+        Assert.Matches("secrets.readers", alarms.Output);
+        var rotation = await CommandRun.OfAsync("kms", "rotate", "--endpoints", member.Options.ClientUrls[0]);
+        Assert.Matches("warning: A restore has brought back the readers", rotation.Error);
     }
 
     [Fact]
@@ -71,10 +80,12 @@ public sealed class BackupCommandTests : IDisposable
     {
         await using (var old = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync())
         {
-            await old.CallAsync<AuthUserAddRequest, AuthUserAddResponse>(new() { Name = "root", Password = "pw" });
-            await old.CallAsync<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
-                new() { User = "root", Role = "root" });
-            await old.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
+            var passwords = Directory.CreateDirectory(Path.Combine(_folder, "users")).FullName;
+            string[] command = ["users", passwords, "--user=root:pw", "--endpoints", old.Options.ClientUrls[0]];
+            Assert.Matches("must have a file named root", (await CommandRun.OfAsync(command)).Error);
+            await File.WriteAllTextAsync(Path.Combine(passwords, "root"), "pw\r\n");
+            Assert.Matches("root was added", await RunAsync(command));
+            Assert.Matches("root is unchanged", await RunAsync(command));
             await RunAsync("backup", "save", FilePath, "--user", "root:pw", "--endpoints", old.Options.ClientUrls[0]);
         }
 
@@ -112,6 +123,77 @@ public sealed class BackupCommandTests : IDisposable
             Assert.Contains("name a regular file", run.Error, StringComparison.Ordinal);
             Assert.Equal((1, true), (run.Code, SocketFiles.IsSocket(special)));
         }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(33)]
+    [InlineData(1_000)]
+    public async Task A_pipe_gets_the_checksum_only_if_it_is_correct(int partBytes)
+    {
+        byte[] body = [.. "sampan backup, format 2\n\a\0\0\0\0\0\0\0\0\n\a\0\0\0\0\0\0\0a: bad\n"u8];
+        byte[] good = [.. body, .. SHA256.HashData(body)];
+        foreach (var sent in (byte[][])[good, [.. body, .. new byte[32]]])
+        {
+            await using var pipe = new MemoryStream();
+            using var output = new BackupOutput(pipe);
+            foreach (var part in sent.Chunk(partBytes))
+            {
+                await output.WriteAsync(part, default);
+            }
+
+            var failure = await Record.ExceptionAsync(() => output.CompleteAsync(default));
+            Assert.Equal(sent == good ? good : body, pipe.ToArray());
+            Assert.Equal(sent != good, failure is StorageDamagedException);
+            Assert.Equal((true, "a: bad"), (output.HasAllMessages, output.Omissions.Single()));
+        }
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task A_backup_passes_through_pipes_and_a_broken_pipe_is_an_error()
+    {
+        await using var store = await RunningStore.StartAsync(DataPath);
+        const string Script = """
+            mkdir tmp; mkfifo closed; export TMPDIR=$PWD/tmp DOTNET_EnableDiagnostics=0; exec 2>&1
+            "$0" backup save - --endpoints "$1" | tee whole | "$0" backup restore - --data-dir new
+            head -c 100 whole | "$0" backup restore - --data-dir tmp/cut
+            exec 3<> closed 4> closed 3<&-
+            "$0" backup save - --endpoints "$1" >&4
+            echo "code $?, left: $(ls tmp)."
+            """;
+        var run = await ChildProcess.RunAsync(
+            new ProcessStartInfo("sh", ["-c", Script, TestedProgram.Path, store.Endpoint])
+            {
+                WorkingDirectory = _folder,
+            });
+        Assert.Matches(@"(?s)Restored .*the input is truncated.*code 1, left: \.", run.Output);
+    }
+
+    [Fact]
+    public void Only_the_oldest_dated_backups_of_the_same_name_are_deleted()
+    {
+        var dated = Enumerable.Range(0, 4)
+            .Select(day => DatedBackups.PathOf(FilePath, DateTimeOffset.UnixEpoch.AddDays(day))).ToArray();
+        string[] others = [FilePath, Path.Combine(_folder, "cluster-b-19700101T000000Z.backup"), $"{dated[1]}.gz"];
+        Array.ForEach([.. dated, .. others, $"{dated[1]}.abcdefgh.sampan-part"], path => File.WriteAllText(path, "a"));
+
+        DatedBackups.DeleteParts(FilePath);
+        DatedBackups.Trim(FilePath, saved: dated[0], kept: 2);
+
+        Assert.Equivalent((string[])[dated[0], dated[3], .. others], Directory.GetFiles(_folder), strict: true);
+    }
+
+    [Fact]
+    public async Task A_restore_before_each_start_runs_only_before_the_first()
+    {
+        string[] restore = ["backup", "restore", _stored, "--once", "--data-dir"];
+        await File.WriteAllTextAsync(
+            FilePath, "initial-cluster-state: existing\ninitial-cluster: default=http://localhost:2380");
+        Assert.Matches("^Nothing was restored", await RunAsync([.. restore, DataPath, "--config-file", FilePath]));
+        Assert.Matches("^Restored", await RunAsync([.. restore, DataPath]));
+        Assert.Matches("^Nothing was restored", await RunAsync([.. restore, DataPath]));
+        Assert.Matches("not an empty directory", (await CommandRun.OfAsync([.. restore, _folder])).Error);
     }
 
     [Fact]
