@@ -3,7 +3,7 @@ groups:
   - name: sampan
     rules:
       - alert: SampanNoLeader
-        expr: etcd_server_has_leader == 0
+        expr: etcd_server_has_leader{job="sampan"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -36,14 +36,14 @@ groups:
           summary: "{{ $labels.instance }} refuses writes for lack of space"
           description: "sampan_writes_refused has the reason. Quota or memory: delete keys and compact, or give more of it. Disk: free some space."
       - alert: SampanQuotaNearlyUsed
-        expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8
+        expr: etcd_mvcc_db_total_size_in_bytes{job="sampan"} / etcd_server_quota_backend_bytes{job="sampan"} > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The data of {{ $labels.instance }} fills {{ $value | humanizePercentage }} of its quota"
           description: "At 100 %, writes are refused. Delete keys and compact, or raise quota-backend-bytes."
       - alert: SampanPeerNotConnected
-        expr: etcd_network_active_peers == 0
+        expr: etcd_network_active_peers{job="sampan"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -51,22 +51,22 @@ groups:
           description: "Check whether that member runs, and the network between the two."
       - alert: SampanLagging
         expr: |
-          etcd_server_proposals_applied_total
-            < on (job) group_left () max by (job) (etcd_server_proposals_committed_total offset 2m)
+          etcd_server_proposals_applied_total{job="sampan"}
+            < on (job) group_left () max by (job) (etcd_server_proposals_committed_total{job="sampan"} offset 2m)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} applies writes more than two minutes after the other members"
           description: "Check its disk, its processor and its network."
       - alert: SampanSlowDisk
-        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.05
+        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="sampan"}[5m])) > 0.05
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "1 % of the disk syncs of {{ $labels.instance }} take longer than {{ $value | humanizeDuration }}"
           description: "Writes wait for them. Find what else uses the disk, or use a faster one."
       - alert: SampanLeaderChanges
-        expr: max by (job) (increase(etcd_server_leader_changes_seen_total[15m])) > 3
+        expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job="sampan"}[15m])) > 3
         labels: {severity: warning}
         annotations:
           summary: "The leader changed {{ $value | humanize }} times within 15 minutes"
@@ -74,9 +74,9 @@ groups:
       - alert: SampanRequestsFail
         expr: |
           sum by (job, instance) (
-              rate(grpc_server_handled_total{grpc_service="etcdserverpb.KV",
+              rate(grpc_server_handled_total{job="sampan", grpc_service="etcdserverpb.KV",
                 grpc_code=~"Unavailable|DeadlineExceeded|ResourceExhausted|Internal|Unknown|DataLoss"}[5m]))
-            / sum by (job, instance) (rate(grpc_server_handled_total{grpc_service="etcdserverpb.KV"}[5m])) > 0.05
+            / sum by (job, instance) (rate(grpc_server_handled_total{job="sampan", grpc_service="etcdserverpb.KV"}[5m])) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations:

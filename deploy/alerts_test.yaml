@@ -25,6 +25,25 @@ tests:
           - {labels: '{alertname="SampanPodsUnchecked",job="bad"}', value: 1}
           - {labels: '{alertname="SampanNodeRepairFails",job="bad"}', value: 1}
 
+  - name: The faults of an etcd are not those of Sampan
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_has_leader{job="etcd",instance="a"}', values: "0x30"}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd",instance="a"}', values: "90x30"}
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd",instance="a"}', values: "100x30"}
+      - {series: 'etcd_network_active_peers{job="etcd",instance="a",Remote="c"}', values: "0x30"}
+      - {series: 'etcd_server_proposals_committed_total{job="etcd",instance="a"}', values: "0+60000x30"}
+      - {series: 'etcd_server_proposals_applied_total{job="etcd",instance="a"}', values: "0+60000x30"}
+      - {series: 'etcd_server_proposals_applied_total{job="etcd",instance="b"}', values: "0x30"}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd",instance="a",le="0.064"}', values: "0+90x30"}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd",instance="a",le="0.128"}', values: "0+100x30"}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd",instance="a",le="+Inf"}', values: "0+100x30"}
+      - {series: 'etcd_server_leader_changes_seen_total{job="etcd",instance="a"}', values: "0+1x30"}
+      - {series: 'grpc_server_handled_total{job="etcd",instance="a",grpc_service="etcdserverpb.KV",grpc_code="OK"}', values: "0+90x30"}
+      - {series: 'grpc_server_handled_total{job="etcd",instance="a",grpc_service="etcdserverpb.KV",grpc_code="Unavailable"}', values: "0+10x30"}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 30m, exp_samples: []}
+
   - name: A healthy cluster has no alerts
     interval: 1m
     input_series:

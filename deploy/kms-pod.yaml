@@ -12,7 +12,7 @@ spec:
   priority: 2000001000
   containers:
     - name: kms
-      image: sampan
+      image: sampan:0.2.0
       imagePullPolicy: IfNotPresent
       args:
         - kms

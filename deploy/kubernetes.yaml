@@ -1,5 +1,7 @@
-# Three members. Set the image and the size of the volumes, then: kubectl apply -f kubernetes.yaml
-# Clients use http://sampan-client:2379. After the first start, set --initial-cluster-state=existing (README.md).
+# Three members without TLS, users or backups, for tests. For production, use the Helm chart (README.md).
+# Push the image or load it on each node, then: kubectl apply -f kubernetes.yaml
+# Clients use http://sampan-client:2379 and sampan-client:9092. After the first start, set
+# --initial-cluster-state=existing.
 
 # The names of the members: sampan-0.sampan, sampan-1.sampan, sampan-2.sampan.
 apiVersion: v1
@@ -26,6 +28,32 @@ spec:
   selector: {app: sampan}
   ports:
     - {name: client, port: 2379}
+    - {name: kafka, port: 9092}
+---
+# The receivers of alarms (docs/operate/alarms.md).
+apiVersion: v1
+kind: Secret
+metadata:
+  name: sampan-alarms
+stringData:
+  alarms.json: "{}"
+---
+# Clients must be in this namespace, except for pods.yaml.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: sampan
+spec:
+  podSelector:
+    matchLabels: {app: sampan}
+  ingress:
+    - ports: [{port: 2380}]
+      from: [{podSelector: {matchLabels: {app: sampan}}}]
+    - ports: [{port: 2379}, {port: 9092}]
+      from:
+        - podSelector: {}
+        - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}
+          podSelector: {matchLabels: {app: sampan-pods}}
 ---
 # Only one member at a time may be stopped for maintenance: two are needed.
 apiVersion: policy/v1
@@ -72,13 +100,16 @@ spec:
                 matchLabels: {app: sampan}
       containers:
         - name: sampan
-          image: sampan
+          image: sampan:0.2.0
           args:
             - server
             - --name=$(POD_NAME)
             - --data-dir=/var/lib/sampan/data
             - --listen-client-urls=http://0.0.0.0:2379
-            - --advertise-client-urls=http://$(POD_NAME).sampan:2379
+            - --advertise-client-urls=http://$(POD_NAME).sampan.$(POD_NAMESPACE).svc:2379
+            - --listen-kafka-address=0.0.0.0:9092
+            - --kafka-require-replicas=true
+            - --alarm-file=/run/sampan/alarms/alarms.json
             - --listen-peer-urls=http://0.0.0.0:2380
             - --initial-advertise-peer-urls=http://$(POD_NAME).sampan:2380
             - --initial-cluster-state=new
@@ -87,11 +118,15 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
             # The runtime would create a socket in /tmp for debuggers.
             - {name: DOTNET_EnableDiagnostics, value: "0"}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
+            - {name: kafka, containerPort: 9092}
           # Reading a large log can take minutes. Until then, the port does not answer.
           startupProbe:
             httpGet: {path: /livez, port: client}
@@ -118,6 +153,9 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/sampan}
+            - {name: alarms, mountPath: /run/sampan/alarms}
+      volumes:
+        - {name: alarms, secret: {secretName: sampan-alarms}}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -56,13 +56,14 @@ spec:
             matchLabels: {app: sampan-pods}
       containers:
         - name: sampan
-          image: sampan
+          image: sampan:0.2.0
           args:
             - pods
             - follow
             # The cluster of kubernetes.yaml, in the namespace default.
             - --endpoints=http://sampan-client.default:2379
             - --listen-metrics-address=0.0.0.0:2392
+            # Experimental:
             # - --repair
           env:
             # The runtime would create a socket in /tmp for debuggers.

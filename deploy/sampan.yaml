@@ -9,5 +9,13 @@ data-dir: /var/lib/sampan
 #initial-advertise-peer-urls: http://10.0.0.1:2380
 #initial-cluster: a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380
 
+# The message queue. For clients on this machine only, use 127.0.0.1.
+#listen-kafka-address: 10.0.0.1:9092
+#kafka-require-replicas: true
+
+# The receivers of alarms, and the dashboard at /ui/ of the client port.
+#alarm-file: /etc/sampan/alarms.json
+#enable-ui: true
+
 # For a cluster of any size, remove this # after all members have started once.
 #initial-cluster-state: existing

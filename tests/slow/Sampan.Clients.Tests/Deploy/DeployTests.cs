@@ -107,6 +107,7 @@ public sealed partial class DeployTests
             var outside = variables["SAMPAN_ADVERTISE_KAFKA_ADDRESS"].Split('=')[1];
             Assert.Equal(
                 [$"127.0.0.1:{port}:{port}", $"{outside}:9093"], service["ports"].Items.Select(one => one.Text));
+            Assert.Equal($"/run/secrets/{service["secrets"].Items.Single().Text}", options.AlarmFilePath);
             Assert.Equal(name, options.KafkaAdvertised?.Host);
             Assert.Equal($"http://127.0.0.1:{port}", options.ClientUrls.Single());
             Assert.Contains(service["volumes"].Items.Single().Text.Split(':')[0], compose["volumes"].Children.Keys);
@@ -125,11 +126,13 @@ public sealed partial class DeployTests
             // Kubernetes inserts the name of the pod.
             var name = $"sampan-{i}";
             var flags = container["args"].Items.Skip(1)
-                .Select(one => one.Text.Replace("$(POD_NAME)", name, StringComparison.Ordinal)[2..].Split('=', 2))
+                .Select(one => one.Text.Replace("$(POD_NAMESPACE)", "shop", StringComparison.Ordinal))
+                .Select(one => one.Replace("$(POD_NAME)", name, StringComparison.Ordinal)[2..].Split('=', 2))
                 .ToDictionary(parts => parts[0], parts => parts[1], StringComparer.Ordinal);
             var options = ServerOptions.From(Settings.Gather(flags, None, filePath: null));
             Assert.Equal(replicas, options.Members.Count);
             Assert.Equal($"{name}.{set["serviceName"].Text}", options.Self.PeerUrl.Host);
+            Assert.Equal($"http://{name}.sampan.shop.svc:2379", options.ClientUrls.Single());
         }
 
         var label = set["template"]["metadata"]["labels"]["app"].Text;

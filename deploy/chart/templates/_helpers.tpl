@@ -1,0 +1,151 @@
+{{/* The labels of all objects, for a map in braces. */}}
+{{- define "sampan.labels" -}}
+app.kubernetes.io/name: sampan, app.kubernetes.io/instance: {{ .Release.Name }}
+{{- end }}
+
+{{- define "sampan.memberLabels" -}}
+{{ include "sampan.labels" . }}, app.kubernetes.io/component: member
+{{- end }}
+
+{{/* Takes the context and the suffix of the name. */}}
+{{- define "sampan.metadata" -}}
+{{- $ := first . -}}
+metadata:
+  name: {{ $.Release.Name }}{{ last . }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: { {{ include "sampan.labels" $ }} }
+{{- end }}
+
+{{/* The name of a member is POD.DOMAIN, which resolves in all namespaces. */}}
+{{- define "sampan.domain" -}}
+{{ .Release.Name }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "sampan.scheme" -}}
+{{ ternary "https" "http" .Values.tls.enabled }}
+{{- end }}
+
+{{- define "sampan.endpoints" -}}
+{{- range until (int .Values.members) -}}
+{{ if . }},{{ end }}{{ include "sampan.scheme" $ }}://{{ $.Release.Name }}-{{ . }}.{{ include "sampan.domain" $ }}:2379
+{{- end }}
+{{- end }}
+
+{{/* The arguments with which a command connects. */}}
+{{- define "sampan.connection" -}}
+- --endpoints={{ include "sampan.endpoints" . }}
+{{- if .Values.tls.enabled }}
+- --cacert=/run/sampan/tls/ca.crt
+{{- end }}
+{{- end }}
+
+{{- define "sampan.tlsSecret" -}}
+{{ .Values.tls.existingSecret | default (print .Release.Name "-tls") }}
+{{- end }}
+
+{{/* Takes the context and a user. Returns the secret and the key with the password. */}}
+{{- define "sampan.password" -}}
+{{- $ := first . }}
+{{- if $.Values.users.existingSecret -}}
+{name: {{ $.Values.users.existingSecret | quote }}, key: {{ last . | quote }}}
+{{- else -}}
+{name: {{ $.Release.Name }}-user-{{ last . }}, key: password}
+{{- end }}
+{{- end }}
+
+{{- define "sampan.pod" -}}
+enableServiceLinks: false
+imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* Takes the context and the user of commands. It ends with env, so that the caller can add variables. */}}
+{{- define "sampan.container" -}}
+{{- $ := first . -}}
+image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+env:
+  - {name: DOTNET_EnableDiagnostics, value: "0"}
+  {{- if $.Values.users.enabled }}
+  - {name: PASSWORD, valueFrom: {secretKeyRef: {{ include "sampan.password" . }} }}
+  - {name: ETCDCTL_USER, value: "{{ last . }}:$(PASSWORD)"}
+  {{- end }}
+{{- end }}
+
+{{/* The same for a client of the cluster. It ends with volumeMounts. */}}
+{{- define "sampan.client" -}}
+{{ include "sampan.container" . }}
+resources:
+  requests: {cpu: 50m, memory: 150Mi}
+  limits: {memory: 1Gi}
+volumeMounts:
+  {{- if (first .).Values.tls.enabled }}
+  - {name: tls, mountPath: /run/sampan/tls}
+  {{- end }}
+{{- end }}
+
+{{/* The pod of a client, which gets the CA but not the members' key. It ends with volumes. */}}
+{{- define "sampan.clientPod" -}}
+{{ include "sampan.pod" . }}
+volumes:
+  {{- if .Values.tls.enabled }}
+  - name: tls
+    secret: {secretName: {{ include "sampan.tlsSecret" . }}, items: [{key: ca.crt, path: ca.crt}]}
+  {{- end }}
+{{- end }}
+
+{{/* What the server and the restore must agree on. It ends with volumeMounts. */}}
+{{- define "sampan.member" -}}
+{{ include "sampan.container" (list . "root") }}
+  - {name: SAMPAN_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: SAMPAN_DATA_DIR, value: /var/lib/sampan/data}
+  - {name: SAMPAN_CONFIG_FILE, value: /run/sampan/settings/sampan.yaml}
+  - name: SAMPAN_INITIAL_ADVERTISE_PEER_URLS
+    value: {{ include "sampan.scheme" . }}://$(SAMPAN_NAME).{{ include "sampan.domain" . }}:2380
+  - name: SAMPAN_INITIAL_CLUSTER_STATE
+    valueFrom:
+      configMapKeyRef: {name: {{ .Release.Name }}-founded, key: state, optional: true}
+  {{- if eq .Values.restore "-" }}
+  - {name: TMPDIR, value: /var/lib/sampan-backups}
+  {{- end }}
+resources: {{ toJson .Values.resources }}
+volumeMounts:
+  - {name: data, mountPath: /var/lib/sampan}
+  - {name: settings, mountPath: /run/sampan/settings}
+{{- end }}
+
+{{- define "sampan.settings" -}}
+{{- $scheme := include "sampan.scheme" . }}
+{{- $domain := include "sampan.domain" . -}}
+listen-client-urls: {{ $scheme }}://0.0.0.0:2379
+listen-peer-urls: {{ $scheme }}://0.0.0.0:2380
+listen-metrics-urls: http://0.0.0.0:2381
+initial-cluster: {{ range until (int .Values.members) -}}
+  {{ if . }},{{ end }}{{ $.Release.Name }}-{{ . }}={{ $scheme }}://{{ $.Release.Name }}-{{ . }}.{{ $domain }}:2380
+{{- end }}
+alarm-file: /run/sampan/alarms/alarms.json
+{{- if .Values.queue.enabled }}
+listen-kafka-address: 0.0.0.0:9092
+kafka-require-replicas: true
+{{- end }}
+{{- if .Values.tls.enabled }}
+cert-file: /run/sampan/tls/tls.crt
+key-file: /run/sampan/tls/tls.key
+peer-cert-file: /run/sampan/tls/tls.crt
+peer-key-file: /run/sampan/tls/tls.key
+peer-trusted-ca-file: /run/sampan/tls/ca.crt
+peer-cert-allowed-hostname: {{ $domain }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,36 @@
+{{- if .Values.backup.claim }}
+apiVersion: batch/v1
+kind: CronJob
+{{ include "sampan.metadata" (list . "-backup") }}
+spec:
+  schedule: {{ quote .Values.backup.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      # A job that hangs must not prevent all later backups.
+      activeDeadlineSeconds: 43200
+      template:
+        metadata:
+          labels: { {{ include "sampan.labels" . }} }
+        spec:
+          restartPolicy: Never
+          automountServiceAccountToken: false
+          {{- include "sampan.clientPod" . | nindent 10 }}
+            - name: backups
+              persistentVolumeClaim: {claimName: {{ .Values.backup.claim }}}
+          containers:
+            - name: backup
+              args:
+                - backup
+                - save
+                - /var/lib/sampan-backups/{{ .Release.Name }}.backup
+                - --keep={{ .Values.backup.keep }}
+                - --alarm-after={{ .Values.backup.alarmAfter }}
+                {{- if .Values.backup.messages }}
+                - --messages
+                {{- end }}
+                {{- include "sampan.connection" . | nindent 16 }}
+              {{- include "sampan.client" (list . "root") | nindent 14 }}
+                - {name: backups, mountPath: /var/lib/sampan-backups}
+{{- end }}

@@ -1,0 +1,45 @@
+{{- /* Refuses values that would be ignored, or would harm the running cluster. */}}
+{{- with .Values }}
+  {{- if gt (len (compact (list .tls.issuerRef .tls.existingSecret (not .tls.enabled)))) 1 }}
+    {{- fail "Set only one of tls.issuerRef, tls.existingSecret and tls.enabled=false." }}
+  {{- else if and .alarms.receivers .alarms.existingSecret }}
+    {{- fail "Set only one of alarms.receivers and alarms.existingSecret." }}
+  {{- else if and (not .users.enabled) (or .users.services .users.existingSecret) }}
+    {{- fail "users.services and users.existingSecret require users.enabled." }}
+  {{- else if and (not .pods.enabled) (or .pods.repair .pods.args) }}
+    {{- fail "pods.repair and pods.args require pods.enabled." }}
+  {{- else if and .restore (ne .restore "-") (not .backup.claim) }}
+    {{- fail (printf "restore is '%s'; a file requires backup.claim." .restore) }}
+  {{- end }}
+{{- end }}
+
+{{- range keys .Values.users.services }}
+  {{- if or (has . (list "root" "pods")) (not (regexMatch "^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$" .)) }}
+    {{- fail (printf "users.services has '%s'; a name has a to z, 0 to 9 and hyphens, and is not root or pods." .) }}
+  {{- end }}
+{{- end }}
+
+{{- $own := keys (include "sampan.settings" . | fromYaml) }}
+{{- $ofPods := list "name" "data-dir" "advertise-client-urls" "initial-advertise-peer-urls" "initial-cluster-state" }}
+{{- range concat $own $ofPods }}
+  {{- if hasKey $.Values.settings . }}
+    {{- fail (printf "settings has '%s', which the chart sets itself; leave it out." .) }}
+  {{- end }}
+{{- end }}
+
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+  {{- if and .spec.replicas (not (has (int (sub $.Values.members .spec.replicas)) (list -1 0 1))) }}
+    {{- fail (printf "members is %v, but the cluster has %v; change it by one at a time, after `sampan member add` or `remove`."
+      $.Values.members .spec.replicas) }}
+  {{- end }}
+{{- end }}
+
+{{- with (lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-founded")).data }}
+  {{- if ne .scheme (include "sampan.scheme" $) }}
+    {{- fail (printf "tls.enabled is %v, but the members use %s; to change it, restore a backup into a new release."
+      $.Values.tls.enabled .scheme) }}
+  {{- else if and $.Values.restore (or $.Release.IsInstall (ne .restore $.Values.restore)) }}
+    {{- fail (printf "restore is '%s', but the cluster exists; first uninstall it, and delete its volumes and the ConfigMap %s-founded."
+      $.Values.restore $.Release.Name) }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,85 @@
+image:
+  # Push the image of the release to your registry, or load it on each node.
+  repository: sampan
+  # The default is the version of the chart.
+  tag: ""
+  pullSecrets: []
+
+# To change the number later, add or remove one member with `sampan member`, and then change this value by one.
+members: 3
+# No two members run on nodes with the same value of this label. With "", they can share a node, which suits only tests.
+spreadBy: kubernetes.io/hostname
+nodeSelector: {kubernetes.io/os: linux}
+tolerations: []
+clusterDomain: cluster.local
+
+storage:
+  size: 10Gi
+  className: ""
+resources:
+  requests: {cpu: "1", memory: 1Gi}
+  # With 2Gi, the quota of the etcd keys is 384 MiB.
+  limits: {memory: 2Gi}
+
+# Further server settings (docs/reference/settings.md), such as `enable-ui: true`.
+settings: {}
+
+# TLS for clients and between members. By default, the chart creates a CA and a certificate for ten years.
+tls:
+  # This value cannot change after the installation.
+  enabled: true
+  # An issuer of cert-manager that provides ca.crt, such as {name: my-ca, kind: ClusterIssuer}.
+  issuerRef: {}
+  # Or a secret with tls.crt, tls.key and ca.crt. The certificate must allow server and client authentication, and
+  # have the names RELEASE.NAMESPACE.svc.cluster.local and *.RELEASE.NAMESPACE.svc.cluster.local.
+  existingSecret: ""
+
+# The users root and pods always exist. By default, each password is generated into the secret RELEASE-user-NAME.
+users:
+  enabled: true
+  # The user of each service, with its options for `sampan grant`, such as `orders: [--send=payments]`.
+  # The chart only adds users and permissions. To remove them, use etcdctl.
+  services: {}
+  # Or a secret that has the password of each user, with the user's name as its key.
+  existingSecret: ""
+
+queue:
+  enabled: true
+
+alarms:
+  # The receivers (docs/operate/alarms.md), such as `on-call: {type: webhook, url: "https://example.com/alarms"}`.
+  receivers: {}
+  # Or a secret with the key alarms.json.
+  existingSecret: ""
+
+backup:
+  # The name of your PersistentVolumeClaim for backups. Without it, no backups are saved.
+  claim: ""
+  schedule: "30 3 * * *"
+  keep: 7
+  # The cluster raises an alarm if no backup succeeds for this long.
+  alarmAfter: 26h
+  # Whether backups have all messages and consumer offsets.
+  messages: true
+
+# The backup with which a new cluster begins: the name of a file in backup.claim, or "-" for `kubectl attach`.
+restore: ""
+
+networkPolicy:
+  enabled: true
+  # The peers that may reach the client and Kafka ports, besides the pods of the release. The default is its namespace.
+  clients: [{podSelector: {}}]
+  # The peers that may read the metrics.
+  monitoring: [{namespaceSelector: {}}]
+
+# Requires the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  labels: {}
+
+# Runs `sampan pods follow` (docs/operate/kubernetes-pods.md), which reads the pods of all namespaces.
+pods:
+  enabled: false
+  # Experimental.
+  repair: false
+  args: []
