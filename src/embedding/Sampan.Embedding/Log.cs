@@ -85,14 +85,6 @@ internal sealed partial class Log(ILogger logger, string cluster, WorkerThreadOp
     [LoggerMessage(10090, LogLevel.Error, "group {Group}: {Problem}")]
     public partial void StateProblem(ulong group, string problem);
 
-    [LoggerMessage(
-        10040,
-        LogLevel.Warning,
-        "no rule keeps the keys {First} and {Last} together, but one write changes both. Such writes fail after a "
-        + "split between their keys: use `sampan rule set PREFIX --keep-together N`, or separate writes. This is "
-        + "logged once")]
-    public partial void UngroupedWrite(string first, string last);
-
     [LoggerMessage(10004, LogLevel.Warning, "{Reason}")]
     public partial void Waiting(string reason);
 

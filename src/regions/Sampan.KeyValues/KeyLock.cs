@@ -10,7 +10,8 @@ namespace Sampan;
 /// <remarks>
 /// <para>
 /// The holder writes its key again in each third of the lease. Another caller takes the lock when it has seen the same
-/// revision of the key for a lease and a tenth, by its own monotonic clock. So clocks need not be equal.
+/// revision of the key for a lease and a tenth, by its own monotonic clock. So clocks need not be equal. The key
+/// also expires, for callers that do not wait. That is later by more than the clocks of members can differ.
 /// </para>
 /// <para>The value of the key: the lease in milliseconds, a space, and random bits of the holder.</para>
 /// </remarks>
@@ -19,6 +20,7 @@ public sealed class KeyLock : IAsyncDisposable
     private static readonly TimeSpan _defaultLease = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _shortestLease = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan _longestLease = TimeSpan.FromDays(1);
+    private static readonly TimeSpan _clockMargin = TimeSpan.FromSeconds(10);
 
     private readonly KeyValueStore _store;
     private readonly Bytes _key;
@@ -124,14 +126,17 @@ public sealed class KeyLock : IAsyncDisposable
         var time = queues.Time;
         Bytes value = string.Create(
             CultureInfo.InvariantCulture, $"{(long)lease.TotalMilliseconds} {Guid.NewGuid():N}");
+        var (put, expires) = (KeyWrite.Put(key, value), true);
         while (true)
         {
             var (begin, released) = (time.GetTimestamp(), queues.NextRelease(queue));
             var current = await store.GetAsync(key, cancellation: cancellation).ConfigureAwait(false);
             if (current?.Revision != queue.Seen.Revision)
             {
-                if (!isPatient && current is not null && queue.Seen.Revision > 0)
+                // The key of an earlier release does not expire, so only a renewal shows that its holder works.
+                if (!isPatient && current is not null && (current.ExpiresAt is not null || queue.Seen.Revision > 0))
                 {
+                    _ = LeaseIn(current);
                     return null;
                 }
 
@@ -142,20 +147,47 @@ public sealed class KeyLock : IAsyncDisposable
             if ((current is not { } holder || time.GetElapsedTime(queue.Seen.Since) > LeaseIn(holder) * 1.1)
                 && queues.BeginOfSeries(queue) is { } series)
             {
-                // If this write were canceled, it could take a lock that no caller holds.
-                var take = KeyWrite.Put(key, value);
-                var result = await store.WriteAsync(
-                    [current is { } old ? take.IfRevision(old.Revision) : take.IfAbsent()], CancellationToken.None)
-                    .ConfigureAwait(false);
-                if (result.Succeeded)
+                var take = expires ? put.ExpireAfter((lease * 1.1) + _clockMargin) : put;
+                var result = await TryWriteAsync(store, take.IfRevision(current?.Revision ?? 0)).ConfigureAwait(false);
+                if (result is { Succeeded: true })
                 {
-                    return new KeyLock(store, key, value, lease, queues, new Taken(result.Revision, begin, series));
+                    return new KeyLock(store, key, value, lease, queues, new(result.Revision, begin, series, take));
+                }
+
+                if (result is null)
+                {
+                    expires = false;
+                    continue;
+                }
+
+                if (!isPatient)
+                {
+                    return null;
                 }
             }
 
             await released.WaitAsync(LockQueues.DrawDelay(), time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    // Returns null if the keys of this cluster cannot expire yet.
+    private static async Task<KeyWriteResult?> TryWriteAsync(KeyValueStore store, KeyWrite take)
+    {
+        try
+        {
+            // If this write were canceled, it could take a lock that no caller holds.
+            return await store.WriteAsync([take], CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (RaftException refusal) when (take.Operation.LifeMilliseconds > 0)
+        {
+            if (refusal.Outcome != RequestOutcome.NotApplied || await store.IsUpgradedAsync().ConfigureAwait(false))
+            {
+                throw;
+            }
+
+            return null;
         }
     }
 
@@ -186,8 +218,7 @@ public sealed class KeyLock : IAsyncDisposable
             try
             {
                 // The value belongs to this holder only, so this also succeeds after a renewal whose answer was lost.
-                var result = await _store.WriteAsync([KeyWrite.Put(_key, _value).IfValue(_value)], ended.Token)
-                    .ConfigureAwait(false);
+                var result = await _store.WriteAsync([taken.Put.IfValue(_value)], ended.Token).ConfigureAwait(false);
                 if (!result.Succeeded)
                 {
                     await _lost.CancelAsync().ConfigureAwait(false);
@@ -203,5 +234,5 @@ public sealed class KeyLock : IAsyncDisposable
         }
     }
 
-    private readonly record struct Taken(ulong Revision, long Begin, long SeriesBegin);
+    private readonly record struct Taken(ulong Revision, long Begin, long SeriesBegin, KeyWrite Put);
 }

@@ -6,6 +6,7 @@ using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Routing;
+using Sampan.Transactions;
 
 namespace Sampan;
 
@@ -29,6 +30,8 @@ public sealed class KeyValueStore
     private readonly RegionRouter _router;
     private readonly LockQueues _locks;
     private readonly IRegionDirectory _directory;
+    private readonly WriteCoordinator _writes;
+    private readonly TimeSpan _requestTimeout;
 
     /// <summary>A client of the regions of this directory.</summary>
     internal KeyValueStore(IRegionDirectory directory, TimeSpan requestTimeout, TimeProvider time)
@@ -36,6 +39,8 @@ public sealed class KeyValueStore
         _router = new RegionRouter(directory, requestTimeout, time);
         _directory = directory;
         _locks = new LockQueues(time);
+        _writes = new WriteCoordinator(_router, directory, time);
+        _requestTimeout = requestTimeout;
     }
 
     /// <summary>The revisions of all regions, for backups.</summary>
@@ -279,10 +284,10 @@ public sealed class KeyValueStore
     public ValueTask<KeyWriteResult> WriteAsync(params KeyWrite[] operations) => WriteAsync(operations, default);
 
     /// <summary>
-    /// Executes up to 1,024 operations as a whole, or none if a condition is not met. All keys must be in one region:
-    /// the rules of the cluster keep related keys together.
+    /// Executes up to 1,024 operations as a whole, or none if a condition is not met. The keys can be in any regions;
+    /// a write within one region is faster.
     /// </summary>
-    public async ValueTask<KeyWriteResult> WriteAsync(
+    public ValueTask<KeyWriteResult> WriteAsync(
         IReadOnlyList<KeyWrite> operations, CancellationToken cancellation = default)
     {
         var writes = new WriteOperation[operations.Count];
@@ -291,9 +296,54 @@ public sealed class KeyValueStore
             writes[i] = operations[i].Operation;
         }
 
+        return ExecuteAsync(writes, cancellation);
+    }
+
+    /// <summary>
+    /// Runs a function that reads and writes keys, as if no other caller used the store meanwhile. If another write
+    /// changes a key that the function has read, the function runs again, so it should have no other effects. If it
+    /// throws an exception, nothing is written.
+    /// </summary>
+    /// <remarks>Its reads and writes together have the limits of one write.</remarks>
+    /// <param name="function">Reads and writes through the transaction that it gets.</param>
+    /// <param name="timeLimit">
+    /// The time for all runs; by default, the request timeout. Afterwards, a <see cref="RaftException"/> names the key
+    /// of the last conflict.
+    /// </param>
+    /// <param name="cancellation">Ends the wait. A transaction that has begun to commit can still take effect.</param>
+    public Task<TResult> TransactAsync<TResult>(
+        Func<KeyTransaction, Task<TResult>> function,
+        TimeSpan? timeLimit = null,
+        CancellationToken cancellation = default) =>
+        timeLimit <= TimeSpan.Zero || timeLimit > TimeSpan.FromDays(1)
+            ? throw new ArgumentOutOfRangeException(
+                nameof(timeLimit), $"The time limit is {timeLimit}; it must be above 0 and at most one day.")
+            : new TransactionRun(this, _writes, timeLimit ?? _requestTimeout, cancellation).RunAsync(function);
+
+    /// <inheritdoc cref="TransactAsync{TResult}"/>
+    public Task TransactAsync(
+        Func<KeyTransaction, Task> function, TimeSpan? timeLimit = null, CancellationToken cancellation = default) =>
+        TransactAsync(
+            async transaction =>
+            {
+                await function(transaction).ConfigureAwait(false);
+                return true;
+            },
+            timeLimit,
+            cancellation);
+
+    /// <inheritdoc cref="WriteCoordinator.WhenIdleAsync"/>
+    internal Task WhenIdleAsync() => _writes.WhenIdleAsync();
+
+    /// <inheritdoc cref="IRegionDirectory.IsUpgradedAsync"/>
+    internal Task<bool> IsUpgradedAsync() => _directory.IsUpgradedAsync();
+
+    /// <summary>Checks and executes a write.</summary>
+    internal async ValueTask<KeyWriteResult> ExecuteAsync(WriteOperation[] writes, CancellationToken cancellation)
+    {
         Limits.Check(writes);
         using var span = StartSpan("kv write");
-        var result = ResultOf(writes, await _router.WriteAsync(writes, cancellation).ConfigureAwait(false));
+        var result = ResultOf(writes, await _writes.WriteAsync(writes, cancellation).ConfigureAwait(false));
         span?.SetStatus(ActivityStatusCode.Unset);
         return result;
     }
@@ -309,11 +359,7 @@ public sealed class KeyValueStore
                 result.Revision, failed: null, PreviousOf(writes, result, first: 0)),
             RegionStatus.ConditionFailed => new KeyWriteResult(
                 result.Revision, result.Failed, PreviousOf(writes, result, first: result.Failed)),
-            RegionStatus.NotHere => throw new CommandException(
-                "The keys are in different regions, so they cannot be changed atomically: no rule keeps all of them "
-                + $"together with \"{new Bytes(writes[0].Key)}\"."),
-            RegionStatus.NotANumber => throw new CommandException(
-                $"The value of \"{new Bytes(writes[result.Failed].Key)}\" is not a number, or the sum is too large."),
+            RegionStatus.NotANumber => throw Limits.RefuseNumber(writes[result.Failed].Key),
             RegionStatus.TooLarge => throw Limits.RefuseTooLarge(
                 $"The value of \"{new Bytes(writes[result.Failed].Key)}\" would be above 1 MiB, or the write stores or "
                 + "returns more than 4 MiB."),
@@ -338,8 +384,8 @@ public sealed class KeyValueStore
             ?? throw new UnreachableException("a patient caller returns only with the lock");
 
     /// <summary>
-    /// Takes a lock, or returns null if another caller holds it. That is known at its next renewal, so this takes up to
-    /// a third of its lease. If the holder has ended, this waits for a lease and takes the lock.
+    /// Takes a lock, or returns null at once if another caller holds it. The lock of a holder that has crashed is free
+    /// about ten seconds after its lease has ended.
     /// </summary>
     /// <remarks>This does not wait behind the callers of <see cref="LockAsync"/>.</remarks>
     /// <inheritdoc cref="LockAsync"/>

@@ -29,6 +29,18 @@ public readonly record struct KeyWrite
     /// <summary>Deletes a key, if it exists.</summary>
     public static KeyWrite Delete(Bytes key) => new(WriteOperation.Delete(key.Memory));
 
+    /// <summary>Leaves a key as it is. Add a condition to it, or <see cref="ReturnPrevious"/> to read it.</summary>
+    public static KeyWrite Check(Bytes key) => new(WriteOperation.Check(key.Memory));
+
+    /// <summary>
+    /// The same operation, if the key is at least this number before it. An absent key counts as 0. A value that is not
+    /// a number causes a <see cref="CommandException"/>.
+    /// </summary>
+    public KeyWrite IfAtLeast(long number) => new(WithoutCondition().IfNumber(ConditionKind.AtLeast, number));
+
+    /// <summary>The same operation, if the key is at most this number before it. See <see cref="IfAtLeast"/>.</summary>
+    public KeyWrite IfAtMost(long number) => new(WithoutCondition().IfNumber(ConditionKind.AtMost, number));
+
     /// <summary>The same operation, if the key is absent.</summary>
     public KeyWrite IfAbsent() => new(WithoutCondition().IfAbsent());
 
@@ -54,10 +66,28 @@ public readonly record struct KeyWrite
                 nameof(timeToLive), $"The time to live is {timeToLive}; it must be above 0 and at most 36,500 days.")
         : Operation.Kind == OperationKind.Delete
             ? throw new ArgumentException("A deletion cannot have a time to live.", nameof(timeToLive))
-        : new(Operation with { LifeMilliseconds = (long)Math.Ceiling(timeToLive.TotalMilliseconds) });
+        : new(WithExpiry(keeps: false) with { LifeMilliseconds = (long)Math.Ceiling(timeToLive.TotalMilliseconds) });
+
+    /// <summary>
+    /// The same operation, which sets a time to live only if it creates the key. A key that exists keeps its expiry
+    /// time, or stays permanent. This suits a counter for a window of time.
+    /// </summary>
+    /// <inheritdoc cref="ExpireAfter"/>
+    public KeyWrite ExpireIfNew(TimeSpan timeToLive) =>
+        new(WithExpiry(keeps: true) with { LifeMilliseconds = ExpireAfter(timeToLive).Operation.LifeMilliseconds });
+
+    /// <summary>The same put, after which the key has the expiry time that it had before, if any.</summary>
+    public KeyWrite KeepExpiry() => new(WithExpiry(keeps: true));
 
     /// <summary>The longest time to live.</summary>
     internal static TimeSpan TimeToLiveMax => TimeSpan.FromMilliseconds(RegionLimits.LifeMillisecondsMax);
+
+    private WriteOperation WithExpiry(bool keeps) => Operation.Kind is OperationKind.Check or OperationKind.Delete
+        || Operation.KeepsExpiry || (keeps && Operation.LifeMilliseconds > 0)
+        ? throw new InvalidOperationException(
+            $"The operation on \"{new Bytes(Operation.Key)}\" stores no value, or already has one of ExpireAfter, "
+            + "ExpireIfNew and KeepExpiry.")
+        : Operation with { KeepsExpiry = keeps };
 
     private WriteOperation WithoutCondition() => Operation.Condition == ConditionKind.None
         ? Operation

@@ -64,6 +64,10 @@ internal static class Limits
     public static long ParseNumber(Bytes value) =>
         long.Parse(value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
 
+    /// <summary>Refuses an addition or a condition that needs a number.</summary>
+    public static CommandException RefuseNumber(Bytes key) =>
+        new($"The value of \"{key}\" is not a number, or the sum is too large.");
+
     /// <summary>Refuses a write that a region has found too large.</summary>
     public static CommandException RefuseTooLarge(string reason) =>
         new(reason, new RaftException(RaftErrorCode.TooLarge, RequestOutcome.NotApplied, reason));

@@ -6,4 +6,7 @@ namespace Sampan.Regions.Machine;
 /// <param name="ExpiryTicks">When the next key may expire; 0 for never.</param>
 /// <param name="ViewTicks">When the view of an abandoned backup is freed; 0 if there is no view.</param>
 /// <param name="Hold">The latest hold on writes.</param>
-internal readonly record struct RegionDeadlines(long ExpiryTicks, long ViewTicks, WriteHold Hold);
+/// <param name="OldestRow">The number of the oldest row of an unfinished write; 0 if there is none.</param>
+/// <param name="LastRow">The number of the latest such row; 0 if the region has never had a step.</param>
+internal readonly record struct RegionDeadlines(
+    long ExpiryTicks, long ViewTicks, WriteHold Hold, ulong OldestRow = 0, ulong LastRow = 0);

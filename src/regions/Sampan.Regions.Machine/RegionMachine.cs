@@ -7,6 +7,7 @@ using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Reads;
 using Sampan.Regions.Machine.Snapshots;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Sessions;
 
@@ -34,6 +35,8 @@ internal sealed class RegionMachine : IStateMachine
     private readonly RegionMoves _moves;
     private readonly KeyExpiry _expiry;
     private readonly RegionBackups _backups;
+    private readonly TransactionTable _rows;
+    private readonly RegionTransactions _transactions;
     private RegionState _state;
 
     /// <summary>
@@ -47,12 +50,16 @@ internal sealed class RegionMachine : IStateMachine
         _pending = new PendingChanges(storage);
         _sessions = new RegionSessions(_keys, _pending);
         _expiry = new KeyExpiry(_keys, _pending);
-        _writer = new KeyWriter(_keys, _pending, _expiry);
-        _moves = new RegionMoves(region, _keys, _pending, _expiry);
-        _backups = new RegionBackups(_keys, storage);
+        _rows = new TransactionTable(_keys, _pending);
+        var conflicts = new KeyConflicts(_rows);
+        _writer = new KeyWriter(region, _keys, _pending, _expiry, conflicts);
+        _transactions = new RegionTransactions(_rows, conflicts, _writer);
+        _moves = new RegionMoves(region, _keys, _pending, _expiry, _rows);
+        _backups = new RegionBackups(_keys, storage, _rows);
         _state = storage.TryRead(_keys.State, out var stored)
             ? RegionState.Decode(stored)
             : new RegionState(hasAllKeys);
+        _rows.Load(_state, storage);
         WrittenIndex = _state.AppliedIndex;
     }
 
@@ -69,7 +76,8 @@ internal sealed class RegionMachine : IStateMachine
     public long TimeTicks => _state.TimeTicks;
 
     /// <summary>What needs a command after some time, on the thread that applies commands.</summary>
-    public RegionDeadlines Deadlines => new(_state.NextExpiryTicks, _backups.ViewEndTicks, _state.Hold);
+    public RegionDeadlines Deadlines =>
+        new(_state.NextExpiryTicks, _backups.ViewEndTicks, _state.Hold, _rows.Oldest, _state.LastRow);
 
     /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)
@@ -98,12 +106,14 @@ internal sealed class RegionMachine : IStateMachine
 
     /// <summary>Answers with a <see cref="RegionView"/>, because an answer can need the disk.</summary>
     public void Read(ReadContext context, ReadOnlyMemory<byte> query) => context.Return(
-        RegionFormat.SplitQuery(query) is (RegionQueryKind.ScanBackup, var body)
-            ? (IAnswer)_backups.Scan(body)
-            : new RegionView(_region, _keys, _state.Report, _storage.Freeze(), query.ToArray())
-            {
-                TimeTicks = _state.TimeTicks,
-            });
+        RegionFormat.SplitQuery(query) switch
+        {
+            (RegionQueryKind.ScanBackup, var body) => (IAnswer)_backups.Scan(body),
+            (RegionQueryKind.ReadRows, var body) => _backups.ReadRows(body),
+            (RegionQueryKind.Repeat, { Length: > sizeof(ulong) } body) =>
+                Freeze(body[sizeof(ulong)..], new ByteReader(body).UInt64()),
+            _ => Freeze(query, _state.LastRow),
+        });
 
     /// <summary>Frees the views of backups, which keep the storage open. No command may follow.</summary>
     public void Close() => _backups.FreeUntil(long.MaxValue);
@@ -116,8 +126,20 @@ internal sealed class RegionMachine : IStateMachine
     {
         _sessions.Replaced();
         _state = RegionInstallation.Run(snapshot, _keys, _storage);
+        _rows.Load(_state, _storage);
         WrittenIndex = _state.AppliedIndex;
     }
+
+    private RegionView Freeze(ReadOnlyMemory<byte> query, ulong lastRow) =>
+        new(_region, _keys, _state.Report, _storage.Freeze(), query.ToArray())
+        {
+            TimeTicks = _state.TimeTicks,
+            LastRow = lastRow,
+            Intents = _rows.HasKeys ? BlockedReads.Find(_rows, query, lastRow, _state.TimeTicks) : [],
+            Unfinished = RegionFormat.SplitQuery(query).Kind is RegionQueryKind.ReadChunk or RegionQueryKind.CopyChunk
+                ? new MovingRows([.. _rows.All], _state.FenceTicks)
+                : null,
+        };
 
     private byte[] Apply(in Command command, bool isResultWanted)
     {
@@ -148,12 +170,12 @@ internal sealed class RegionMachine : IStateMachine
 
         return kind switch
         {
-            RegionCommandKind.Write or RegionCommandKind.WriteEach or RegionCommandKind.WriteExpiring =>
-                ApplyWrite(position, kind, body, isResultWanted),
+            RegionCommandKind.Write or RegionCommandKind.WriteEach or RegionCommandKind.WriteExpiring
+                or RegionCommandKind.Steps => ApplyWrite(position, kind, body, isResultWanted),
             RegionCommandKind.Expire => _expiry.Apply(_state, body).Encode(),
             RegionCommandKind.Backup => _backups.Apply(_state, body).Encode(),
             RegionCommandKind.PrepareMove => _moves.Prepare(_state, body).Encode(),
-            RegionCommandKind.Ingest => _moves.Ingest(_state, body).Encode(),
+            RegionCommandKind.Ingest or RegionCommandKind.IngestRows => _moves.Ingest(_state, kind, body).Encode(),
             RegionCommandKind.AbortMove => _moves.Abort(body).Encode(),
             RegionCommandKind.FinishMove => _moves.Finish(_state, body).Encode(),
             RegionCommandKind.Repair => _moves.Repair(_state, body).Encode(),
@@ -173,26 +195,23 @@ internal sealed class RegionMachine : IStateMachine
 
         // NotHere is stored like any other result. Otherwise a late copy of the command could take effect here after
         // the keys have returned, and its caller has sent it to another region.
-        var result = RegionBackups.TryBeginChange(_state) ? _writer.Run(_state, kind, body) : Delay();
+        var result = RegionBackups.TryBeginChange(_state) ? Run(kind, body) : RegionResult.OfDelay(_region, Report);
         _sessions.End(position, result);
         return isWanted ? result.Encode() : [];
     }
 
-    // Clients of all releases wait for keys that move, so the region reports a move of its keys to itself.
-    private RegionResult Delay() => new()
-    {
-        Status = RegionStatus.NotHere,
-        Region = Report with { Move = _state.Range is { } range ? new OpenMove(_region, _state.Version, range) : null },
-    };
+    private RegionResult Run(RegionCommandKind kind, ReadOnlyMemory<byte> body) =>
+        kind == RegionCommandKind.Steps ? _transactions.Run(_state, body) : _writer.Run(_state, kind, body);
 
     // Nothing may be pending before a view is frozen, or a whole chunk is added or deleted.
     private static bool NeedsWriteFirst(RegionCommandKind kind) => kind
         is RegionCommandKind.Backup or RegionCommandKind.Ingest or RegionCommandKind.FinishMove
-        or RegionCommandKind.Repair;
+        or RegionCommandKind.IngestRows or RegionCommandKind.Repair;
 
     private void Write()
     {
         _sessions.Store();
+        _rows.Store(_state);
         _pending.Put(_keys.State, _state.Encode());
         _pending.Write();
         WrittenIndex = _state.AppliedIndex;

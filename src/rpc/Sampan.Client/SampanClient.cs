@@ -133,11 +133,16 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <inheritdoc cref="Dispose"/>
-    public ValueTask DisposeAsync()
+    /// <summary>Like <see cref="Dispose"/>, but first gives completed writes a second to free their keys.</summary>
+    public async ValueTask DisposeAsync()
     {
+        if (_groups.GetValueOrDefault(0UL) is KeyValueStore store)
+        {
+            await store.WhenIdleAsync().WaitAsync(TimeSpan.FromSeconds(1), _time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         Dispose();
-        return ValueTask.CompletedTask;
     }
 
     // Requests to all regions share calls.

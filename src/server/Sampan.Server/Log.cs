@@ -104,14 +104,6 @@ internal sealed partial class Log : IStoreLog
     [LoggerMessage(8001, LogLevel.Information, "{Warning}")]
     public partial void StoreWarning(string warning);
 
-    [LoggerMessage(
-        8120,
-        LogLevel.Warning,
-        "no rule keeps the keys {First} and {Last} together, but one write changes both. Such writes fail after a "
-        + "split between their keys: use `sampan rule set PREFIX --keep-together N`, or separate writes. This is "
-        + "logged once")]
-    public partial void UngroupedWrite(string first, string last);
-
     [LoggerMessage(8002, LogLevel.Information, "group {Group}: leader is {Leader} in term {Term}")]
     public partial void Leader(ulong group, string leader, ulong term);
 

@@ -53,8 +53,31 @@ public sealed class KeyLockTests
     }
 
     [Fact]
-    public async Task Trying_caller_gives_way_to_a_working_holder_only()
+    public async Task Trying_caller_gets_its_answer_at_once()
     {
+        SynchronizationContext.SetSynchronizationContext(null);
+        var holderTime = new ManualTime();
+        Assert.NotNull(await new KeyValueStore(_regions, _lease, holderTime).TryLockAsync("import", _lease));
+        _regions.TimeTicks = 3 * TimeSpan.TicksPerSecond;
+        holderTime.Advance(_lease / 3);
+
+        // The holder crashes after this renewal.
+        foreach (var (seconds, isFree) in new[] { (3, false), (22, false), (23, true) })
+        {
+            _regions.TimeTicks = seconds * TimeSpan.TicksPerSecond;
+            await _store.PutAsync("other", "advances the time");
+            var trying = _store.TryLockAsync("import", _lease);
+            Assert.True(trying.IsCompleted);
+            Assert.Equal(isFree, await trying is not null);
+        }
+    }
+
+    [Fact]
+    public async Task Without_keys_that_expire_a_trying_caller_gives_way_to_a_working_holder_only()
+    {
+        _regions.Refuse = command => Regions.Machine.Format.RegionFormat.NeedsUpgrade(command)
+            ? new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "upgrade member 3")
+            : null;
         SynchronizationContext.SetSynchronizationContext(null);
         var holderTime = new ManualTime();
         Assert.NotNull(await new KeyValueStore(_regions, _lease, holderTime).TryLockAsync("import", _lease));

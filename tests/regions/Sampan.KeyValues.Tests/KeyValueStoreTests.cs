@@ -95,6 +95,7 @@ public sealed class KeyValueStoreTests
         await _store.PutAsync("z", "2");
         Assert.Equal(["a", "z"], await ListAsync(string.Empty, string.Empty));
 
+        _regions.RefuseSteps();
         var refused = await Assert.ThrowsAsync<CommandException>(
             async () => await _store.WriteAsync(Put("a", "3"), Put("z", "3")));
         Assert.StartsWith("The keys are in different regions", refused.Message, StringComparison.Ordinal);
@@ -123,10 +124,11 @@ public sealed class KeyValueStoreTests
     [Theory]
     [InlineData("account/1/a", "account/1/z")]
     [InlineData("account/1/z", "account/1/a")]
-    public async Task Write_waits_while_a_move_divides_keys_that_stay_together(string first, string second)
+    public async Task Before_the_upgrade_a_write_waits_for_keys_that_stay_together(string first, string second)
     {
         SynchronizationContext.SetSynchronizationContext(null);
         _regions.Rules.Add(new() { Prefix = "account/"u8.ToArray(), KeepTogether = 2 });
+        _regions.RefuseSteps();
         _regions.Move(0, 1, "account/1/m", end: null);
 
         var failing = Assert.ThrowsAsync<RaftException>(

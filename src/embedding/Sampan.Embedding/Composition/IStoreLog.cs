@@ -29,9 +29,6 @@ internal interface IStoreLog
     /// <summary>A warning of the store.</summary>
     void StoreWarning(string warning);
 
-    /// <summary>One write to the key-value store has these keys, and no rule keeps them together.</summary>
-    void UngroupedWrite(string first, string last);
-
     /// <summary>The store takes no part in a group.</summary>
     void Waiting(string reason);
 

@@ -172,9 +172,6 @@ internal sealed class StoreEvents : IStoreEvents, IPeerEvents, IWorkerAlarm
     /// <inheritdoc/>
     public void OnRemark(string remark) => _log.StoreWarning(_log.Translate(remark));
 
-    /// <inheritdoc cref="IStoreLog.UngroupedWrite"/>
-    public void OnUngroupedWrite(string first, string last) => _log.UngroupedWrite(first, last);
-
     /// <inheritdoc/>
     public void OnWaiting(string? reason)
     {

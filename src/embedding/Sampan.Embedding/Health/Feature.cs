@@ -29,10 +29,13 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The command that stores the named listeners of a member.</summary>
     public static readonly Feature KafkaListeners = new("kafka-listeners", "several Kafka listeners");
 
+    /// <summary>The steps of writes across regions, and the operations that only they can carry.</summary>
+    public static readonly Feature Transactions = new("transactions", "transactions and conditions on numbers");
+
     /// <summary>The features of this release, the oldest first.</summary>
     public static IReadOnlyList<Feature> All =>
     [
         KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,
-        ConsumerProtocol, KafkaListeners,
+        ConsumerProtocol, KafkaListeners, Transactions,
     ];
 }

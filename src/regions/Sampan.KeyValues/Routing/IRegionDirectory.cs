@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -34,6 +35,9 @@ internal interface IRegionDirectory
 
     /// <summary>Runs code that begins requests, which then share calls to the stores if possible.</summary>
     void SendTogether(Action send) => send();
+
+    /// <summary>Returns bits that nobody can guess, for the IDs of a client's writes.</summary>
+    UInt128 DrawBits() => BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16));
 
     /// <summary>Sets a rule. Throws a <see cref="CommandException"/> if it does not fit the cluster.</summary>
     Task SetRuleAsync(PlacementRule rule, CancellationToken cancellation);

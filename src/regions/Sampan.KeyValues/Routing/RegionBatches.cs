@@ -6,8 +6,8 @@ using Sampan.Regions.Machine.Writes;
 namespace Sampan.Routing;
 
 /// <summary>
-/// Joins the single writes, or the gets, that callers send to one region at the same time. They share a log entry, or
-/// a read index and a view. Any thread.
+/// Joins the single writes, the steps, or the gets that callers send to one region at the same time. They share a log
+/// entry, or a read index and a view. Any thread.
 /// </summary>
 internal sealed class RegionBatches(RegionClient region, IRegionDirectory directory, BatchRounds rounds, bool isWrite)
 {
@@ -24,6 +24,9 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
     private int _lastBytes;
     private int _earlierBytes;
 
+    /// <summary>The command of a batch of writes. For steps, the operand of each item is the encoded step.</summary>
+    public RegionCommandKind Kind { get; init; } = RegionCommandKind.WriteEach;
+
     /// <summary>
     /// Sends an operation, or reads its key. Returns null if the request had no effect and must be sent alone, because
     /// the batch was too large or was refused, perhaps for the request of another caller. A request that is canceled
@@ -37,13 +40,17 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         {
             if (_open is not { } batch)
             {
-                batch = begun = new Batch(BatchFormat.Begin(isWrite, Math.Max(_lastBytes, _earlierBytes)));
+                batch = begun = new Batch(BatchFormat.Begin(isWrite, Math.Max(_lastBytes, _earlierBytes), Kind));
                 _earlierBytes = _lastBytes;
             }
 
             var start = batch.Request.Written.Length;
             batch.Callers.Add(caller);
-            if (isWrite)
+            if (Kind == RegionCommandKind.Steps)
+            {
+                batch.Request.Raw(item.Operand.Span);
+            }
+            else if (isWrite)
             {
                 item.WriteTo(batch.Request);
             }
@@ -99,7 +106,7 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
     // The next write of such a caller may have been sent alone in the meantime. The canceled one would overwrite it.
     private Batch WithoutCanceled(Batch batch)
     {
-        var rest = new Batch(BatchFormat.Begin(isWrite, batch.Request.Written.Length));
+        var rest = new Batch(BatchFormat.Begin(isWrite, batch.Request.Written.Length, Kind));
         foreach (var caller in batch.Callers)
         {
             if (caller.IsCanceled)

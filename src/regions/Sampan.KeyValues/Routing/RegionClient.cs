@@ -1,8 +1,10 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Sessions;
 
@@ -14,7 +16,7 @@ internal sealed class RegionClient
     private readonly IGroupChannel _channel;
     private readonly RequestRetries _retries;
     private readonly CommandSender _sender;
-    private readonly (ClientBatching Shared, RegionBatches Writes, RegionBatches Gets)? _batches;
+    private readonly (ClientBatching Shared, RegionBatches Writes, RegionBatches Gets, RegionBatches Steps)? _batches;
 
     /// <summary>A client of the region at the end of this channel.</summary>
     public RegionClient(IGroupChannel channel, TimeSpan requestTimeout, TimeProvider time)
@@ -30,7 +32,8 @@ internal sealed class RegionClient
         : this(directory.Open(region), requestTimeout, time) => _batches = (
             shared,
             new(this, directory, shared.Writes, isWrite: true),
-            new(this, directory, shared.Gets, isWrite: false));
+            new(this, directory, shared.Gets, isWrite: false),
+            new(this, directory, shared.Writes, isWrite: true) { Kind = RegionCommandKind.Steps });
 
     /// <summary>Sends an atomic write, which takes effect at most once.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -39,10 +42,27 @@ internal sealed class RegionClient
         cancellation.ThrowIfCancellationRequested();
         var joined = writes.Length == 1
             && writes[0].Operand.Length + writes[0].Value.Length <= RegionBatches.ItemBytesMax
-            && _batches is var (shared, batches, _) && shared.IsAccepted()
+            && _batches is var (shared, batches, _, _) && shared.IsAccepted()
                 ? await batches.SendAsync(writes[0], cancellation).ConfigureAwait(false)
                 : null;
         return joined ?? await WriteAsync(RegionFormat.Write(writes), cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Sends an encoded <see cref="TransactionStep"/>, which takes effect at most once.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<RegionResult> StepAsync(ReadOnlyMemory<byte> step, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (step.Length <= RegionBatches.ItemBytesMax && _batches is var (shared, _, _, batches) && shared.IsAccepted()
+            && await batches.SendAsync(WriteOperation.Put(default, step), cancellation).ConfigureAwait(false)
+                is { } joined)
+        {
+            return joined;
+        }
+
+        var batch = await WriteAsync(TransactionStep.CommandOf(step.Span), cancellation).ConfigureAwait(false);
+        return BatchFormat.ResultOfWrite(batch, position: 0)
+            ?? throw new UnreachableException("a region executes the first step of each batch");
     }
 
     /// <summary>Reads a key.</summary>
@@ -52,7 +72,7 @@ internal sealed class RegionClient
     {
         cancellation.ThrowIfCancellationRequested();
         var joined = consistency == ReadConsistency.Linearizable
-            && _batches is var (shared, _, batches) && shared.IsAccepted()
+            && _batches is var (shared, _, batches, _) && shared.IsAccepted()
                 ? await batches.SendAsync(WriteOperation.Put(key, default), cancellation).ConfigureAwait(false)
                 : null;
         return joined ?? await ReadAsync(RegionFormat.Get(key.Span), consistency, cancellation).ConfigureAwait(false);

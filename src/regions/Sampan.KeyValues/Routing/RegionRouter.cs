@@ -5,6 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 
 namespace Sampan.Routing;
@@ -68,10 +69,20 @@ internal sealed class RegionRouter
             try
             {
                 var result = await send(ClientOf(region), request, cancellation).ConfigureAwait(false);
-                if (result.Status != RegionStatus.NotHere || result.Region is not { } report
-                    || (report.Serves(key.Span) && report.Move is null))
+                if (result.Status != RegionStatus.NotHere || result.Region is not { } report)
                 {
                     return result;
+                }
+
+                if (report.Serves(key.Span) && report.Move is null)
+                {
+                    Learn(new RegionRoute(region, report.Range, report.Version));
+                    return result;
+                }
+
+                if (result.BusyKey is { } busy)
+                {
+                    RequireTime(begin, busy);
                 }
 
                 await WaitAsync(key, begin, delay, cancellation).ConfigureAwait(false);
@@ -97,40 +108,49 @@ internal sealed class RegionRouter
         }
     }
 
-    /// <summary>
-    /// Sends a write. The result is <c>NotHere</c> if its keys are in different regions, and no rule keeps them
-    /// together. Keys that a rule keeps together are divided only while they move, in several chunks, so the write
-    /// waits for them.
-    /// </summary>
+    /// <summary>Sends a write to one region. The result is <c>NotHere</c> if its keys are in several.</summary>
     public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation) =>
-        writes.Length == 1 ? SendAsync(writes, cancellation) : WriteSeveralAsync(writes, cancellation);
+        Array.Exists(writes, static write => write.NeedsStep)
+            ? SendAsync(new TransactionStep(TransactionStepKind.Write, Id: 0) { Operations = writes }, cancellation)
+            : SendAsync(
+                writes[0].Key,
+                writes,
+                static (region, all, ended) => region.WriteAsync(all, ended),
+                ReadConsistency.Linearizable,
+                cancellation);
 
-    private ValueTask<RegionResult> SendAsync(WriteOperation[] writes, CancellationToken cancellation) => SendAsync(
-        writes[0].Key,
-        writes,
-        static (region, all, ended) => region.WriteAsync(all, ended),
-        ReadConsistency.Linearizable,
-        cancellation);
+    /// <summary>Sends a step to one region. The result is <c>NotHere</c> if its keys are in several.</summary>
+    public ValueTask<RegionResult> SendAsync(TransactionStep step, CancellationToken cancellation = default) =>
+        SendAsync(
+            step.FirstKey,
+            step.Encode(),
+            static (region, encoded, ended) => region.StepAsync(encoded, ended),
+            ReadConsistency.Linearizable,
+            cancellation);
 
-    private async ValueTask<RegionResult> WriteSeveralAsync(WriteOperation[] writes, CancellationToken cancellation)
+    /// <summary>
+    /// Returns the positions of the keys of each region, as far as it is known. After <c>NotHere</c>, more is known.
+    /// </summary>
+    public List<List<int>> Divide<T>(IReadOnlyList<T> items, Func<T, ReadOnlyMemory<byte>> keyOf)
     {
-        var begin = _time.GetTimestamp();
-        for (var delay = _shortestDelay; ; delay = Next(delay))
+        var (regions, parts) = (new List<ulong>(2), new List<List<int>>(2));
+        lock (_gate)
         {
-            var result = await SendAsync(writes, cancellation).ConfigureAwait(false);
-            if (result.Status != RegionStatus.NotHere)
+            for (var i = 0; i < items.Count; i++)
             {
-                return result;
-            }
+                var region = _table.Find(keyOf(items[i]).Span)?.Value ?? 0;
+                if (regions.IndexOf(region) is >= 0 and var known)
+                {
+                    parts[known].Add(i);
+                    continue;
+                }
 
-            var (first, last) = RegionFormat.KeysOf(writes);
-            if (!await _directory.AreKeptTogetherAsync(first, last, cancellation).ConfigureAwait(false))
-            {
-                return result;
+                regions.Add(region);
+                parts.Add([i]);
             }
-
-            await WaitAsync(writes[0].Key, begin, delay, cancellation).ConfigureAwait(false);
         }
+
+        return parts;
     }
 
     /// <summary>Adds what is known of a region.</summary>
@@ -142,10 +162,25 @@ internal sealed class RegionRouter
         }
     }
 
-    private static TimeSpan Next(TimeSpan delay) =>
+    /// <summary>Throws a <see cref="RaftException"/> if a request has waited too long for a key with intents.</summary>
+    public void RequireTime(long begin, ReadOnlyMemory<byte> key)
+    {
+        if (_time.GetElapsedTime(begin) >= _requestTimeout)
+        {
+            throw new RaftException(
+                RaftErrorCode.TimedOut,
+                RequestOutcome.NotApplied,
+                $"The key \"{KeyText.Of(key.Span)}\" was not free within {_requestTimeout}: too many writes across "
+                + "regions use it, or one of them waits for a region that is unavailable.");
+        }
+    }
+
+    /// <summary>Returns the delay before the attempt that follows one with this delay.</summary>
+    public static TimeSpan Next(TimeSpan delay) =>
         delay == TimeSpan.Zero ? _shortestDelay : delay * 2 < _longestDelay ? delay * 2 : _longestDelay;
 
-    private Task WaitAsync(ReadOnlyMemory<byte> key, long begin, TimeSpan delay, CancellationToken cancellation)
+    /// <summary>Waits for keys that move. Throws a <see cref="RaftException"/> after the time limit.</summary>
+    public Task WaitAsync(ReadOnlyMemory<byte> key, long begin, TimeSpan delay, CancellationToken cancellation)
     {
         lock (_gate)
         {
@@ -224,7 +259,8 @@ internal sealed class RegionRouter
         }
     }
 
-    private RegionClient ClientOf(GroupId region) => _clients.GetOrAdd(
+    /// <summary>Returns the client of a region.</summary>
+    public RegionClient ClientOf(GroupId region) => _clients.GetOrAdd(
         region,
         static (number, router) =>
             new RegionClient(router._directory, number, router._batching, router._requestTimeout, router._time),

@@ -3,6 +3,7 @@ using Sampan.Engine;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Sessions;
 
 namespace Sampan.Regions.Machine.Backups;
@@ -11,7 +12,7 @@ namespace Sampan.Regions.Machine.Backups;
 /// A region's part in backups. The hold on writes is replicated state. The frozen views are only in the memory of the
 /// replicas that applied the entry, and no result of a command depends on them.
 /// </summary>
-internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage)
+internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage, TransactionTable rows)
 {
     /// <summary>How long writes wait. With the delay of their next attempt, this stays below a second.</summary>
     public const long HoldTicks = 800 * TimeSpan.TicksPerMillisecond;
@@ -64,6 +65,7 @@ internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage)
         state.Hold = state.Hold.IsOpen ? state.Hold with { IsIntact = false } : state.Hold;
 
     /// <summary>Executes a command. Nothing may be pending. The status says whether the hold is intact.</summary>
+    /// <remarks>If the region has rows of unfinished writes, the result counts them.</remarks>
     public RegionResult Apply(RegionState state, ReadOnlyMemory<byte> body)
     {
         var reader = new ByteReader(body);
@@ -100,6 +102,7 @@ internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage)
             Status = isIntact ? RegionStatus.Done : RegionStatus.Unchanged,
             Revision = state.Revision,
             Region = state.Report,
+            Found = rows.All.Count > 0 ? [new FoundKey { Deleted = rows.All.Count }] : [],
         };
     }
 
@@ -112,6 +115,15 @@ internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage)
             && frozen.Range.Includes(range)
                 ? new BackupPage(frozen.View.ScanOnce(keys.Range(range)), frozen.TimeTicks)
                 : new BackupPage(cursor: null, timeTicks: 0);
+    }
+
+    /// <summary>Begins the answer to a query of <see cref="RowPage.EncodeQuery"/>.</summary>
+    public RowPage ReadRows(ReadOnlyMemory<byte> body)
+    {
+        var reader = new ByteReader(body);
+        var (backup, after) = (reader.UInt64(), reader.UInt64());
+        var all = backup == 0 ? rows.All : _views.Find(view => view.Backup == backup)?.Rows;
+        return new RowPage(all?.Where(row => row.Number > after).ToArray());
     }
 
     /// <summary>Frees the views that are not kept beyond this time.</summary>
@@ -135,7 +147,8 @@ internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage)
         if (state.Hold.Backup == backup && state is { Hold.IsOpen: true, Move: null, Range: { } range })
         {
             Free(backup);
-            _views.Add(new Frozen(backup, storage.Freeze(), range, state.TimeTicks, state.TimeTicks + ViewTicks));
+            _views.Add(
+                new(backup, storage.Freeze(), [.. rows.All], range, state.TimeTicks, state.TimeTicks + ViewTicks));
         }
     }
 
@@ -148,5 +161,6 @@ internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage)
         }
     }
 
-    private sealed record Frozen(ulong Backup, IStorageView View, KeyRange Range, long TimeTicks, long EndTicks);
+    private sealed record Frozen(
+        ulong Backup, IStorageView View, TransactionRow[] Rows, KeyRange Range, long TimeTicks, long EndTicks);
 }

@@ -5,17 +5,17 @@ using Sampan.Sessions;
 namespace Sampan.Regions.Machine.Format;
 
 /// <summary>
-/// The requests <c>WriteEach</c> and <c>GetEach</c>, which carry the operations or keys of several callers: their
+/// The requests <c>WriteEach</c>, <c>Steps</c> and <c>GetEach</c>, which carry the items of several callers: their
 /// number (4), and each of them. The region stops when it has handled many bytes; the callers send the rest again.
 /// </summary>
 internal static class BatchFormat
 {
     /// <summary>Begins a request, to which the caller adds its items.</summary>
-    public static ByteWriter Begin(bool isWrite, int capacity)
+    public static ByteWriter Begin(bool isWrite, int capacity, RegionCommandKind kind = RegionCommandKind.WriteEach)
     {
         var request = new ByteWriter(capacity);
         request.Raw(isWrite
-            ? RequestFormat.EncodeCommand([RegionFormat.Version, (byte)RegionCommandKind.WriteEach], [0, 0, 0, 0])
+            ? RequestFormat.EncodeCommand([RegionFormat.Version, (byte)kind], [0, 0, 0, 0])
             : RequestFormat.EncodeQuery([RegionFormat.Version, (byte)RegionQueryKind.GetEach], [0, 0, 0, 0]));
         return request;
     }
@@ -71,6 +71,8 @@ internal static class BatchFormat
         };
 
     private static ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> request, bool isWrite) => isWrite
-        ? RegionFormat.SplitCommand(request) is (RegionCommandKind.WriteEach, var operations) ? operations : default
+        ? RegionFormat.SplitCommand(request) is (RegionCommandKind.WriteEach or RegionCommandKind.Steps, var items)
+            ? items
+            : default
         : RegionFormat.SplitQuery(request) is (RegionQueryKind.GetEach, var keys) ? keys : default;
 }

@@ -34,6 +34,30 @@ internal sealed class ByteReader
     public ulong UInt64() =>
         Take(8) is { IsEmpty: false } field ? BinaryPrimitives.ReadUInt64LittleEndian(field.Span) : 0;
 
+    /// <summary>Reads 16 bytes.</summary>
+    public UInt128 UInt128() =>
+        Take(16) is { IsEmpty: false } field ? BinaryPrimitives.ReadUInt128LittleEndian(field.Span) : 0;
+
+    /// <summary>Reads a count (4). One above the limit counts as damage.</summary>
+    public int Count(int max)
+    {
+        var count = Int32();
+        _isDamaged |= count < 0 || count > max;
+        return _isDamaged ? 0 : count;
+    }
+
+    /// <summary>Reads what <see cref="ByteWriter.List"/> wrote.</summary>
+    public ReadOnlyMemory<byte>[] List()
+    {
+        var items = Count(_rest.Length / sizeof(int)) is > 0 and var count ? new ReadOnlyMemory<byte>[count] : [];
+        for (var i = 0; i < items.Length; i++)
+        {
+            items[i] = Bytes();
+        }
+
+        return items;
+    }
+
     /// <summary>Reads a length and as many bytes.</summary>
     public ReadOnlyMemory<byte> Bytes() => Take(Int32());
 

@@ -36,6 +36,19 @@ internal sealed class ByteWriter(int capacity = 64)
         }
     }
 
+    /// <summary>Writes 16 bytes.</summary>
+    public void UInt128(UInt128 value) => BinaryPrimitives.WriteUInt128LittleEndian(Take(16), value);
+
+    /// <summary>Writes a count (4), and each item with its length.</summary>
+    public void List(IReadOnlyList<ReadOnlyMemory<byte>> items)
+    {
+        Int32(items.Count);
+        for (var i = 0; i < items.Count; i++)
+        {
+            Bytes(items[i].Span);
+        }
+    }
+
     /// <summary>Writes a length (4) and these bytes.</summary>
     public void Bytes(ReadOnlySpan<byte> value)
     {

@@ -37,4 +37,10 @@ internal enum RegionCommandKind : byte
 
     /// <summary>A step of a backup.</summary>
     Backup = 11,
+
+    /// <summary>The <see cref="Transactions.TransactionStep"/>s of several callers.</summary>
+    Steps = 12,
+
+    /// <summary>An <see cref="Ingest"/> that also carries the rows of unfinished writes.</summary>
+    IngestRows = 13,
 }

@@ -1,7 +1,7 @@
-using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Sessions;
 
@@ -28,6 +28,8 @@ namespace Sampan.Regions.Machine.Format;
 /// WriteEach, WriteExpiring  as Write; if 2 is added to the second field, a time to live in ms (8) follows the operand
 /// Expire       the largest number of keys to delete (4)
 /// Backup       step (1), ID of the backup (8)
+/// Steps        number of steps (4), each as a TransactionStep
+/// IngestRows   as Ingest; after the chunk: the fence (8), the number of rows (4), each row (length, bytes)
 /// </code>
 /// <para>
 /// The operand is the value of a put or an append, the number (8) of an addition, and the end of a deleted range; an
@@ -155,7 +157,7 @@ internal static class RegionFormat
         RequestFormat.IsOpen(command)
         || (RequestFormat.TryReadCommand(command, out _)
             && KindOf(RequestFormat.NamedPartOf(command)) is >= (byte)RegionCommandKind.Write
-                and <= (byte)RegionCommandKind.Backup);
+                and <= (byte)RegionCommandKind.IngestRows);
 
     /// <summary>Whether a command belongs to the second set, which stores of earlier releases cannot apply.</summary>
     public static bool NeedsUpgrade(ReadOnlyMemory<byte> command) =>
@@ -184,23 +186,20 @@ internal static class RegionFormat
     /// <summary>Returns the operations of a write of any kind; null for other bytes.</summary>
     public static List<WriteOperation>? OperationsOf(ReadOnlyMemory<byte> command) =>
         SplitCommand(command) is var (kind, body) && IsWrite(kind)
-            ? WriteOperation.TryReadAll(new ByteReader(body), mayExpire: kind != RegionCommandKind.Write)
-            : null;
+            ? WriteOperation.TryReadAll(new ByteReader(body), kind)
+            : StepsOf(command)?.SelectMany(step => step.Operations).ToList();
+
+    /// <summary>Returns the steps of a command; null for other bytes.</summary>
+    public static TransactionStep[]? StepsOf(ReadOnlyMemory<byte> command) =>
+        SplitCommand(command) is (RegionCommandKind.Steps, var body) ? TransactionStep.TryReadAll(body) : null;
 
     /// <summary>Returns the first key of a write; empty for other commands.</summary>
-    public static ReadOnlyMemory<byte> FirstKeyOf(ReadOnlyMemory<byte> command) =>
-        SplitCommand(command) is var (kind, body) && IsWrite(kind)
-            ? WriteOperation.ReadFirstKey(new ByteReader(body))
-            : default;
-
-    /// <summary>Whether a command is an atomic write with more than one operation. This reads none of them.</summary>
-    public static bool HasSeveralOperations(ReadOnlyMemory<byte> command) =>
-        SplitCommand(command) is (RegionCommandKind.Write or RegionCommandKind.WriteExpiring, var body)
-        && BinaryPrimitives.TryReadInt32LittleEndian(body.Span, out var count) && count > 1;
-
-    /// <summary>Returns the lowest and the highest key of a write; null for other commands.</summary>
-    public static (ReadOnlyMemory<byte> First, ReadOnlyMemory<byte> Last)? KeysOf(ReadOnlyMemory<byte> command) =>
-        OperationsOf(command) is { } operations ? KeysOf(operations) : null;
+    public static ReadOnlyMemory<byte> FirstKeyOf(ReadOnlyMemory<byte> command) => SplitCommand(command) switch
+    {
+        (RegionCommandKind.Steps, { Length: > sizeof(int) } body) =>
+            TransactionStep.TryRead(new ByteReader(body[sizeof(int)..]))?.FirstKey ?? default,
+        var (kind, body) => IsWrite(kind) ? WriteOperation.ReadFirstKey(new ByteReader(body)) : default,
+    };
 
     /// <summary>Returns the lowest and the highest key of at least one operation.</summary>
     public static (ReadOnlyMemory<byte> First, ReadOnlyMemory<byte> Last) KeysOf(
@@ -230,11 +229,11 @@ internal static class RegionFormat
     public static bool IsOfClient(ReadOnlySpan<byte> command) =>
         RequestFormat.IsOpen(command)
         || (IsKnown(command) && (RegionCommandKind)KindOf(RequestFormat.NamedPartOf(command)) is var kind
-            && (IsWrite(kind) || kind == RegionCommandKind.RaiseRevision));
+            && (IsWrite(kind) || kind is RegionCommandKind.RaiseRevision or RegionCommandKind.Steps));
 
     /// <summary>Whether a command can store more than before: it is no deletion.</summary>
     public static bool NeedsSpace(ReadOnlySpan<byte> command) => OperationsOf(command.ToArray())
-        ?.Exists(one => one.Kind is not (OperationKind.Delete or OperationKind.DeleteRange)) == true;
+        ?.Exists(one => one.Kind is OperationKind.Put or OperationKind.Append or OperationKind.Add) == true;
 
     /// <summary>Whether a command only sets the expiry times of keys that exist.</summary>
     public static bool IsRenewal(ReadOnlySpan<byte> command) => OperationsOf(command.ToArray())?.TrueForAll(

@@ -35,4 +35,10 @@ internal enum RegionQueryKind : byte
 
     /// <summary>A page of the view that a backup has frozen.</summary>
     ScanBackup = 11,
+
+    /// <summary>A page of the rows of unfinished writes.</summary>
+    ReadRows = 12,
+
+    /// <summary>Another query, which has met an intent before.</summary>
+    Repeat = 13,
 }

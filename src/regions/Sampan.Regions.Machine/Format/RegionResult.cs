@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Json;
+using Sampan.Model;
 using Sampan.Regions.Machine.Moves;
 
 namespace Sampan.Regions.Machine.Format;
@@ -7,12 +8,12 @@ namespace Sampan.Regions.Machine.Format;
 /// <summary>The result of a command or query. Fields that do not belong to it are empty.</summary>
 internal sealed class RegionResult
 {
-    private const int HeaderBytes = 15, KeyFieldsBytes = 20, HasTimes = 16;
+    private const int HeaderBytes = 15, KeyFieldsBytes = 20, HasTimes = 16, HasDeadline = 32;
 
     private static readonly FoundKey[] _nothingFound = [default];
 
     // Each put has a result, and these fields would make it several times as large.
-    private readonly RareParts? _rare;
+    private RareParts? _rare;
 
     /// <summary>The outcome.</summary>
     public required RegionStatus Status { get; init; }
@@ -27,16 +28,25 @@ internal sealed class RegionResult
     public IReadOnlyList<FoundKey> Found { get; init; } = [];
 
     /// <summary>Where a scan continues, or where the rest of a descending one ends; null after its last page.</summary>
-    public ReadOnlyMemory<byte>? Next { get => _rare?.Next; init => (_rare ??= new()).Next = value; }
+    public ReadOnlyMemory<byte>? Next { get => _rare?.Next; init => Rare(value)?.Next = value; }
 
     /// <summary>The next chunk that should move; null if there is none.</summary>
-    public KeyRange? Chunk { get => _rare?.Chunk; init => (_rare ??= new()).Chunk = value; }
+    public KeyRange? Chunk { get => _rare?.Chunk; init => Rare(value)?.Chunk = value; }
 
     /// <summary>The state of the region, after <see cref="RegionStatus.NotHere"/> and entries of a move.</summary>
-    public RegionReport? Region { get => _rare?.Region; init => (_rare ??= new()).Region = value; }
+    public RegionReport? Region { get => _rare?.Region; init => Rare(value)?.Region = value; }
 
     /// <summary>What the target region recorded for the source region.</summary>
-    public MoveOutcome? Outcome { get => _rare?.Outcome; init => (_rare ??= new()).Outcome = value; }
+    public MoveOutcome? Outcome { get => _rare?.Outcome; init => Rare(value)?.Outcome = value; }
+
+    /// <summary>The deadline of the intents that a prepare has stored, or the time of a home that refuses.</summary>
+    public long DeadlineTicks { get; init; }
+
+    /// <summary>How many bytes a prepare stores and returns.</summary>
+    public int Bytes { get; init; }
+
+    /// <summary>The key with an intent, if it comes from <see cref="OfDelay"/>.</summary>
+    public ReadOnlyMemory<byte>? BusyKey => Status == RegionStatus.NotHere ? Next : null;
 
     /// <summary>Whether it comes from <see cref="OfRevision"/>.</summary>
     public bool IsRevision => ReferenceEquals(Found, _nothingFound);
@@ -46,19 +56,40 @@ internal sealed class RegionResult
         new() { Status = RegionStatus.Done, Revision = revision, Found = _nothingFound };
 
     /// <summary>
+    /// The result of a request that must wait, for a backup or for the intent of a key. Clients of all releases wait
+    /// for keys that move, so the region reports a move of its keys to itself.
+    /// </summary>
+    public static RegionResult OfDelay(
+        GroupId region, in RegionReport report, ReadOnlyMemory<byte>? key = null, ulong lastRow = 0) => new()
+        {
+            Status = RegionStatus.NotHere,
+            Revision = lastRow,
+            Next = key,
+            Region = report with { Move = report.Range is { } all ? new OpenMove(region, report.Version, all) : null },
+        };
+
+    /// <summary>Returns the region's last row if an encoded answer must wait for an intent; otherwise null.</summary>
+    public static ulong? FindDelay(ReadOnlyMemory<byte> bytes) =>
+        bytes.Span is [_, _, (byte)RegionStatus.NotHere, ..] && TryDecode(bytes) is { BusyKey: not null } result
+            ? result.Revision
+            : null;
+
+    /// <summary>
     /// Encodes it: <see cref="ResultKind.Value"/> (1), version (1), status (1), revision (8), failed operation (4),
     /// number of keys (4), each as <see cref="FoundKey"/>; then a byte with the sum of 1 if the state of the region
     /// follows, 2 if an outcome follows, 4 if the next key follows, and 8 if a chunk follows; and these.
     /// </summary>
     /// <remarks>
     /// If a key expires, the sum includes 16, and the start of the chunk consists of the expiry time of each key (8).
-    /// Clients without expiring keys ignore a chunk here, but would refuse a further field.
+    /// Clients without expiring keys ignore a chunk here, but would refuse a further field. With 32, the deadline (8)
+    /// and the bytes (4) of a step come last.
     /// </remarks>
     public byte[] Encode()
     {
-        var (size, hasTimes) = (HeaderBytes + sizeof(int) + 1, false);
-        foreach (var found in Found)
+        var (size, hasTimes) = (HeaderBytes + sizeof(int) + 1 + (DeadlineTicks == 0 ? 0 : 12), false);
+        for (var i = 0; i < Found.Count; i++)
         {
+            var found = Found[i];
             size += KeyFieldsBytes + found.Key.Length + found.Value.Length;
             hasTimes |= found.ExpiresTicks != 0;
         }
@@ -71,13 +102,13 @@ internal sealed class RegionResult
         writer.UInt64(Revision);
         writer.Int32(Failed);
         writer.Int32(Found.Count);
-        foreach (var found in Found)
+        for (var i = 0; i < Found.Count; i++)
         {
-            found.WriteTo(writer);
+            Found[i].WriteTo(writer);
         }
 
         writer.Byte((byte)((Region is null ? 0 : 1) + (Outcome is null ? 0 : 2) + (Next is null ? 0 : 4)
-            + (chunk is null ? 0 : 8) + (hasTimes ? HasTimes : 0)));
+            + (chunk is null ? 0 : 8) + (hasTimes ? HasTimes : 0) + (DeadlineTicks == 0 ? 0 : HasDeadline)));
         Region?.WriteTo(writer);
         Outcome?.WriteTo(writer);
         if (Next is { } next)
@@ -88,6 +119,12 @@ internal sealed class RegionResult
         if (chunk is not null)
         {
             writer.Range(chunk);
+        }
+
+        if (DeadlineTicks != 0)
+        {
+            writer.UInt64((ulong)DeadlineTicks);
+            writer.Int32(Bytes);
         }
 
         return writer.Finish();
@@ -123,6 +160,8 @@ internal sealed class RegionResult
             Outcome = (parts & 2) == 0 ? null : MoveOutcome.ReadFrom(reader),
             Next = (parts & 4) == 0 ? default(ReadOnlyMemory<byte>?) : reader.Bytes(),
             Chunk = (parts & 8) == 0 ? null : reader.Range(),
+            DeadlineTicks = (parts & HasDeadline) == 0 ? 0 : unchecked((long)reader.UInt64()),
+            Bytes = (parts & HasDeadline) == 0 ? 0 : reader.Int32(),
         };
         if ((parts & HasTimes) != 0 && result.Chunk is { } chunk)
         {
@@ -149,6 +188,9 @@ internal sealed class RegionResult
         return (reader.Byte() & HasTimes) != 0
             && TryDecode(bytes)?.Found.Any(found => found.ExpiresTicks != 0 && found.ExpiresTicks <= timeTicks) == true;
     }
+
+    private RareParts? Rare<T>(T? value)
+        where T : struct => value is null ? null : _rare ??= new();
 
     private byte[] EncodeTimes()
     {

@@ -29,4 +29,16 @@ internal enum RegionStatus : byte
 
     /// <summary>An entry of a move is not valid (anymore). Nothing changed; the result has the present state.</summary>
     Unchanged = 7,
+
+    /// <summary>A younger write has a key of the step. The caller keeps its intents, and repeats the step.</summary>
+    Wait = 8,
+
+    /// <summary>An older write has a key of the step. The caller drops its intents, and is next in line.</summary>
+    Yield = 9,
+
+    /// <summary>An older write waits for a key of the step. The caller drops its intents, and retries later.</summary>
+    Queued = 10,
+
+    /// <summary>The write was aborted before its decision arrived, or its deadline has passed.</summary>
+    Aborted = 11,
 }

@@ -41,7 +41,8 @@ internal readonly record struct ChunkSearch
     /// <summary>A lower limit than <see cref="ChunkBytes"/>, for stores with small entries; 0 for none.</summary>
     public int BytesMax { get; init; }
 
-    private int Limit => BytesMax is > 0 and < ChunkBytes ? BytesMax : ChunkBytes;
+    /// <summary>The size of this chunk.</summary>
+    public int Limit => BytesMax is > 0 and < ChunkBytes ? BytesMax : ChunkBytes;
 
     /// <summary>Writes flags (1), the first key (length, bytes), the number of parts (4) and the limit (4).</summary>
     public void WriteTo(ByteWriter writer)

@@ -4,7 +4,7 @@ using Sampan.Engine;
 using Sampan.Model;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
-using Sampan.Sessions;
+using Sampan.Regions.Machine.Transactions;
 
 namespace Sampan.Regions.Machine.Moves;
 
@@ -45,15 +45,25 @@ internal sealed class IngestEntry
     /// <summary>The keys, and their revisions and values as they are in the storage.</summary>
     public IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)> Contents { get; }
 
+    /// <summary>The unfinished writes of these keys; null if there are none.</summary>
+    public MovingRows? Unfinished { get; private init; }
+
     /// <summary>Encodes the command for a move. The view contains the chunk; without one, it is empty.</summary>
     /// <remarks>It omits expired keys, which would exist again if the target region has an earlier time.</remarks>
     public static byte[] Encode(
-        GroupId source, in OpenMove move, ulong revision, RegionKeys keys, IStorageView? view, long timeTicks = 0)
+        GroupId source,
+        in OpenMove move,
+        ulong revision,
+        RegionKeys keys,
+        IStorageView? view,
+        long timeTicks = 0,
+        MovingRows? rows = null)
     {
         var content = new ByteWriter();
         content.Int32(0); // The place of the CRC.
         content.UInt64(source.Value, move.Target.Value, move.Version, revision);
         content.Range(move.Chunk);
+        rows?.WriteTo(content);
         using var cursor = view?.Scan(keys.Range(move.Chunk));
         while (cursor?.Next() == true)
         {
@@ -65,7 +75,8 @@ internal sealed class IngestEntry
             }
         }
 
-        var command = RegionFormat.Command(RegionCommandKind.Ingest, content);
+        var kind = rows is null ? RegionCommandKind.Ingest : RegionCommandKind.IngestRows;
+        var command = RegionFormat.Command(kind, content);
         BinaryPrimitives.WriteUInt32LittleEndian(
             command.AsSpan(^content.Written.Length..), Crc32C.Of(content.Written[CrcBytes..]));
         return command;
@@ -75,19 +86,19 @@ internal sealed class IngestEntry
     /// Encodes the command by which a region gets a chunk without a move. Its source is the placement group, which has
     /// no moves.
     /// </summary>
-    public static byte[] EncodeCopy(in OpenMove copy, RegionKeys keys, IStorageView? view, long timeTicks = 0) =>
-        Encode(Placement.RegionNumber.Placement, copy, revision: copy.Version, keys, view, timeTicks);
+    public static byte[] EncodeCopy(
+        in OpenMove copy, RegionKeys keys, IStorageView? view, long timeTicks = 0, MovingRows? rows = null) =>
+        Encode(Placement.RegionNumber.Placement, copy, revision: copy.Version, keys, view, timeTicks, rows);
 
     /// <summary>Returns the chunk of a whole command; null if it cannot be read.</summary>
-    public static KeyRange? ChunkOf(ReadOnlyMemory<byte> command) => RequestFormat.TryReadCommand(command.Span, out _)
-        ? TryRead(RegionFormat.BodyOf(command[^RequestFormat.NamedPartOf(command.Span).Length..]))?.Chunk
-        : null;
+    public static KeyRange? ChunkOf(ReadOnlyMemory<byte> command) =>
+        RegionFormat.SplitCommand(command) is (not 0 and var kind, var body) ? TryRead(body, kind)?.Chunk : null;
 
     /// <summary>
     /// Reads the fields of the command; null if its CRC is wrong or it contradicts itself. Then the agent that proposed
     /// it aborts the move.
     /// </summary>
-    public static IngestEntry? TryRead(ReadOnlyMemory<byte> body)
+    public static IngestEntry? TryRead(ReadOnlyMemory<byte> body, RegionCommandKind kind = RegionCommandKind.Ingest)
     {
         var reader = new ByteReader(body);
         var crc = (uint)reader.Int32();
@@ -105,6 +116,12 @@ internal sealed class IngestEntry
             return null;
         }
 
+        var rows = kind == RegionCommandKind.IngestRows ? MovingRows.TryRead(reader, chunk) : null;
+        if (kind == RegionCommandKind.IngestRows && rows is null)
+        {
+            return null;
+        }
+
         var contents = new List<(ReadOnlyMemory<byte>, ReadOnlyMemory<byte>)>();
         while (!reader.IsComplete)
         {
@@ -118,6 +135,6 @@ internal sealed class IngestEntry
             contents.Add((key, value));
         }
 
-        return new IngestEntry(source, version, revision, chunk, contents) { Target = target };
+        return new IngestEntry(source, version, revision, chunk, contents) { Target = target, Unfinished = rows };
     }
 }

@@ -3,6 +3,7 @@ using Sampan.Model;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 
 namespace Sampan.Regions.Machine.Moves;
@@ -26,10 +27,12 @@ internal sealed class RegionMoves
     private readonly RegionKeys _keys;
     private readonly PendingChanges _pending;
     private readonly KeyExpiry _expiry;
+    private readonly TransactionTable _rows;
 
     /// <summary>The moves of one region.</summary>
-    public RegionMoves(GroupId region, RegionKeys keys, PendingChanges pending, KeyExpiry expiry) =>
-        (_region, _keys, _pending, _expiry) = (region, keys, pending, expiry);
+    public RegionMoves(
+        GroupId region, RegionKeys keys, PendingChanges pending, KeyExpiry expiry, TransactionTable rows) =>
+        (_region, _keys, _pending, _expiry, _rows) = (region, keys, pending, expiry, rows);
 
     /// <summary>Begins a move out of this region.</summary>
     public RegionResult Prepare(RegionState state, ReadOnlyMemory<byte> body)
@@ -77,6 +80,7 @@ internal sealed class RegionMoves
             // The same batch changes the range. So if the range returns, there are no old keys.
             _pending.DeleteRange(_keys.Range(move.Chunk));
             state.Range = range.Without(move.Chunk);
+            _rows.Keep(state.Range);
             state.Version = Math.Max(state.Version, outcome.Version);
             state.LastTarget = move.Target;
         }
@@ -92,10 +96,10 @@ internal sealed class RegionMoves
     /// Adds a chunk to this region, or records that it does not. Nothing may be pending, and the caller writes
     /// afterwards.
     /// </summary>
-    public RegionResult Ingest(RegionState state, ReadOnlyMemory<byte> body)
+    public RegionResult Ingest(RegionState state, RegionCommandKind kind, ReadOnlyMemory<byte> body)
     {
         // An agent that paused after its PrepareMove can read the chunk of a later move, to another region.
-        if (IngestEntry.TryRead(body) is not { } entry || entry.Target != _region)
+        if (IngestEntry.TryRead(body, kind) is not { } entry || entry.Target != _region)
         {
             return Invalid();
         }
@@ -119,6 +123,12 @@ internal sealed class RegionMoves
             _expiry.Move(state, key.Span, fromTicks: 0, StoredValue.Decode(value).ExpiresTicks);
         }
 
+        foreach (var row in entry.Unfinished?.Rows ?? [])
+        {
+            _rows.Add(state, row with { HasMoved = true });
+        }
+
+        state.FenceTicks = Math.Max(state.FenceTicks, entry.Unfinished?.FenceTicks ?? 0);
         state.Range = Extend(state.Range, chunk).Copy();
         state.Version = Math.Max(state.Version, entry.Version) + 1;
         state.Revision = Math.Max(state.Revision, entry.Revision);
@@ -165,6 +175,7 @@ internal sealed class RegionMoves
         }
 
         RegionBackups.Interrupt(state);
+        _rows.Keep(kept);
         (state.Range, state.Move) = (kept?.Copy(), null);
         (state.Version, state.Revision) = (Math.Max(version, least), Math.Max(state.Revision, least));
         return Present(state, RegionStatus.Done);

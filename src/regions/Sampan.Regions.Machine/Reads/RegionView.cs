@@ -6,6 +6,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Sessions;
 
@@ -39,6 +40,15 @@ internal sealed class RegionView : IAnswer
     /// <summary>The time of the region, by which keys have expired.</summary>
     public long TimeTicks { get; init; }
 
+    /// <summary>The intents for which the query must wait if it meets their keys.</summary>
+    public IReadOnlyList<TransactionRow> Intents { get; init; } = [];
+
+    /// <inheritdoc cref="RegionState.LastRow"/>
+    public ulong LastRow { get; init; }
+
+    /// <summary>The rows of the region, if the query is for a chunk.</summary>
+    public MovingRows? Unfinished { get; init; }
+
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> ReadAnswer() => Answer();
 
@@ -57,7 +67,8 @@ internal sealed class RegionView : IAnswer
         if (kind == RegionQueryKind.ReadChunk)
         {
             return Report.Move is { } move
-                ? IngestEntry.Encode(_region, move, Report.Revision, _keys, _view, TimeTicks)
+                ? IngestEntry.Encode(
+                    _region, move, Report.Revision, _keys, _view, TimeTicks, Unfinished?.Within(move.Chunk))
                 : [];
         }
 
@@ -100,13 +111,15 @@ internal sealed class RegionView : IAnswer
         };
     }
 
+    // The command must not become too large. The rescue lists all unfinished writes of these keys, also omitted ones.
     private byte[] CopyChunk(ByteReader body)
     {
         var copy = OpenMove.ReadFrom(body);
         var search = ChunkSearch.ReadFrom(body) with { MayEmptyRegion = true };
         return body.IsComplete && !copy.Chunk.IsEmpty
             && search.FindChunk(Report with { Range = copy.Chunk }, _keys, _view) is { } chunk
-            ? IngestEntry.EncodeCopy(copy with { Chunk = chunk }, _keys, _view, TimeTicks)
+            ? IngestEntry.EncodeCopy(
+                copy with { Chunk = chunk }, _keys, _view, TimeTicks, Unfinished?.Within(chunk, search.Limit / 3))
             : [];
     }
 
@@ -123,7 +136,22 @@ internal sealed class RegionView : IAnswer
             return With(RegionStatus.NotHere);
         }
 
-        return new RegionResult { Status = RegionStatus.Done, Revision = Report.Revision, Found = [Read(key.Span)] };
+        return HasIntent(key.Span)
+            ? RegionResult.OfDelay(_region, Report, key, LastRow)
+            : new RegionResult { Status = RegionStatus.Done, Revision = Report.Revision, Found = [Read(key.Span)] };
+    }
+
+    private bool HasIntent(ReadOnlySpan<byte> key)
+    {
+        for (var i = 0; i < Intents.Count; i++)
+        {
+            if (key.SequenceEqual(Intents[i].Key.Span))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     // See BatchFormat.ResultOfGet.
@@ -138,6 +166,12 @@ internal sealed class RegionView : IAnswer
         for (var bytes = 0; found.Count < keys.Length && bytes < RegionLimits.PageBytes;)
         {
             var key = keys[found.Count].Span;
+            if (HasIntent(key))
+            {
+                // Clients of all releases then read each remaining key alone, so only this one waits.
+                break;
+            }
+
             servesAll &= Report.Serves(key);
             found.Add(Read(key));
             bytes += found[^1].Value.Length;
@@ -177,6 +211,14 @@ internal sealed class RegionView : IAnswer
         var range = _keys.Range(served);
         using var cursor = isBack ? _view.ScanBack(range) : _view.Scan(range);
         var (found, rest) = KeyPage.Read(cursor, kind, keysMax, TimeTicks);
+        var page = rest is { } cut
+            ? served.Within(isBack ? KeyRange.From(cut) : KeyRange.Between(default, cut))
+            : served;
+        if (Intents.FirstOrDefault(intent => page.Contains(intent.Key.Span)) is { } met)
+        {
+            return RegionResult.OfDelay(_region, Report, met.Key, LastRow);
+        }
+
         return new RegionResult
         {
             Status = RegionStatus.Done,

@@ -11,9 +11,9 @@ namespace Sampan.Regions.Machine.State;
 /// </summary>
 internal sealed class RegionState
 {
-    // In format 1, sessions included no results. Its records are valid in the later ones. A state that needs no
-    // field of format 3 keeps format 2, which stores of earlier releases can read.
-    private const byte PlainFormat = 2, Format = 3;
+    // In format 1, sessions included no results. Its records are valid in the later ones. A state has the lowest
+    // format with the fields that it needs, so that stores of earlier releases can read it.
+    private const byte PlainFormat = 2, TimedFormat = 3, Format = 4;
 
     /// <summary>The state of a new region, which has all keys or none.</summary>
     public RegionState(bool hasAllKeys) => Range = hasAllKeys ? KeyRange.All : null;
@@ -54,13 +54,19 @@ internal sealed class RegionState
     /// <summary>Whether the region comes from a backup, and has not applied a command since.</summary>
     public bool IsRestored { get; set; }
 
+    /// <summary>The number of the latest row of an unfinished write; 0 if the region has never had a step.</summary>
+    public ulong LastRow { get; set; }
+
+    /// <summary>The latest deadline of an abort that was deleted, here or before its key came here.</summary>
+    public long FenceTicks { get; set; }
+
     /// <summary>Describes the region to its callers.</summary>
     public RegionReport Report => new(Range, Version, Revision, LastTarget, Move);
 
     /// <summary>
     /// Encodes it: format (1), applied index (8), number of sessions (4), next checked session (8), and the
     /// <see cref="RegionReport"/>. Format 3 adds time (8), next expiry (8), the hold's backup (8), its end (8), whether
-    /// it is intact (1), and whether the region is restored (1).
+    /// it is intact (1), and whether the region is restored (1). Format 4 adds the last row (8) and the fence (8).
     /// </summary>
     public byte[] Encode() => EncodeAt(AppliedIndex);
 
@@ -68,17 +74,23 @@ internal sealed class RegionState
     public byte[] EncodeAt(ulong appliedIndex)
     {
         var writer = new ByteWriter();
-        var isPlain = NextExpiryTicks == 0 && Hold == default && !IsRestored;
-        writer.Byte(isPlain ? PlainFormat : Format);
+        var format = NextExpiryTicks == 0 && Hold == default && !IsRestored ? PlainFormat : TimedFormat;
+        format = LastRow == 0 && FenceTicks == 0 ? format : Format;
+        writer.Byte(format);
         writer.UInt64(appliedIndex);
         writer.Int32(Sessions);
         writer.UInt64(NextChecked);
         Report.WriteTo(writer);
-        if (!isPlain)
+        if (format >= TimedFormat)
         {
             writer.UInt64((ulong)TimeTicks, (ulong)NextExpiryTicks, Hold.Backup, (ulong)Hold.EndTicks);
             writer.Byte(Hold.IsIntact ? (byte)1 : (byte)0);
             writer.Byte(IsRestored ? (byte)1 : (byte)0);
+        }
+
+        if (format == Format)
+        {
+            writer.UInt64(LastRow, (ulong)FenceTicks);
         }
 
         return writer.ToArray();
@@ -89,7 +101,7 @@ internal sealed class RegionState
     {
         var reader = new ByteReader(bytes);
         var format = reader.Byte();
-        if (format is not (1 or PlainFormat or Format))
+        if (format is 0 or > Format)
         {
             throw new InvalidDataException(
                 $"the region has format {format}, and this version of Sampan reads format {Format}: update this store");
@@ -102,11 +114,16 @@ internal sealed class RegionState
             NextChecked = reader.UInt64(),
         };
         var report = RegionReport.ReadFrom(reader);
-        if (format == Format)
+        if (format >= TimedFormat)
         {
             (state.TimeTicks, state.NextExpiryTicks) = ((long)reader.UInt64(), (long)reader.UInt64());
             state.Hold = new WriteHold(reader.UInt64(), (long)reader.UInt64(), reader.Byte() != 0);
             state.IsRestored = reader.Byte() != 0;
+        }
+
+        if (format == Format)
+        {
+            (state.LastRow, state.FenceTicks) = (reader.UInt64(), (long)reader.UInt64());
         }
 
         if (!reader.IsComplete)

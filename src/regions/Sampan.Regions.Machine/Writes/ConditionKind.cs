@@ -14,4 +14,10 @@ internal enum ConditionKind : byte
 
     /// <summary>The key has this value.</summary>
     Value = 3,
+
+    /// <summary>The key is a number, and not below this one. An absent key counts as 0.</summary>
+    AtLeast = 4,
+
+    /// <summary>The key is a number, and not above this one. An absent key counts as 0.</summary>
+    AtMost = 5,
 }

@@ -46,7 +46,8 @@ internal sealed class KeyExpiry(RegionKeys keys, PendingChanges pending)
         }
 
         // The search begins after the entries that were deleted, which the storage would have to skip.
-        var entries = pending.Find(KeyRange.Between(keys.Expiry(state.NextExpiryTicks, []), keys.All.End), keysMax + 1);
+        var rest = KeyRange.Between(keys.Expiry(state.NextExpiryTicks, []), keys.AllRows.Start);
+        var entries = pending.Find(rest, keysMax + 1);
         var (removed, bytes) = (0, 0L);
         state.NextExpiryTicks = 0;
         foreach (var entry in entries)

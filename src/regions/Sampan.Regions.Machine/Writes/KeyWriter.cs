@@ -1,8 +1,8 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
-using System.Text;
+using Sampan.Model;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Transactions;
 
 namespace Sampan.Regions.Machine.Writes;
 
@@ -12,21 +12,26 @@ namespace Sampan.Regions.Machine.Writes;
 /// </summary>
 internal sealed class KeyWriter
 {
+    private readonly GroupId _region;
     private readonly RegionKeys _keys;
     private readonly PendingChanges _pending;
     private readonly KeyExpiry _expiry;
+    private readonly KeyConflicts _conflicts;
 
-    // What the current write has stored, returned and deleted.
-    private long _bytes;
+    // How many keys the current write has deleted by ranges.
     private int _deleted;
 
     /// <summary>A writer for one region.</summary>
-    public KeyWriter(RegionKeys keys, PendingChanges pending, KeyExpiry expiry) =>
-        (_keys, _pending, _expiry) = (keys, pending, expiry);
+    public KeyWriter(
+        GroupId region, RegionKeys keys, PendingChanges pending, KeyExpiry expiry, KeyConflicts conflicts) =>
+        (_region, _keys, _pending, _expiry, _conflicts) = (region, keys, pending, expiry, conflicts);
+
+    /// <summary>How many bytes the latest write has stored and returned. The caller can reset it.</summary>
+    public long Bytes { get; set; }
 
     /// <summary>Executes an encoded write.</summary>
     public RegionResult Run(RegionState state, RegionCommandKind kind, ReadOnlyMemory<byte> body) =>
-        WriteOperation.TryReadAll(new ByteReader(body), mayExpire: kind != RegionCommandKind.Write) is not { } all
+        WriteOperation.TryReadAll(new ByteReader(body), kind) is not { } all
             ? new RegionResult { Status = RegionStatus.Invalid }
         : all.Count > RegionLimits.OperationsMax ? new RegionResult { Status = RegionStatus.TooLarge }
         : kind == RegionCommandKind.WriteEach ? RunEach(state, CollectionsMarshal.AsSpan(all))
@@ -40,7 +45,7 @@ internal sealed class KeyWriter
         for (; count < results.Length && bytes < RegionLimits.PageBytes && deleted < RegionLimits.KeysMax; count++)
         {
             results[count] = Run(state, operations.Slice(count, 1));
-            bytes += _bytes + (results[count]?.Region is null ? 0 : RegionLimits.KeyBytesMax * 4);
+            bytes += Bytes + (results[count]?.Region is null ? 0 : RegionLimits.KeyBytesMax * 4);
             deleted += _deleted;
         }
 
@@ -59,43 +64,51 @@ internal sealed class KeyWriter
         return new RegionResult { Status = RegionStatus.Done, Revision = revision, Found = encoded };
     }
 
-    // Returns null if the result consists only of the new revision.
-    private RegionResult? Run(RegionState state, ReadOnlySpan<WriteOperation> operations)
+    /// <summary>Executes a write within this region. Returns null if the result is only the new revision.</summary>
+    public RegionResult? Run(RegionState state, ReadOnlySpan<WriteOperation> operations)
     {
-        (_bytes, _deleted) = (0, 0);
+        (Bytes, _deleted) = (0, 0);
         if (FindRefusal(state.Report, operations) is { } refusal)
         {
             return refusal;
         }
 
-        _pending.Begin();
-        var found = operations.Length > 1 ? new List<FoundKey>(operations.Length) : null;
-        FoundKey previous = default;
-        foreach (ref readonly var operation in operations)
-        {
-            var status = Run(state, operation, out previous);
-            if (status != RegionStatus.Done)
-            {
-                _pending.Undo();
-                return new RegionResult
-                {
-                    Status = status,
-                    Revision = state.Revision,
-                    Failed = found?.Count ?? 0,
-                    Found = status == RegionStatus.ConditionFailed ? [previous] : [],
-                };
-            }
-
-            found?.Add(previous);
-        }
-
-        state.Revision++;
-        return found is null && previous is { Revision: 0, Deleted: 0 }
-            ? null
-            : new RegionResult { Status = RegionStatus.Done, Revision = state.Revision, Found = found ?? [previous] };
+        return _conflicts.Admit(state, operations) is { } busy
+            ? RegionResult.OfDelay(_region, state.Report, busy)
+            : Execute(state, operations, state.Revision + 1, otherBytes: 0);
     }
 
-    private static RegionResult? FindRefusal(in RegionReport report, ReadOnlySpan<WriteOperation> operations)
+    /// <summary>The same for operations that are admitted, and may be a part of a larger write.</summary>
+    public RegionResult? Execute(
+        RegionState state, ReadOnlySpan<WriteOperation> operations, ulong revision, int otherBytes)
+    {
+        Bytes = otherBytes;
+        var result = Run(state, operations, revision, planned: null);
+        state.Revision = result is null or { Status: RegionStatus.Done } ? revision : state.Revision;
+        return result;
+    }
+
+    /// <summary>Lists what admitted operations would do, up to the first one that fails. No key changes.</summary>
+    public RegionResult Plan(RegionState state, ReadOnlySpan<WriteOperation> operations, List<PlannedChange> planned)
+    {
+        Bytes = 0;
+        var result = Run(state, operations, state.Revision + 1, planned);
+        _pending.Undo();
+        return result ?? RegionResult.OfRevision(state.Revision);
+    }
+
+    /// <summary>Makes the change of an intent whose write has committed.</summary>
+    public void Apply(RegionState state, TransactionRow intent, ulong revision)
+    {
+        // Two calls, because the entry of an unchanged time may have been deleted meanwhile.
+        _expiry.Move(state, intent.Key.Span, intent.PreviousExpiresTicks, toTicks: 0);
+        _expiry.Move(state, intent.Key.Span, fromTicks: 0, intent.ExpiresTicks);
+        Store(_keys.Key(intent.Key.Span), intent.Kind, new StoredValue(revision, intent.Value, intent.ExpiresTicks));
+        state.Revision = Math.Max(state.Revision, revision);
+    }
+
+    /// <summary>Returns why a region cannot execute operations; null if it can.</summary>
+    public static RegionResult? FindRefusal(in RegionReport report, ReadOnlySpan<WriteOperation> operations)
     {
         foreach (ref readonly var operation in operations)
         {
@@ -117,7 +130,38 @@ internal sealed class KeyWriter
         return null;
     }
 
-    private RegionStatus Run(RegionState state, in WriteOperation operation, out FoundKey previous)
+    private RegionResult? Run(
+        RegionState state, ReadOnlySpan<WriteOperation> operations, ulong revision, List<PlannedChange>? planned)
+    {
+        _pending.Begin();
+        var found = operations.Length > 1 ? new List<FoundKey>(operations.Length) : null;
+        FoundKey previous = default;
+        foreach (ref readonly var operation in operations)
+        {
+            var status = Run(state, operation, revision, out previous, out var change);
+            planned?.Add(change);
+            if (status != RegionStatus.Done)
+            {
+                _pending.Undo();
+                return new RegionResult
+                {
+                    Status = status,
+                    Revision = state.Revision,
+                    Failed = found?.Count ?? 0,
+                    Found = status == RegionStatus.ConditionFailed ? [previous] : [],
+                };
+            }
+
+            found?.Add(previous);
+        }
+
+        return found is null && previous is { Revision: 0, Deleted: 0 }
+            ? null
+            : new RegionResult { Status = RegionStatus.Done, Revision = revision, Found = found ?? [previous] };
+    }
+
+    private RegionStatus Run(
+        RegionState state, in WriteOperation operation, ulong revision, out FoundKey previous, out PlannedChange change)
     {
         // Otherwise a key that is renewed or deleted often would fill the index of expiry times.
         var mayBeIndexed = state.NextExpiryTicks != 0
@@ -131,15 +175,12 @@ internal sealed class KeyWriter
         {
             ExpiresTicks = operation.ReturnsPrevious ? stored.ExpiresTicks : 0,
         };
-        _bytes += previous.Value.Length;
-        if (_bytes > RegionLimits.BytesMax)
+        change = new PlannedChange(RowKind.Check, operation.Key, default, stored.ExpiresTicks);
+        Bytes += previous.Value.Length;
+        var status = Bytes > RegionLimits.BytesMax ? RegionStatus.TooLarge : OperationEffects.Judge(operation, stored);
+        if (status != RegionStatus.Done || operation.Kind == OperationKind.Check)
         {
-            return RegionStatus.TooLarge;
-        }
-
-        if (!IsConditionMet(operation, stored))
-        {
-            return RegionStatus.ConditionFailed;
+            return status;
         }
 
         if (operation.Kind == OperationKind.DeleteRange)
@@ -148,64 +189,35 @@ internal sealed class KeyWriter
             return RegionStatus.Done;
         }
 
-        var next = new StoredValue(state.Revision + 1, operation.Operand, ExpiryAfter(operation, stored, state));
-        _expiry.Move(state, operation.Key.Span, old.ExpiresTicks, next.ExpiresTicks);
-        switch (operation.Kind)
+        var expiresTicks = OperationEffects.ExpiryAfter(operation, stored, state.TimeTicks);
+        _expiry.Move(state, operation.Key.Span, old.ExpiresTicks, expiresTicks);
+        if (OperationEffects.ValueAfter(operation, stored) is not { } value)
         {
-            case OperationKind.Put:
-                return Store(key, next);
-            case OperationKind.Append:
-                return Store(key, next with { Value = (byte[])[.. stored.Value.Span, .. operation.Operand.Span] });
-            case OperationKind.Add:
-                return Sum(stored, operation.Number) is { } sum
-                    ? Store(key, next with { Value = sum })
-                    : RegionStatus.NotANumber;
-            default:
-                _pending.Delete(key);
-                return RegionStatus.Done;
+            return RegionStatus.NotANumber;
         }
-    }
 
-    private static long ExpiryAfter(in WriteOperation operation, in StoredValue stored, RegionState state) =>
-        operation.Kind == OperationKind.Delete ? 0
-        : operation.LifeMilliseconds > 0 ? state.TimeTicks + (operation.LifeMilliseconds * TimeSpan.TicksPerMillisecond)
-        : operation.Kind == OperationKind.Put ? 0
-        : stored.ExpiresTicks;
-
-    private static bool IsConditionMet(in WriteOperation operation, in StoredValue stored) =>
-        operation.Condition switch
-        {
-            ConditionKind.Absent => stored.Revision == 0,
-            ConditionKind.Revision => stored.Revision == operation.Revision,
-            ConditionKind.Value => stored.Revision != 0 && stored.Value.Span.SequenceEqual(operation.Value.Span),
-            _ => true,
-        };
-
-    private RegionStatus Store(byte[] key, in StoredValue value)
-    {
-        _bytes += value.Value.Length;
-        if (value.Value.Length > RegionLimits.ValueBytesMax || _bytes > RegionLimits.BytesMax)
+        Bytes += value.Length;
+        if (value.Length > RegionLimits.ValueBytesMax || Bytes > RegionLimits.BytesMax)
         {
             return RegionStatus.TooLarge;
         }
 
-        _pending.Put(key, value.Encode());
+        var kind = operation.Kind == OperationKind.Delete ? RowKind.Delete : RowKind.Put;
+        change = change with { Kind = kind, Next = new StoredValue(revision, value, expiresTicks) };
+        Store(key, kind, change.Next);
         return RegionStatus.Done;
     }
 
-    private static byte[]? Sum(in StoredValue stored, long number)
+    private void Store(byte[] key, RowKind kind, in StoredValue value)
     {
-        var before = 0L;
-        if (stored.Revision != 0 && !long.TryParse(
-                stored.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out before))
+        if (kind == RowKind.Delete)
         {
-            return null;
+            _pending.Delete(key);
         }
-
-        var sum = (Int128)before + number;
-        return sum >= long.MinValue && sum <= long.MaxValue
-            ? Encoding.UTF8.GetBytes(sum.ToString(CultureInfo.InvariantCulture))
-            : null;
+        else
+        {
+            _pending.Put(key, value.Encode());
+        }
     }
 
     private int DeleteRange(RegionState state, in WriteOperation operation)

@@ -20,4 +20,7 @@ internal enum OperationKind : byte
     /// keys. If they lose so many, there can be more.
     /// </summary>
     DeleteRange = 5,
+
+    /// <summary>Changes nothing, but can have a condition and return the value.</summary>
+    Check = 6,
 }

@@ -8,7 +8,7 @@ namespace Sampan.Regions.Machine.Writes;
 /// <summary>One operation of a write. <see cref="RegionFormat"/> describes its bytes.</summary>
 internal readonly record struct WriteOperation
 {
-    private const int PreviousFlag = 1, LifeFlag = 2;
+    private const int PreviousFlag = 1, LifeFlag = 2, KeepFlag = 4;
 
     private WriteOperation(OperationKind kind, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> operand) =>
         (Kind, Key, Operand) = (kind, key, operand);
@@ -17,15 +17,15 @@ internal readonly record struct WriteOperation
     public OperationKind Kind { get; }
 
     /// <summary>The key, or the first one of a range. The condition is about this key.</summary>
-    public ReadOnlyMemory<byte> Key { get; }
+    public ReadOnlyMemory<byte> Key { get; init; }
 
     /// <summary>The value, the number, or the end of the range.</summary>
-    public ReadOnlyMemory<byte> Operand { get; }
+    public ReadOnlyMemory<byte> Operand { get; init; }
 
     /// <summary>What must be true before.</summary>
     public ConditionKind Condition { get; private init; }
 
-    /// <summary>The revision of the condition.</summary>
+    /// <summary>The revision or the number of the condition.</summary>
     public ulong Revision { get; private init; }
 
     /// <summary>The value of the condition.</summary>
@@ -37,9 +37,15 @@ internal readonly record struct WriteOperation
     /// <summary>The time after which the key expires; 0 if the operation sets none.</summary>
     public long LifeMilliseconds { get; init; }
 
+    /// <summary>Whether a key that exists keeps its expiry time, so that only a new key gets a time to live.</summary>
+    public bool KeepsExpiry { get; init; }
+
+    /// <summary>Whether only a <see cref="RegionCommandKind.Steps"/> command can carry it.</summary>
+    public bool NeedsStep => KeepsExpiry || Kind == OperationKind.Check || Condition > ConditionKind.Value;
+
     /// <summary>Whether the operation reads the key. Others are much faster if the key is not in memory.</summary>
-    public bool NeedsPrevious =>
-        ReturnsPrevious || Condition != ConditionKind.None || Kind is OperationKind.Append or OperationKind.Add;
+    public bool NeedsPrevious => ReturnsPrevious || KeepsExpiry || Condition != ConditionKind.None
+        || Kind is OperationKind.Append or OperationKind.Add or OperationKind.Check;
 
     /// <summary>The number of an addition.</summary>
     public long Number => BinaryPrimitives.ReadInt64LittleEndian(Operand.Span);
@@ -72,6 +78,13 @@ internal readonly record struct WriteOperation
     public static WriteOperation DeleteRange(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end) =>
         new(OperationKind.DeleteRange, start, end);
 
+    /// <summary>Leaves a key as it is.</summary>
+    public static WriteOperation Check(ReadOnlyMemory<byte> key) => new(OperationKind.Check, key, default);
+
+    /// <summary>The same, if the key is at least or at most a number.</summary>
+    public WriteOperation IfNumber(ConditionKind bound, long number) =>
+        this with { Condition = bound, Revision = unchecked((ulong)number) };
+
     /// <summary>The same, if the key is absent.</summary>
     public WriteOperation IfAbsent() => this with { Condition = ConditionKind.Absent };
 
@@ -94,7 +107,8 @@ internal readonly record struct WriteOperation
     public void WriteTo(ByteWriter writer)
     {
         writer.Byte((byte)Kind);
-        writer.Byte((byte)((ReturnsPrevious ? PreviousFlag : 0) + (LifeMilliseconds > 0 ? LifeFlag : 0)));
+        writer.Byte((byte)((ReturnsPrevious ? PreviousFlag : 0) + (LifeMilliseconds > 0 ? LifeFlag : 0)
+            + (KeepsExpiry ? KeepFlag : 0)));
         writer.Byte((byte)Condition);
         writer.UInt64(Revision);
         writer.Bytes(Value.Span);
@@ -107,26 +121,13 @@ internal readonly record struct WriteOperation
     }
 
     /// <summary>Decodes a write; null if it cannot be read.</summary>
-    public static List<WriteOperation>? TryReadAll(ByteReader reader, bool mayExpire)
+    public static List<WriteOperation>? TryReadAll(ByteReader reader, RegionCommandKind command)
     {
         var count = reader.Int32();
         var all = new List<WriteOperation>(Math.Clamp(count, 0, RegionLimits.OperationsMax));
         while (all.Count < count && !reader.IsDamaged)
         {
-            var kind = (OperationKind)reader.Byte();
-            var flags = reader.Byte();
-            var condition = (ConditionKind)reader.Byte();
-            var revision = reader.UInt64();
-            var value = reader.Bytes();
-            var operation = new WriteOperation(kind, reader.Bytes(), reader.Bytes())
-            {
-                Condition = condition,
-                Revision = revision,
-                Value = value,
-                ReturnsPrevious = (mayExpire ? flags & PreviousFlag : flags) != 0,
-                LifeMilliseconds = mayExpire && (flags & LifeFlag) != 0 ? unchecked((long)reader.UInt64()) : 0,
-            };
-            if (!operation.IsValid())
+            if (!TryRead(reader, command, out var operation))
             {
                 return null;
             }
@@ -135,6 +136,27 @@ internal readonly record struct WriteOperation
         }
 
         return reader.IsComplete && count > 0 ? all : null;
+    }
+
+    /// <summary>Decodes an operation. Each kind of command keeps the meaning of its first release.</summary>
+    public static bool TryRead(ByteReader reader, RegionCommandKind command, out WriteOperation operation)
+    {
+        var (hasFlags, isStep) = (command != RegionCommandKind.Write, command == RegionCommandKind.Steps);
+        var kind = (OperationKind)reader.Byte();
+        var flags = reader.Byte();
+        var condition = (ConditionKind)reader.Byte();
+        var revision = reader.UInt64();
+        var value = reader.Bytes();
+        operation = new WriteOperation(kind, reader.Bytes(), reader.Bytes())
+        {
+            Condition = condition,
+            Revision = revision,
+            Value = value,
+            ReturnsPrevious = (hasFlags ? flags & PreviousFlag : flags) != 0,
+            KeepsExpiry = isStep && (flags & KeepFlag) != 0,
+            LifeMilliseconds = hasFlags && (flags & LifeFlag) != 0 ? unchecked((long)reader.UInt64()) : 0,
+        };
+        return operation.IsValid() && (isStep ? kind != OperationKind.DeleteRange : !operation.NeedsStep);
     }
 
     /// <summary>Returns the key of the first operation of a write.</summary>
@@ -150,13 +172,13 @@ internal readonly record struct WriteOperation
     }
 
     private bool IsValid() =>
-        Condition is >= ConditionKind.None and <= ConditionKind.Value
+        Condition is >= ConditionKind.None and <= ConditionKind.AtMost
         && LifeMilliseconds is >= 0 and <= RegionLimits.LifeMillisecondsMax
         && Kind switch
         {
             OperationKind.Put or OperationKind.Append => true,
             OperationKind.Add => Operand.Length == 8,
-            OperationKind.Delete => Operand.IsEmpty,
+            OperationKind.Delete or OperationKind.Check => Operand.IsEmpty,
             OperationKind.DeleteRange => !Keys.IsEmpty,
             _ => false,
         };

@@ -8,6 +8,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Transactions;
 using Sampan.Sessions;
 
 namespace Sampan.Regions;
@@ -38,11 +39,15 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         }
 
         RequireLibrary(needsMajority: true);
-        _store?.Ungrouped.Notice(command);
         await EnsureAsync(needsMajority: true, cancellation).ConfigureAwait(false);
         if (_store is not null && RegionFormat.NeedsUpgrade(command))
         {
             await _store.Upgrade.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
+        }
+
+        if (_store is not null && RegionFormat.SplitCommand(command).Kind == RegionCommandKind.Steps)
+        {
+            await _store.Transactions.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
         }
 
         if (group == RegionNumber.Placement && SetsInheritingRule(command.Span)
@@ -64,7 +69,7 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         {
             return _store is null
                 ? await _channel.ReadAsync(query, consistency, cancellation).ConfigureAwait(false)
-                : await ExpiryReads.ReadAsync(_channel, query, consistency, host.Time, cancellation)
+                : await IntentReads.ReadAsync(_channel, query, consistency, host.Time, cancellation)
                     .ConfigureAwait(false);
         }
         catch (RaftException failure) when (failure.InnerException is FileSystemException cause)

@@ -6,7 +6,9 @@ using Sampan.Regions.Agents;
 using Sampan.Regions.Backups;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Storage;
+using Sampan.Regions.Transactions;
 using Sampan.RocksDb;
+using Sampan.Routing;
 
 namespace Sampan.Regions;
 
@@ -49,7 +51,7 @@ internal sealed class RegionStore : IDisposable
         });
         Problem = options.FindProblem();
         Machines = new DurableRegions(Database) { Problem = Problem };
-        Ungrouped = new UngroupedWrites(Replicas);
+        Transactions = new TransactionUpgrade(Replicas, Machines);
         Upgrade = new RegionUpgrade(Replicas);
         Queue = new QueuePlacement(Replicas, Goals);
     }
@@ -81,8 +83,11 @@ internal sealed class RegionStore : IDisposable
     /// <summary>What a backup contains besides the key-value store; null in an embedded store.</summary>
     public IServerParts? ServerParts { get; set; }
 
-    /// <summary>Finds writes that a split would break.</summary>
-    public UngroupedWrites Ungrouped { get; }
+    /// <summary>Knows whether all stores can apply writes across regions.</summary>
+    public TransactionUpgrade Transactions { get; }
+
+    /// <summary>Completes the writes of callers that have crashed; null before the store runs.</summary>
+    public AbandonedWrites? Abandoned { get; private set; }
 
     /// <summary>Says when the goals of regions change.</summary>
     public GoalSignal Goals { get; } = new();
@@ -116,6 +121,8 @@ internal sealed class RegionStore : IDisposable
         _ = stopping.Register(Database.BeginStop);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var agent = new RegionAgent(host, this, new RegionReporter(host, this, _options), _requestTimeout);
+        var regions = new RegionDirectory(group => new RegionChannel(group, host), _requestTimeout, host.Time);
+        Abandoned = new AbandonedWrites(new RegionRouter(regions, _requestTimeout, host.Time), host.Time);
         var timers = new RegionTimers(host, this, _requestTimeout);
         Task[] parts =
         [

@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Sessions;
 
@@ -43,6 +44,11 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
             return null;
         }
 
+        if (isCommand && RegionFormat.StepsOf(request) is { } steps)
+        {
+            return Array.Exists(steps, step => step.Kind == TransactionStepKind.Ask) ? null : [.. steps.SelectMany(Of)];
+        }
+
         var body = new ByteReader(RegionFormat.BodyOf(part));
         return isCommand
             ? RegionFormat.OperationsOf(request) is { } writes ? Of(writes) : null
@@ -60,18 +66,26 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
 
     /// <summary>Returns the ranges of keys that a command for a region deletes.</summary>
     public static IEnumerable<KeyRange> DeletedRangesOf(ReadOnlyMemory<byte> command) =>
-        RegionFormat.OperationsOf(command)?.Where(write => write.Kind == OperationKind.DeleteRange)
-            .Select(write => write.Keys) ?? [];
+        RegionFormat.SplitCommand(command).Kind == RegionCommandKind.Steps
+            ? []
+            : RegionFormat.OperationsOf(command)?.Where(write => write.Kind == OperationKind.DeleteRange)
+                .Select(write => write.Keys) ?? [];
 
     private static KeyRange RangeOf(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end) =>
         end.IsEmpty ? KeyRange.From(start) : KeyRange.Between(start, end);
 
-    private static List<RequestedKeys> Of(List<WriteOperation> writes)
+    // The other steps only complete a write that was allowed. They need its ID, which nobody else can guess.
+    private static List<RequestedKeys> Of(TransactionStep step) =>
+        step.Kind is TransactionStepKind.Prepare or TransactionStepKind.Decide or TransactionStepKind.Probe
+            ? [.. Of(step.Operations), new(KeyRange.Of(step.Home.Span), step.ChangesHome)]
+            : Of(step.Operations);
+
+    private static List<RequestedKeys> Of(IEnumerable<WriteOperation> writes)
     {
         var keys = new List<RequestedKeys>();
         foreach (var write in writes)
         {
-            keys.Add(new RequestedKeys(write.Keys, IsWrite: true));
+            keys.Add(new RequestedKeys(write.Keys, IsWrite: write.Kind != OperationKind.Check));
             if (write.ReturnsPrevious || write.Condition != ConditionKind.None)
             {
                 keys.Add(new RequestedKeys(KeyRange.Of(write.Key.Span), IsWrite: false));

@@ -51,6 +51,7 @@ internal sealed class UpgradeHosting : ServerPart
         var placement = _member.KeyValues.Store.Replicas.State;
         var obstacle = (feature == Feature.KeyExpiry && placement.AreRegionsUpgraded)
             || (feature == Feature.RuleInheritance && placement.HasInheritance)
+            || (feature == Feature.Transactions && _member.KeyValues.Store.Transactions.IsInUse)
             || (feature == Feature.TopicSettings && _member.Queue.Store.Settings.AreExtended)
             || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(_member.Queue.Store))
             || ((feature == Feature.ConsumerProtocol || feature == Feature.KafkaListeners)

@@ -153,7 +153,7 @@ internal sealed class RegionWorkload
         foreach (var region in _world.Groups.Keys.Select(RegionStores.RegionOf))
         {
             var replica = RegionStores.Find(_world.Stores[_prng.NextBelow(_world.Stores.Count)], region);
-            if (replica?.Deadlines is var (expiry, _, hold)
+            if (replica?.Deadlines is var (expiry, _, hold, _, _)
                 && (hold.IsOpen ? _hasStopped || _prng.Chance(1, 10) : expiry > 0 && !_hasStopped))
             {
                 var command = hold.IsOpen ? RegionBackups.Encode(BackupStep.Release, hold.Backup) : KeyExpiry.Encode(2);

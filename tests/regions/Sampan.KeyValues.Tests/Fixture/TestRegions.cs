@@ -7,6 +7,7 @@ using Sampan.Regions.Machine;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Routing;
 using Sampan.Sessions;
 using Sampan.Testing.Regions;
@@ -51,6 +52,13 @@ internal sealed class TestRegions : IRegionDirectory
 
     /// <summary>Answers to commands wait for this task.</summary>
     public Task AnswerDelay { get; set; } = Task.CompletedTask;
+
+    /// <summary>Returns a task for which a command with this first step waits before it is applied.</summary>
+    public Func<TransactionStep, Task?> DelayStep { get; set; } = _ => null;
+
+    /// <summary>What each region waits for.</summary>
+    public (GroupId Group, RegionDeadlines Rows)[] Deadlines =>
+        [.. _regions.Select(one => (one.Key, ((RegionMachine)one.Value.Machine).Deadlines))];
 
     public static GroupId Id(int region) => RegionNumber.ToGroup(RegionNumber.First + (ulong)region);
 
@@ -110,6 +118,20 @@ internal sealed class TestRegions : IRegionDirectory
         }
     }
 
+    /// <summary>Opens all regions again from their storage.</summary>
+    public void Restart()
+    {
+        foreach (var (id, region) in _regions)
+        {
+            region.Machine = _machines.Create(id);
+        }
+    }
+
+    /// <summary>Acts like a cluster with a member of an earlier release.</summary>
+    public void RefuseSteps() => Refuse = command => RegionFormat.StepsOf(command) is null
+        ? null
+        : new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "upgrade member 3");
+
     public RegionReport ReportOf(int region) => ((Region)Open(Id(region))).Report;
 
     /// <summary>Begins a move, which leaves the keys without a region.</summary>
@@ -159,6 +181,11 @@ internal sealed class TestRegions : IRegionDirectory
         {
             cancellation.ThrowIfCancellationRequested();
             all.Requests++;
+            if (RegionFormat.StepsOf(command) is [var step, ..] && all.DelayStep(step) is { } delay)
+            {
+                await delay.WaitAsync(cancellation);
+            }
+
             var result = all.Refuse(command) is { } refusal ? throw refusal : Apply(command.ToArray());
             if (all.LostAnswers > 0)
             {

@@ -137,7 +137,7 @@ public sealed class UserSessionTests : IDisposable
     }
 
     [Fact]
-    public async Task User_learns_whether_keys_stay_together_and_the_member_warns_if_not()
+    public async Task User_learns_whether_keys_stay_together()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
         await AddUsersAsync(store);
@@ -148,7 +148,6 @@ public sealed class UserSessionTests : IDisposable
             store, "bob", "Groups/Read", new() { Group = Placement, Query = query, IsLocal = true });
 
         Assert.Equal("\0false", read.Answer.ToStringUtf8());
-        await store.Lines.WhenAsync("no rule keeps the keys bob/1 and bob/2 together");
     }
 
     private async Task<ServerOptions> RestoreAsync()

@@ -31,7 +31,6 @@ internal sealed class RegionAgent
     private readonly RegionReplicas _replicas;
     private readonly DurableRegions _machines;
     private readonly QueuePlacement _queue;
-    private readonly UngroupedWrites _ungrouped;
     private readonly RegionReporter _reporter;
     private readonly RegionMover _mover;
     private readonly CommandClient<PlacementState> _placement;
@@ -52,7 +51,6 @@ internal sealed class RegionAgent
         _replicas = regions.Replicas;
         _machines = regions.Machines;
         _queue = regions.Queue;
-        _ungrouped = regions.Ungrouped;
         _reporter = reporter;
         _goals = regions.Goals;
         _copier = new PlacementCopier(_goals);
@@ -157,11 +155,6 @@ internal sealed class RegionAgent
     {
         var state = await _copier.ReadAsync(placement, stopping).ConfigureAwait(false);
         (_replicas.State, _surveyedAt) = (state, _host.Time.GetTimestamp());
-        if (_ungrouped.Take(state) is var (first, last))
-        {
-            _host.Events.OnUngroupedWrite(first, last);
-        }
-
         return state;
     }
 

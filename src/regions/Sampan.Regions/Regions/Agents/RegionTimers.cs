@@ -13,8 +13,8 @@ using Sampan.Routing;
 namespace Sampan.Regions.Agents;
 
 /// <summary>
-/// The job that proposes what is due by the clock: it deletes expired keys, cleans up after abandoned backups, and
-/// upgrades the regions. An attempt that fails is repeated a second later.
+/// The job that proposes what is due by the clock: it deletes expired keys, cleans up after abandoned backups and
+/// writes, and upgrades the regions. An attempt that fails is repeated a second later.
 /// </summary>
 internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan requestTimeout)
 {
@@ -40,11 +40,15 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
                 Begin(RegionNumber.Placement, () => store.Upgrade.EnsureAsync(host));
             }
 
+            store.Abandoned?.Check(
+                from pair in store.Machines.All
+                where pair.Value.Deadlines.OldestRow > 0 && Leads(pair.Key)
+                select (pair.Key, pair.Value.Deadlines));
             var now = host.Time.GetUtcNow().UtcTicks;
             foreach (var (group, region) in store.Machines.All)
             {
                 // Only this replica knows of its view, so a follower proposes the command too.
-                var (expiry, view, hold) = region.Deadlines;
+                var (expiry, view, hold, _, _) = region.Deadlines;
                 if (IsDue(view, now) || ((IsDue(expiry, now) || (hold.IsOpen && hold.EndTicks > now)) && Leads(group)))
                 {
                     BeginWork(group, region, stopping);

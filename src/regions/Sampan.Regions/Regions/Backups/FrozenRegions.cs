@@ -5,6 +5,7 @@ using Sampan.Placement;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Transactions;
 using Sampan.Routing;
 
 namespace Sampan.Regions.Backups;
@@ -17,6 +18,7 @@ namespace Sampan.Regions.Backups;
 /// <item>It reports its hold as intact only if it has executed no write and begun no move since.</item>
 /// <item>The views cover all keys, and the first region resumes after the last one has frozen its view. In between,
 /// each key has the value of its view, and the caller freezes its own state.</item>
+/// <item>An intent counts if the view of its home has the commit. So the pages have no unfinished writes.</item>
 /// </list>
 /// </remarks>
 internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSpan requestTimeout, TimeProvider time)
@@ -31,6 +33,10 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
 
     // The regions that may have a hold or a view, with their latest reports.
     private readonly SortedDictionary<GroupId, RegionReport> _held = [];
+
+    // The regions whose views may have rows of unfinished writes, and these rows.
+    private readonly SortedSet<GroupId> _withRows = [];
+    private readonly UnfinishedWrites _unfinished = new();
 
     /// <summary>Reads the other replicas of a region, if the usual one lacks the view; null if none has it.</summary>
     public Func<GroupId, byte[], CancellationToken, Task<RegionResult?>>? AskOthersAsync { get; init; }
@@ -78,7 +84,13 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
 
         await meanwhile().ConfigureAwait(false);
         GroupId[] held = [.. _held.Keys.OrderByDescending(Failures.GetValueOrDefault)];
-        return AreIntact(held, await SendAsync(held, BackupStep.Resume, cancellation).ConfigureAwait(false));
+        if (!AreIntact(held, await SendAsync(held, BackupStep.Resume, cancellation).ConfigureAwait(false)))
+        {
+            return false;
+        }
+
+        await ReadUnfinishedAsync(cancellation).ConfigureAwait(false);
+        return true;
     }
 
     /// <summary>Passes the pages of a region's view to a receiver.</summary>
@@ -87,16 +99,8 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
         for (var rest = _held[region].Range; rest is { } keys;)
         {
             var query = RegionBackups.EncodeScan(id, keys);
-            var page = await ReadAsync(region, query, cancellation).ConfigureAwait(false);
-            if (page.Status != RegionStatus.Done && AskOthersAsync is { } ask)
-            {
-                page = await ask(region, query, cancellation).ConfigureAwait(false) ?? page;
-            }
-
-            await receive(page.Status == RegionStatus.Done ? page : throw new RaftException(
-                RaftErrorCode.Unavailable,
-                RequestOutcome.NotApplied,
-                $"all copies of region {RegionNumber.Of(region)} have moved or restarted during the backup: retry it"))
+            var page = await ReadViewAsync(region, query, cancellation).ConfigureAwait(false);
+            await receive(_unfinished.Resolve(page, page.Next is { } end ? KeyRange.Between(keys.Start, end) : keys))
                 .ConfigureAwait(false);
             rest = page.Next is { } next ? keys.Within(KeyRange.From(next)) : null;
         }
@@ -139,6 +143,35 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
         }
     }
 
+    private async Task ReadUnfinishedAsync(CancellationToken cancellation)
+    {
+        var regions = Array.FindAll(List(), region => _withRows.Contains(region.Key));
+        foreach (var (region, _) in regions)
+        {
+            await _unfinished.ReadAsync(id, query => ReadViewAsync(region, query, cancellation)).ConfigureAwait(false);
+        }
+
+        foreach (var (region, report) in regions)
+        {
+            var revisions = _unfinished.FindCommitted(report.Range ?? default).Select(_unfinished.RevisionOf);
+            _held[region] = report with { Revision = revisions.Append(report.Revision).Max() };
+        }
+    }
+
+    private async Task<RegionResult> ReadViewAsync(GroupId region, byte[] query, CancellationToken cancellation)
+    {
+        var page = await ReadAsync(region, query, cancellation).ConfigureAwait(false);
+        if (page.Status != RegionStatus.Done && AskOthersAsync is { } ask)
+        {
+            page = await ask(region, query, cancellation).ConfigureAwait(false) ?? page;
+        }
+
+        return page.Status == RegionStatus.Done ? page : throw new RaftException(
+            RaftErrorCode.Unavailable,
+            RequestOutcome.NotApplied,
+            $"all copies of region {RegionNumber.Of(region)} have moved or restarted during the backup: retry it");
+    }
+
     private async Task<bool> TryHoldAsync(GroupId[] regions, CancellationToken cancellation)
     {
         Array.ForEach(regions, region => _held.TryAdd(region, default));
@@ -146,6 +179,7 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
         foreach (var (region, result) in regions.Zip(results))
         {
             _held[region] = result.Region ?? default;
+            _withRows.UnionWith(result.Found.Count > 0 ? [region] : []);
         }
 
         return AreIntact(regions, results);

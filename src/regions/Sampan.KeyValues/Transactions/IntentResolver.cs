@@ -1,0 +1,53 @@
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Transactions;
+using Sampan.Routing;
+
+namespace Sampan.Transactions;
+
+/// <summary>
+/// Completes writes whose outcome is known, for their callers and for the members. Each method can be repeated, and
+/// throws a <see cref="RaftException"/> if it is incomplete. Any thread.
+/// </summary>
+internal sealed class IntentResolver(RegionRouter router, TimeProvider time)
+{
+    /// <summary>Resolves the intents of a write, and only then deletes the record at its home.</summary>
+    public async Task CompleteAsync(
+        UInt128 id, ReadOnlyMemory<byte> home, IReadOnlyList<ReadOnlyMemory<byte>> keys, ulong revision)
+    {
+        await ResolveAsync(id, keys, revision).ConfigureAwait(false);
+        RequireDone(await router.SendAsync(new(TransactionStepKind.Forget, id) { Home = home }).ConfigureAwait(false));
+    }
+
+    /// <summary>Applies the intents of these keys, or drops them if the revision is 0.</summary>
+    public Task ResolveAsync(UInt128 id, IReadOnlyList<ReadOnlyMemory<byte>> keys, ulong revision) => ResolveAsync(
+        new(TransactionStepKind.Resolve, id) { Keys = keys, Revision = revision }, time.GetTimestamp(), TimeSpan.Zero);
+
+    /// <summary>Returns the revision of an intent's write if it has committed. Otherwise it is aborted: 0.</summary>
+    public async Task<ulong> AskAsync(TransactionRow intent) => RequireDone(await router.SendAsync(
+        new(TransactionStepKind.Ask, intent.Id) { Home = intent.Home, DeadlineTicks = intent.DeadlineTicks })
+        .ConfigureAwait(false)).Revision;
+
+    private static RegionResult RequireDone(RegionResult result) => result.Status == RegionStatus.Done
+        ? result
+        : throw new RaftException(
+            RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, $"a region refused a step: {result.Status}");
+
+    private Task ResolveAsync(TransactionStep step, long begin, TimeSpan delay) => step.Keys.Count == 1
+        ? SendAsync(step, begin, delay)
+        : Task.WhenAll(router.Divide(step.Keys, static key => key)
+            .Select(part => SendAsync(step with { Keys = part.ConvertAll(i => step.Keys[i]) }, begin, delay)));
+
+    private async Task SendAsync(TransactionStep step, long begin, TimeSpan delay)
+    {
+        var result = await router.SendAsync(step).ConfigureAwait(false);
+        if (result.Status != RegionStatus.NotHere)
+        {
+            RequireDone(result);
+            return;
+        }
+
+        await router.WaitAsync(step.FirstKey, begin, delay, CancellationToken.None).ConfigureAwait(false);
+        await ResolveAsync(step, begin, RegionRouter.Next(delay)).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,50 @@
+using Sampan.Base;
+using Sampan.Regions.Machine.Writes;
+
+namespace Sampan.Transactions;
+
+/// <summary>
+/// Estimates which key of a write is the busiest. That key becomes the home, which takes no intent, so any number of
+/// transfers can go to one account at the same time. Not thread-safe.
+/// </summary>
+internal sealed class KeyHeat
+{
+    private const int Slots = 4096;
+
+    // Only a conflict shows what other clients write.
+    private const int ConflictWeight = 16;
+
+    // Recent uses by the hash of the key. All are halved from time to time.
+    private readonly int[] _uses = new int[Slots];
+    private int _counted;
+
+    /// <summary>Counts a write, and returns the position of its busiest key. Checks can share a key.</summary>
+    public int ChooseHome(WriteOperation[] writes)
+    {
+        var (home, most) = (0, -1);
+        for (var i = 0; i < writes.Length; i++)
+        {
+            var uses = Add(writes[i].Key.Span, writes[i].Kind == OperationKind.Check ? 0 : 1);
+            (home, most) = uses > most ? (i, uses) : (home, most);
+        }
+
+        return home;
+    }
+
+    /// <summary>Counts a conflict.</summary>
+    public void AddConflict(ReadOnlySpan<byte> key) => Add(key, ConflictWeight);
+
+    private int Add(ReadOnlySpan<byte> key, int weight)
+    {
+        if ((_counted += weight) >= Slots)
+        {
+            _counted = 0;
+            foreach (ref var uses in _uses.AsSpan())
+            {
+                uses /= 2;
+            }
+        }
+
+        return _uses[Crc32C.Of(key) % Slots] += weight;
+    }
+}

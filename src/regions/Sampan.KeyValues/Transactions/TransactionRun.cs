@@ -1,0 +1,73 @@
+using System.Globalization;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Regions.Machine.Writes;
+
+namespace Sampan.Transactions;
+
+/// <summary>Runs the function of one transaction until its reads are still current when it commits.</summary>
+internal sealed class TransactionRun(
+    KeyValueStore store, WriteCoordinator coordinator, TimeSpan timeLimit, CancellationToken cancellation)
+{
+    // The delays grow until the callers of a busy key rarely meet.
+    private const int DoublingsMax = 8;
+
+    private ReadOnlyMemory<byte> _contended;
+    private int _conflicts;
+
+    /// <summary>Returns the result of the run that has committed, or throws its exception.</summary>
+    public async Task<TResult> RunAsync<TResult>(Func<KeyTransaction, Task<TResult>> function)
+    {
+        using var limit = new CancellationTokenSource(timeLimit, coordinator.Time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
+        try
+        {
+            while (true)
+            {
+                ended.Token.ThrowIfCancellationRequested();
+                var transaction = new KeyTransaction(store, ended.Token);
+                var run = CallAsync(function, transaction);
+                await ((Task)run).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var writes = transaction.End(hasWrites: run.IsCompletedSuccessfully);
+                ended.Token.ThrowIfCancellationRequested();
+                if (run.Exception?.InnerException is RaftException
+                    || await TryCommitAsync(writes).ConfigureAwait(false))
+                {
+                    return await run.ConfigureAwait(false);
+                }
+
+                var longest = TimeSpan.FromMilliseconds(1 << Math.Min(++_conflicts, DoublingsMax));
+                await Task.Delay(coordinator.OnConflict(_contended.Span, longest), coordinator.Time, ended.Token)
+                    .ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        {
+            throw new RaftException(RaftErrorCode.TimedOut, RequestOutcome.NotApplied, Explain());
+        }
+    }
+
+    private static async Task<TResult> CallAsync<TResult>(
+        Func<KeyTransaction, Task<TResult>> function, KeyTransaction transaction) =>
+        await function(transaction).WaitAsync(transaction.Cancellation).ConfigureAwait(false);
+
+    // The time limit does not interrupt the write, whose outcome would then be unknown.
+    private async Task<bool> TryCommitAsync(WriteOperation[] writes)
+    {
+        // A single read is consistent by itself.
+        if (writes is [] or [{ Kind: OperationKind.Check }]
+            || (await store.ExecuteAsync(writes, cancellation).ConfigureAwait(false)).FailedCondition is not { } failed)
+        {
+            return true;
+        }
+
+        _contended = writes[failed].Key;
+        return false;
+    }
+
+    private string Explain() => $"The transaction did not commit within {timeLimit}: " + (_conflicts == 0
+        ? "its function did not return, or a key that it reads is unavailable."
+        : string.Create(
+            CultureInfo.InvariantCulture,
+            $"other writes changed its keys {_conflicts} times, most recently \"{KeyText.Of(_contended.Span)}\"."));
+}

@@ -1,0 +1,148 @@
+using Sampan.Base;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Writes;
+using Sampan.Routing;
+
+namespace Sampan.Transactions;
+
+/// <summary>Executes the writes of one client, within a region or across regions. Any thread.</summary>
+internal sealed class WriteCoordinator
+{
+    private readonly IRegionDirectory _directory;
+
+    // Guards the fields below.
+    private readonly Lock _gate = new();
+    private readonly KeyHeat _heat = new();
+    private readonly Prng _delays;
+    private UInt128 _lastId;
+    private long _lastStartTicks;
+    private int _completing;
+    private TaskCompletionSource? _completed;
+
+    /// <summary>A coordinator without writes.</summary>
+    public WriteCoordinator(RegionRouter router, IRegionDirectory directory, TimeProvider time)
+    {
+        (Router, Time, Resolver) = (router, time, new IntentResolver(router, time));
+        (_directory, _lastId) = (directory, directory.DrawBits() >> 1);
+        _delays = new Prng(unchecked((ulong)directory.DrawBits()));
+    }
+
+    /// <summary>Reaches the regions.</summary>
+    public RegionRouter Router { get; }
+
+    /// <summary>The clock.</summary>
+    public TimeProvider Time { get; }
+
+    /// <summary>Completes the writes.</summary>
+    public IntentResolver Resolver { get; }
+
+    /// <summary>Executes a write, and returns the result that a single region would give.</summary>
+    public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation) =>
+        writes.Length == 1 ? Router.WriteAsync(writes, cancellation) : WriteSeveralAsync(writes, cancellation);
+
+    /// <summary>Returns the ID of a new attempt, and the position of its home.</summary>
+    public (UInt128 Id, int Home) BeginAttempt(WriteOperation[] writes)
+    {
+        lock (_gate)
+        {
+            return (++_lastId, _heat.ChooseHome(writes));
+        }
+    }
+
+    /// <summary>Returns a start time that no other write of this client has.</summary>
+    public long NextStartTicks()
+    {
+        var now = Time.GetUtcNow().UtcTicks;
+        lock (_gate)
+        {
+            return _lastStartTicks = Math.Max(_lastStartTicks + 1, now);
+        }
+    }
+
+    /// <summary>Counts a conflict on a key, and returns a random delay from half of a limit to that limit.</summary>
+    public TimeSpan OnConflict(ReadOnlySpan<byte> key, TimeSpan limit)
+    {
+        lock (_gate)
+        {
+            _heat.AddConflict(key);
+            return limit == TimeSpan.Zero ? limit : limit - _delays.NextBelow(limit / 2);
+        }
+    }
+
+    /// <summary>Observes the completion of a write. If it fails, the members complete the write.</summary>
+    public async Task FollowAsync(Task completion)
+    {
+        lock (_gate)
+        {
+            _completing++;
+        }
+
+        await completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            if (--_completing == 0)
+            {
+                _completed?.SetResult();
+                _completed = null;
+            }
+        }
+    }
+
+    /// <summary>Completes when no answered write of this client has intents anymore.</summary>
+    public Task WhenIdleAsync()
+    {
+        lock (_gate)
+        {
+            return _completing == 0
+                ? Task.CompletedTask
+                : (_completed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
+
+    private async ValueTask<RegionResult> WriteSeveralAsync(WriteOperation[] writes, CancellationToken cancellation)
+    {
+        var begin = Time.GetTimestamp();
+        CrossRegionWrite? across = null;
+        for (var delay = TimeSpan.Zero; ; delay = RegionRouter.Next(delay))
+        {
+            RegionResult result;
+            var parts = Router.Divide(writes, static write => write.Key);
+            try
+            {
+                // A canceled write continues until it has freed its keys.
+                result = parts.Count == 1
+                    ? await Router.WriteAsync(writes, cancellation).ConfigureAwait(false)
+                    : await (across ??= new(this, writes, begin, cancellation)).RunAsync(parts).WaitAsync(cancellation)
+                        .ConfigureAwait(false);
+            }
+            catch (RaftException refusal) when (parts.Count > 1 && refusal.Outcome == RequestOutcome.NotApplied
+                && refusal.Code is RaftErrorCode.UnknownCommand or RaftErrorCode.InvalidRequest
+                    or RaftErrorCode.AccessDenied)
+            {
+                result = await WriteWithoutStepsAsync(writes, refusal, cancellation).ConfigureAwait(false);
+            }
+
+            if (result.Status != RegionStatus.NotHere)
+            {
+                return result;
+            }
+
+            await Router.WaitAsync(writes[0].Key, begin, delay, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    // The cluster is not upgraded yet. Keys that a rule keeps together are divided only while they move.
+    private async Task<RegionResult> WriteWithoutStepsAsync(
+        WriteOperation[] writes, RaftException refusal, CancellationToken cancellation)
+    {
+        var result = await Router.WriteAsync(writes, cancellation).ConfigureAwait(false);
+        var (first, last) = RegionFormat.KeysOf(writes);
+        return result.Status != RegionStatus.NotHere
+            || await _directory.AreKeptTogetherAsync(first, last, cancellation).ConfigureAwait(false)
+                ? result
+                : throw new CommandException(
+                    "The keys are in different regions, and the cluster cannot change them atomically yet: "
+                    + refusal.Message);
+    }
+}

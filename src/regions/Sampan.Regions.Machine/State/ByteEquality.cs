@@ -1,0 +1,13 @@
+using Sampan.Base;
+
+namespace Sampan.Regions.Machine.State;
+
+/// <summary>Compares keys by their bytes.</summary>
+internal sealed class ByteEquality : IEqualityComparer<ReadOnlyMemory<byte>>
+{
+    /// <inheritdoc/>
+    public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
+
+    /// <inheritdoc/>
+    public int GetHashCode(ReadOnlyMemory<byte> obj) => unchecked((int)Crc32C.Of(obj.Span));
+}

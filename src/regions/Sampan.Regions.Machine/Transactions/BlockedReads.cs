@@ -1,0 +1,45 @@
+using Sampan.Regions.Machine.Format;
+using Sampan.Sessions;
+
+namespace Sampan.Regions.Machine.Transactions;
+
+/// <summary>Finds the intents for which a query must wait, because their writes may have committed.</summary>
+/// <remarks>
+/// An intent that was stored after a read began does not count: the key's value was current at that moment. So a read
+/// waits for one write at most, however busy its key is.
+/// </remarks>
+internal static class BlockedReads
+{
+    /// <summary>Encodes a query that waits only for the rows up to a number. With 0, it never waits.</summary>
+    public static byte[] Repeat(ReadOnlySpan<byte> query, ulong lastRow)
+    {
+        var body = new ByteWriter();
+        body.UInt64(lastRow);
+        body.Raw(query);
+        return RequestFormat.EncodeQuery([RegionFormat.Version, (byte)RegionQueryKind.Repeat], body.Written);
+    }
+
+    /// <summary>Returns the intents that can concern a query.</summary>
+    public static List<TransactionRow> Find(
+        TransactionTable table, ReadOnlyMemory<byte> query, ulong lastRow, long timeTicks)
+    {
+        var (kind, body) = RegionFormat.SplitQuery(query);
+        var keys = kind switch
+        {
+            RegionQueryKind.Get => [new ByteReader(body).Bytes()],
+            RegionQueryKind.GetEach => BatchFormat.TryReadKeys(new ByteReader(body)),
+            _ => null,
+        };
+        List<TransactionRow> rows = keys is null ? [.. table.All] : [];
+        foreach (var key in keys ?? [])
+        {
+            foreach (var node in table.On(key))
+            {
+                rows.Add(node.Value);
+            }
+        }
+
+        return rows.FindAll(row => lastRow > 0
+            && ((row.IsChange && (row.Number <= lastRow || row.HasMoved)) || row.DelaysExpiry(timeTicks)));
+    }
+}

@@ -1,0 +1,183 @@
+using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Writes;
+
+namespace Sampan.Regions.Machine.Transactions;
+
+/// <summary>A region's part in writes across regions: a two-phase commit that the home decides.</summary>
+/// <remarks>
+/// Sessions execute each step at most once. A write takes effect in all regions or in none for these reasons:
+/// <list type="number">
+/// <item>A record never changes, so a decision after an abort fails.</item>
+/// <item>A question that finds no record stores the abort before it is answered.</item>
+/// <item>The home refuses a decision from its deadline on.</item>
+/// <item>An abort is kept until then, and the home never accepts its deadline again, also not after a move.</item>
+/// <item>A commit is kept until all its intents are resolved.</item>
+/// <item>Resolving names the write, so a late step does not resolve the intent of another one.</item>
+/// </list>
+/// </remarks>
+internal sealed class RegionTransactions(TransactionTable table, KeyConflicts conflicts, KeyWriter writer)
+{
+    /// <summary>The time from a prepare to the deadline of its write.</summary>
+    public const long LifeTicks = 5 * TimeSpan.TicksPerSecond;
+
+    private static readonly RegionResult _done = new() { Status = RegionStatus.Done };
+    private static readonly RegionResult _invalid = new() { Status = RegionStatus.Invalid };
+
+    /// <summary>Executes the steps of a command. See <see cref="BatchFormat.ResultOfWrite"/>.</summary>
+    public RegionResult Run(RegionState state, ReadOnlyMemory<byte> body)
+    {
+        if (TransactionStep.TryReadAll(body) is not { } steps)
+        {
+            return _invalid;
+        }
+
+        state.LastRow = Math.Max(state.LastRow, 1);
+        var results = new List<FoundKey>(steps.Length);
+        for (var bytes = 0L; results.Count < steps.Length && bytes < RegionLimits.PageBytes;)
+        {
+            var step = steps[results.Count];
+            writer.Bytes = 0;
+            results.Add(new FoundKey(default, 0, (FindRefusal(state, step) ?? Run(state, step)).Encode()));
+            bytes += results[^1].Value.Length + writer.Bytes;
+        }
+
+        return new RegionResult { Status = RegionStatus.Done, Revision = state.Revision, Found = results };
+    }
+
+    private static RegionResult? FindRefusal(RegionState state, TransactionStep step)
+    {
+        // This limit rises faster than any revision, and prevents an overflow.
+        if (step.Revision > RevisionRaise.RevisionMax + (ulong)state.TimeTicks)
+        {
+            return _invalid;
+        }
+
+        var report = state.Report;
+        var isServed = step.Kind is TransactionStepKind.Write or TransactionStepKind.Prepare
+            or TransactionStepKind.Resolve || report.Serves(step.Home.Span);
+        for (var i = 0; step.Kind == TransactionStepKind.Resolve && i < step.Keys.Count; i++)
+        {
+            isServed &= report.Serves(step.Keys[i].Span);
+        }
+
+        return isServed
+            ? KeyWriter.FindRefusal(report, step.Operations)
+            : new RegionResult { Status = RegionStatus.NotHere, Region = report };
+    }
+
+    private RegionResult Run(RegionState state, TransactionStep step) => step.Kind switch
+    {
+        TransactionStepKind.Write => writer.Run(state, step.Operations) ?? RegionResult.OfRevision(state.Revision),
+        TransactionStepKind.Prepare => conflicts.Admit(state, step) ?? Prepare(state, step),
+        TransactionStepKind.Decide => FindAbort(state, step) ?? conflicts.Admit(state, step) ?? Decide(state, step),
+        TransactionStepKind.Probe =>
+            FindAbort(state, step) ?? conflicts.Admit(state, step) ?? writer.Plan(state, step.Operations, []),
+        TransactionStepKind.Resolve => Resolve(state, step),
+        TransactionStepKind.Ask => Ask(state, step),
+        _ => Forget(state, step),
+    };
+
+    // After a failure, the keys get intents too, so that the caller finds the first operation that fails at one moment.
+    private RegionResult Prepare(RegionState state, TransactionStep step)
+    {
+        var changes = new List<PlannedChange>(step.Operations.Length);
+        var result = writer.Plan(state, step.Operations, changes);
+        var deadline = Math.Max(state.TimeTicks, step.DeadlineTicks) + LifeTicks;
+        foreach (var change in changes)
+        {
+            var kind = result.Status == RegionStatus.Done ? change.Kind : RowKind.Check;
+            var earlier = table.Find(change.Key, step.Id);
+            if (earlier is not null && kind == RowKind.Check)
+            {
+                continue;
+            }
+
+            if (earlier is not null)
+            {
+                table.Remove(earlier);
+            }
+
+            table.Add(state, new TransactionRow(kind, step.Id, change.Key)
+            {
+                Home = step.Home,
+                StartTicks = step.StartTicks,
+                DeadlineTicks = deadline,
+                Value = kind == RowKind.Put ? change.Next.Value : default,
+                ExpiresTicks = kind == RowKind.Put ? change.Next.ExpiresTicks : 0,
+                PreviousExpiresTicks = earlier?.PreviousExpiresTicks ?? change.PreviousExpiresTicks,
+            });
+        }
+
+        return new RegionResult
+        {
+            Status = result.Status,
+            Revision = state.Revision,
+            Failed = result.Failed,
+            Found = result.Found,
+            DeadlineTicks = deadline,
+            Bytes = (int)writer.Bytes,
+        };
+    }
+
+    private RegionResult? FindAbort(RegionState state, TransactionStep step)
+    {
+        var timeTicks = Math.Max(state.TimeTicks, state.FenceTicks);
+        return table.FindRecord(step.Id) is not null || step.DeadlineTicks <= timeTicks
+            ? new RegionResult { Status = RegionStatus.Aborted, DeadlineTicks = timeTicks }
+            : null;
+    }
+
+    // All keys of the write get one revision, which is above the previous one of each.
+    private RegionResult Decide(RegionState state, TransactionStep step)
+    {
+        var revision = Math.Max(state.Revision, step.Revision) + 1;
+        var result = writer.Execute(state, step.Operations, revision, step.Bytes) ?? RegionResult.OfRevision(revision);
+        if (result.Status == RegionStatus.Done && step.Keys.Count > 0)
+        {
+            table.Add(state, new(RowKind.Committed, step.Id, step.Home) { Revision = revision, Keys = step.Keys });
+        }
+
+        return result;
+    }
+
+    private RegionResult Resolve(RegionState state, TransactionStep step)
+    {
+        for (var i = 0; i < step.Keys.Count; i++)
+        {
+            if (table.Find(step.Keys[i], step.Id) is { } intent)
+            {
+                table.Remove(intent);
+                if (intent.IsChange && step.Revision > 0)
+                {
+                    writer.Apply(state, intent, step.Revision);
+                }
+            }
+        }
+
+        return _done;
+    }
+
+    private RegionResult Ask(RegionState state, TransactionStep step)
+    {
+        var record = table.FindRecord(step.Id);
+        if (record is null)
+        {
+            table.Add(state, new(RowKind.Aborted, step.Id, step.Home) { DeadlineTicks = step.DeadlineTicks });
+        }
+
+        return new RegionResult { Status = RegionStatus.Done, Revision = record?.Revision ?? 0 };
+    }
+
+    // The record of a commit has no deadline.
+    private RegionResult Forget(RegionState state, TransactionStep step)
+    {
+        if (table.FindRecord(step.Id) is { } record && record.DeadlineTicks <= state.TimeTicks)
+        {
+            table.Remove(record);
+            state.FenceTicks = Math.Max(state.FenceTicks, record.DeadlineTicks);
+        }
+
+        return _done;
+    }
+}

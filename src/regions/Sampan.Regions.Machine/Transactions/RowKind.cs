@@ -1,0 +1,23 @@
+namespace Sampan.Regions.Machine.Transactions;
+
+/// <summary>What a <see cref="TransactionRow"/> says about its key. The values are stored.</summary>
+internal enum RowKind : byte
+{
+    /// <summary>An intent: the key gets a value if the write commits.</summary>
+    Put = 1,
+
+    /// <summary>An intent: the key is deleted if the write commits.</summary>
+    Delete = 2,
+
+    /// <summary>An intent: the write depends on the key. Several writes can have this intent for one key.</summary>
+    Check = 3,
+
+    /// <summary>A write waits for the key, so younger writes get no intent for it.</summary>
+    Reservation = 4,
+
+    /// <summary>A record: the write with this home has committed.</summary>
+    Committed = 5,
+
+    /// <summary>A record: the write with this home will never commit.</summary>
+    Aborted = 6,
+}

@@ -1,0 +1,93 @@
+using Sampan.Regions.Machine.Format;
+
+namespace Sampan.Regions.Machine.Transactions;
+
+/// <summary>What a region keeps about one key of an unfinished write across regions. It moves with its key.</summary>
+internal sealed record TransactionRow(RowKind Kind, UInt128 Id, ReadOnlyMemory<byte> Key)
+{
+    private const int FieldBytes = 82;
+
+    /// <summary>Rises with each row that the region gets.</summary>
+    public ulong Number { get; init; }
+
+    /// <summary>Whether the row came from another region, so that it is older than its number suggests.</summary>
+    public bool HasMoved { get; init; }
+
+    /// <inheritdoc cref="TransactionStep.StartTicks"/>
+    public long StartTicks { get; init; }
+
+    /// <summary>The deadline of the write, or the end of a reservation.</summary>
+    public long DeadlineTicks { get; init; }
+
+    /// <summary>The home of an intent's write.</summary>
+    public ReadOnlyMemory<byte> Home { get; init; }
+
+    /// <summary>The value that an intent sets.</summary>
+    public ReadOnlyMemory<byte> Value { get; init; }
+
+    /// <summary>When that value expires; 0 for never.</summary>
+    public long ExpiresTicks { get; init; }
+
+    /// <summary>When the value expires on which an intent depends; 0 for never.</summary>
+    public long PreviousExpiresTicks { get; init; }
+
+    /// <summary>The revision of a committed write.</summary>
+    public ulong Revision { get; init; }
+
+    /// <summary>The keys that a committed write changes in other regions.</summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; init; } = [];
+
+    /// <summary>The encoded row, if it comes from <see cref="TryDecode"/>.</summary>
+    public ReadOnlyMemory<byte> Encoded { get; private init; }
+
+    /// <summary>Whether it is the outcome of a write.</summary>
+    public bool IsRecord => Kind is RowKind.Committed or RowKind.Aborted;
+
+    /// <summary>Whether it is an intent that changes its key.</summary>
+    public bool IsChange => Kind is RowKind.Put or RowKind.Delete;
+
+    /// <summary>
+    /// Whether the key would have expired without this intent. The write has seen the key, so nobody may find it absent
+    /// before the write is decided. After a move, it may have expired by the time of the source region.
+    /// </summary>
+    public bool DelaysExpiry(long timeTicks) =>
+        PreviousExpiresTicks != 0 && (HasMoved || PreviousExpiresTicks <= timeTicks);
+
+    /// <summary>Encodes it with a number.</summary>
+    public byte[] Encode(ulong number)
+    {
+        var writer = new ByteWriter(FieldBytes + Key.Length + Home.Length + Value.Length);
+        writer.Byte((byte)Kind);
+        writer.UInt128(Id);
+        writer.Bytes(Key.Span);
+        writer.UInt64(number);
+        writer.Byte(HasMoved ? (byte)1 : (byte)0);
+        writer.UInt64((ulong)StartTicks, (ulong)DeadlineTicks, (ulong)ExpiresTicks, (ulong)PreviousExpiresTicks);
+        writer.UInt64(Revision);
+        writer.Bytes(Home.Span);
+        writer.Bytes(Value.Span);
+        writer.List(Keys);
+        return writer.Finish();
+    }
+
+    /// <summary>Decodes a row, which refers to these bytes; null if they have another format.</summary>
+    public static TransactionRow? TryDecode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        var row = new TransactionRow((RowKind)reader.Byte(), reader.UInt128(), reader.Bytes())
+        {
+            Number = reader.UInt64(),
+            HasMoved = reader.Byte() != 0,
+            StartTicks = (long)reader.UInt64(),
+            DeadlineTicks = (long)reader.UInt64(),
+            ExpiresTicks = (long)reader.UInt64(),
+            PreviousExpiresTicks = (long)reader.UInt64(),
+            Revision = reader.UInt64(),
+            Home = reader.Bytes(),
+            Value = reader.Bytes(),
+            Keys = reader.List(),
+            Encoded = bytes,
+        };
+        return reader.IsComplete && row.Kind is >= RowKind.Put and <= RowKind.Aborted ? row : null;
+    }
+}
