@@ -27,6 +27,9 @@ internal sealed class ServerCluster : IDisposable
     public static IReadOnlyList<Uri> Endpoints { get; } =
         [.. Enumerable.Range(0, MembersMax).Select(member => new Uri(Url(Programs.FirstPort + member)))];
 
+    /// <summary>The port of the first member.</summary>
+    public int FirstPort { get; private init; }
+
     /// <summary>The CPU time that all members have used, in seconds.</summary>
     public double CpuSeconds
     {
@@ -50,10 +53,10 @@ internal sealed class ServerCluster : IDisposable
         }
     }
 
-    /// <summary>Starts members with empty data directories.</summary>
-    public static ServerCluster Start(bool isEtcd, string program, string dataPath, int members)
+    /// <summary>Starts members with empty data directories. With an offset, they can run beside another cluster.</summary>
+    public static ServerCluster Start(bool isEtcd, string program, string dataPath, int members, int offset = 0)
     {
-        var cluster = new ServerCluster(isEtcd, program, dataPath, members);
+        var cluster = new ServerCluster(isEtcd, program, dataPath, members) { FirstPort = Programs.FirstPort + offset };
         Directory.CreateDirectory(dataPath);
         cluster.Start();
         return cluster;
@@ -68,11 +71,10 @@ internal sealed class ServerCluster : IDisposable
 
     private void Start()
     {
-        string[] peers = [.. Enumerable.Range(Programs.FirstPort + PeerPorts, _members).Select(Url)];
+        string[] peers = [.. Enumerable.Range(FirstPort + PeerPorts, _members).Select(Url)];
         for (var member = 0; member < _members; member++)
         {
-            _processes.Add(
-                ServerProcess.Start(_program, _isEtcd, _dataPath, member, Url(Programs.FirstPort + member), peers));
+            _processes.Add(ServerProcess.Start(_program, _isEtcd, _dataPath, member, Url(FirstPort + member), peers));
         }
     }
 

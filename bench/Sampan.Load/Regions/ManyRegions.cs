@@ -1,6 +1,5 @@
 using Sampan.Base;
 using Sampan.Load.Kit;
-using Sampan.Placement.State;
 
 namespace Sampan.Load.Regions;
 
@@ -22,8 +21,9 @@ internal static class ManyRegions
         var one = new KeySet(cluster.Store, 'a', Regions * RegionKeys, ValueBytes);
         var many = new KeySet(cluster.Store, 'b', Regions * RegionKeys, ValueBytes);
         var three = new KeySet(cluster.Store, 'b', RegionCluster.Members * RegionKeys, ValueBytes);
-        await SplitAsync(first: 0, end: Regions).ConfigureAwait(false);
-        await LeadAsync(RegionCluster.Members).ConfigureAwait(false);
+        byte[][] starts = [.. Enumerable.Range(0, Regions).Select(region => many.KeyOf(region * RegionKeys))];
+        await cluster.SplitAsync(starts).ConfigureAwait(false);
+        await cluster.LeadAsync(starts, RegionCluster.Members).ConfigureAwait(false);
         foreach (var keys in (KeySet[])[one, many])
         {
             await keys.FillAsync(run.Cancellation).ConfigureAwait(false);
@@ -45,7 +45,7 @@ internal static class ManyRegions
             figures.Add(new Figure($"{own}, compared with one", ratio, limit, "x") { IsMinimum = true });
         }
 
-        await LeadAsync(members: 1).ConfigureAwait(false);
+        await cluster.LeadAsync(starts, members: 1).ConfigureAwait(false);
         var (together, alone) = ("24 regions with one leader, 64 callers", "1 region beside them, 64 callers");
         for (var i = 0; i < run.Runs; i++)
         {
@@ -58,25 +58,6 @@ internal static class ManyRegions
 
         Task<Sample> OfAsync(KeySet keys, int callers) => cluster.MeasureAsync(
             callers, (caller, random) => OperateAsync(keys, caller, random), run.WaitAsync(run.Duration));
-
-        async Task LeadAsync(int members)
-        {
-            var stores = await cluster.ReadStoresAsync().ConfigureAwait(false);
-            await Task.WhenAll(Enumerable.Range(0, Regions).Select(region => cluster.ChangeAsync(
-                many.KeyOf(region * RegionKeys), Goal.OfLeader(stores[region % members])))).ConfigureAwait(false);
-        }
-
-        // Both parts of a region can be split at the same time.
-        async Task SplitAsync(int first, int end)
-        {
-            if (first < end)
-            {
-                var middle = (first + end) / 2;
-                var key = many.KeyOf(middle * RegionKeys);
-                await cluster.ChangeAsync(key, Goal.OfSplit(0, key)).ConfigureAwait(false);
-                await Task.WhenAll(SplitAsync(first, middle), SplitAsync(middle + 1, end)).ConfigureAwait(false);
-            }
-        }
     }
 
     private static ValueTask OperateAsync(KeySet keys, int caller, Prng random) =>

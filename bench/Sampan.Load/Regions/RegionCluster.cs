@@ -244,6 +244,26 @@ internal sealed class RegionCluster : IDisposable
         }
     }
 
+    /// <summary>Makes a region begin at each of these sorted keys.</summary>
+    public async Task SplitAsync(byte[][] starts)
+    {
+        if (starts.Length > 0)
+        {
+            // Both parts of a region can be split at the same time.
+            var middle = starts.Length / 2;
+            await ChangeAsync(starts[middle], Goal.OfSplit(0, starts[middle])).ConfigureAwait(false);
+            await Task.WhenAll(SplitAsync(starts[..middle]), SplitAsync(starts[(middle + 1)..])).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Distributes the leaders of the regions with these keys over some members.</summary>
+    public async Task LeadAsync(byte[][] keys, int members)
+    {
+        var stores = await ReadStoresAsync().ConfigureAwait(false);
+        await Task.WhenAll(keys.Select((key, i) => ChangeAsync(key, Goal.OfLeader(stores[i % members]))))
+            .ConfigureAwait(false);
+    }
+
     /// <summary>Gives the region with a key a goal, and waits until it is reached.</summary>
     public async Task ChangeAsync(byte[] key, Goal goal)
     {

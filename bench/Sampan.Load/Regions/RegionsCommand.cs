@@ -10,6 +10,7 @@ internal static class RegionsCommand
     [
         ("one", OneRegion.MeasureAsync),
         ("many", ManyRegions.MeasureAsync),
+        ("transfers", Transfers.MeasureAsync),
         ("placement", LargePlacement.MeasureAsync),
         ("kahuna", EmbeddedStores.MeasureAsync),
         ("large", LargeStore.MeasureAsync),

@@ -88,16 +88,18 @@ public sealed class IntentTests
         var three = new ThreeRegions();
         var resolving = three.Delay(TransactionStepKind.Resolve);
         await three.NewStore().WriteAsync(Put("a", "1"), Append("z", "1"));
-        _ = three.Store.WriteAsync(Put(otherKey, "2"), Append("z", "2")).AsTask();
+        var waiting = three.Store.WriteAsync(Put(otherKey, "2"), Append("z", "2")).AsTask();
         three.Time.Advance(_moment);
 
         resolving.SetResult();
-        var later = three.NewStore(three.Time).WriteAsync(Put("a", "3"), Append("z", "3"));
+        three.Regions.DelayStep = step =>
+            step is { Kind: TransactionStepKind.Decide, Operations: [{ Operand.Length: 5 }] }
+                ? new TaskCompletionSource().Task
+                : Task.CompletedTask;
+        _ = three.NewStore(three.Time).WriteAsync(Put("a", "stuck"), Append("z", "stuck")).AsTask();
+        three.Time.Advance(_moment);
 
-        Assert.False(later.IsCompleted);
-        three.Time.Advance(_moment * 2);
-        await later;
-        Assert.Equal(3, (await three.Store.GetAsync("z"))?.Value.Length);
+        Assert.True(waiting.IsCompletedSuccessfully);
     }
 
     [Theory]
@@ -150,7 +152,8 @@ public sealed class IntentTests
     public void Intent_is_overdue_while_its_home_does_not_answer()
     {
         var three = new ThreeRegions();
-        three.Regions.DelayStep = step => step.FirstKey.Span is [(byte)'a'] ? new TaskCompletionSource().Task : null;
+        three.Regions.DelayStep = step =>
+            step.FirstKey.Span is [(byte)'a'] ? new TaskCompletionSource().Task : Task.CompletedTask;
         _ = three.NewStore().WriteAsync(Put("a", "1"), Put("z", "1")).AsTask();
 
         three.Pass(seconds: 9);
@@ -158,7 +161,7 @@ public sealed class IntentTests
         three.Pass(seconds: 3);
         Assert.Equal("z", new Bytes(Assert.Single(three.Abandoned.Overdue).Key).ToString());
 
-        three.Regions.DelayStep = _ => null;
+        three.Regions.DelayStep = _ => Task.CompletedTask;
         three.Pass(seconds: 8);
         Assert.Empty(three.Abandoned.Overdue);
     }

@@ -10,8 +10,7 @@ public sealed class StoredFormatTests
     [Fact]
     public void A_snapshot_of_format_3_continues_with_stored_commands()
     {
-        var lines = File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests/compatibility/region-3/region.txt"))
-            .Where(line => !line.StartsWith('#')).Select(Convert.FromHexString).ToArray();
+        var lines = Read("region-3");
         var region = new TestRegion(1) { TimeTicks = 2_000 };
         using var snapshot = new MemorySnapshot(lines[0], index: 1);
         region.Machine.Install(snapshot);
@@ -25,4 +24,32 @@ public sealed class StoredFormatTests
             region.Read(RegionFormat.Scan([], [], 9)).Found
                 .Select(found => (TestRegion.Text(found.Key), found.Revision, found.ExpiresTicks)));
     }
+
+    [Fact]
+    public void A_snapshot_of_format_4_continues_with_stored_commands()
+    {
+        var lines = Read("region-4");
+        var region = new TestRegion(1) { TimeTicks = 2_000 };
+        using var snapshot = new MemorySnapshot(lines[0], index: 1);
+        region.Machine.Install(snapshot);
+        Assert.Equal("NotHere", region.Get("a"));
+        Assert.True(region.ApplyMove(lines[1]).Outcome?.IsMoved);
+
+        var results = region.ApplyMove(lines[2]).Found.Select(found => TestRegion.Decode(found.Value.ToArray()));
+
+        Assert.Equal(
+            ["Done 0", "Done 5", "Done 0", "Done 0", "Aborted 0", "Done 10"],
+            results.Select(result => $"{result.Status} {result.Revision}"));
+        Assert.Equal(
+            [("kept", 10UL, 70_000L), ("moved", 5UL, 0L)],
+            region.Read(RegionFormat.Scan([], [], 9)).Found
+                .Select(found => (TestRegion.Text(found.Value), found.Revision, found.ExpiresTicks)));
+        Assert.Equal(0UL, region.Machine.Deadlines.OldestRow);
+    }
+
+    private static byte[][] Read(string name) =>
+    [
+        .. File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests/compatibility", name, "region.txt"))
+            .Where(line => !line.StartsWith('#')).Select(Convert.FromHexString),
+    ];
 }

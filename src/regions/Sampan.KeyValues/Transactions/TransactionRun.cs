@@ -41,9 +41,10 @@ internal sealed class TransactionRun(
                     .ConfigureAwait(false);
             }
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        catch (OperationCanceledException canceled)
+            when (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            throw new RaftException(RaftErrorCode.TimedOut, RequestOutcome.NotApplied, Explain());
+            throw new RaftException(RaftErrorCode.TimedOut, RequestOutcome.NotApplied, Explain(), canceled);
         }
     }
 

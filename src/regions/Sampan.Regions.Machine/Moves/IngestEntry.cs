@@ -92,7 +92,7 @@ internal sealed class IngestEntry
 
     /// <summary>Returns the chunk of a whole command; null if it cannot be read.</summary>
     public static KeyRange? ChunkOf(ReadOnlyMemory<byte> command) =>
-        RegionFormat.SplitCommand(command) is (not 0 and var kind, var body) ? TryRead(body, kind)?.Chunk : null;
+        RegionFormat.SplitCommand(command) is var (kind, body) && kind != default ? TryRead(body, kind)?.Chunk : null;
 
     /// <summary>
     /// Reads the fields of the command; null if its CRC is wrong or it contradicts itself. Then the agent that proposed

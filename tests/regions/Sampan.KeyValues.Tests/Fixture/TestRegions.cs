@@ -54,7 +54,7 @@ internal sealed class TestRegions : IRegionDirectory
     public Task AnswerDelay { get; set; } = Task.CompletedTask;
 
     /// <summary>Returns a task for which a command with this first step waits before it is applied.</summary>
-    public Func<TransactionStep, Task?> DelayStep { get; set; } = _ => null;
+    public Func<TransactionStep, Task> DelayStep { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>What each region waits for.</summary>
     public (GroupId Group, RegionDeadlines Rows)[] Deadlines =>
@@ -181,9 +181,9 @@ internal sealed class TestRegions : IRegionDirectory
         {
             cancellation.ThrowIfCancellationRequested();
             all.Requests++;
-            if (RegionFormat.StepsOf(command) is [var step, ..] && all.DelayStep(step) is { } delay)
+            if (RegionFormat.StepsOf(command) is [var step, ..])
             {
-                await delay.WaitAsync(cancellation);
+                await all.DelayStep(step).WaitAsync(cancellation);
             }
 
             var result = all.Refuse(command) is { } refusal ? throw refusal : Apply(command.ToArray());

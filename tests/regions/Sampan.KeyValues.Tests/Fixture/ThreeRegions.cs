@@ -39,8 +39,8 @@ internal sealed class ThreeRegions
         var gate = new TaskCompletionSource();
         Regions.DelayStep = step =>
         {
-            Regions.DelayStep = step.Kind == kind ? _ => null : Regions.DelayStep;
-            return step.Kind == kind ? gate.Task : null;
+            Regions.DelayStep = step.Kind == kind ? _ => Task.CompletedTask : Regions.DelayStep;
+            return step.Kind == kind ? gate.Task : Task.CompletedTask;
         };
         return gate;
     }
