@@ -211,7 +211,7 @@ internal sealed class RegionMachine : IStateMachine
     private void Write()
     {
         _sessions.Store();
-        _rows.Store(_state);
+        _rows.Store();
         _pending.Put(_keys.State, _state.Encode());
         _pending.Write();
         WrittenIndex = _state.AppliedIndex;

@@ -141,6 +141,7 @@ public sealed class CrossRegionTests
         await three.Store.PutAsync("y", "old");
         three.Delay(Enum.Parse<TransactionStepKind>(step));
         _ = three.Store.WriteAsync(Put("a", "1"), Put("z", new byte[1 << 20]), Delete("y"), Put("x", "1")).AsTask();
+        three.Regions.Restart();
         var frozen = new FrozenRegions(three.Regions, id: 1, TimeSpan.FromSeconds(5), three.Time);
 
         Assert.True(await frozen.TryFreezeAsync(() => Task.CompletedTask, default));

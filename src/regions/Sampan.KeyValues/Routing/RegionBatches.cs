@@ -18,8 +18,9 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
     private const int BytesMax = 48 << 10;
 
     // Guards the batch that takes more requests, and the sizes of the two latest ones. A full batch and a short rest
-    // often alternate, so the next one gets the memory of the larger.
+    // often alternate, so the next one gets the memory of the larger. It also guards the deferred steps.
     private readonly Lock _gate = new();
+    private readonly Queue<ReadOnlyMemory<byte>> _deferred = new();
     private Batch? _open;
     private int _lastBytes;
     private int _earlierBytes;
@@ -71,6 +72,35 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
 
         rounds.Add(begun);
         return caller.Task.WaitAsync(cancellation);
+    }
+
+    /// <summary>Keeps a step for the next batch, unless many wait. Nobody gets its result.</summary>
+    public bool TryDefer(ReadOnlyMemory<byte> step)
+    {
+        lock (_gate)
+        {
+            if (_deferred.Count == ItemsMax)
+            {
+                return false;
+            }
+
+            _deferred.Enqueue(step);
+            return true;
+        }
+    }
+
+    private int AddDeferred(ByteWriter request)
+    {
+        lock (_gate)
+        {
+            var (count, end) = (0, request.Written.Length + BytesMax);
+            for (; request.Written.Length < end && _deferred.TryDequeue(out var step); count++)
+            {
+                request.Raw(step.Span);
+            }
+
+            return count;
+        }
     }
 
     private async Task RunAsync(Batch batch)
@@ -126,7 +156,7 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
     {
         try
         {
-            var request = BatchFormat.End(batch.Request, isWrite, batch.Callers.Count);
+            var request = BatchFormat.End(batch.Request, isWrite, batch.Callers.Count + AddDeferred(batch.Request));
             var all = isWrite
                 ? await region.WriteAsync(request, CancellationToken.None).ConfigureAwait(false)
                 : await region.ReadAsync(request, ReadConsistency.Linearizable, default).ConfigureAwait(false);

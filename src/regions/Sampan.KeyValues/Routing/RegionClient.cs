@@ -65,6 +65,10 @@ internal sealed class RegionClient
             ?? throw new UnreachableException("a region executes the first step of each batch");
     }
 
+    /// <inheritdoc cref="RegionBatches.TryDefer"/>
+    public bool TryDefer(TransactionStep step) =>
+        _batches is var (shared, _, _, batches) && shared.IsAccepted() && batches.TryDefer(step.Encode());
+
     /// <summary>Reads a key.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RegionResult> GetAsync(

@@ -128,6 +128,10 @@ internal sealed class RegionRouter
             ReadConsistency.Linearizable,
             cancellation);
 
+    /// <inheritdoc cref="RegionBatches.TryDefer"/>
+    public bool TryDefer(TransactionStep step) =>
+        Find(step.FirstKey.Span) is { } known && ClientOf(known).TryDefer(step);
+
     /// <summary>
     /// Returns the positions of the keys of each region, as far as it is known. After <c>NotHere</c>, more is known.
     /// </summary>

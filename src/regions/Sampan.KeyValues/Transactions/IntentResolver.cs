@@ -11,12 +11,22 @@ namespace Sampan.Transactions;
 /// </summary>
 internal sealed class IntentResolver(RegionRouter router, TimeProvider time)
 {
+    /// <summary>
+    /// Whether a record is deleted only with the next steps for its region, which saves a log entry. If no step
+    /// follows, the region's leader deletes the record.
+    /// </summary>
+    public bool DefersDeletion { get; init; }
+
     /// <summary>Resolves the intents of a write, and only then deletes the record at its home.</summary>
     public async Task CompleteAsync(
         UInt128 id, ReadOnlyMemory<byte> home, IReadOnlyList<ReadOnlyMemory<byte>> keys, ulong revision)
     {
         await ResolveAsync(id, keys, revision).ConfigureAwait(false);
-        RequireDone(await router.SendAsync(new(TransactionStepKind.Forget, id) { Home = home }).ConfigureAwait(false));
+        var forget = new TransactionStep(TransactionStepKind.Forget, id) { Home = home };
+        if (!DefersDeletion || !router.TryDefer(forget))
+        {
+            RequireDone(await router.SendAsync(forget).ConfigureAwait(false));
+        }
     }
 
     /// <summary>Applies the intents of these keys, or drops them if the revision is 0.</summary>

@@ -23,7 +23,7 @@ internal sealed class WriteCoordinator
     /// <summary>A coordinator without writes.</summary>
     public WriteCoordinator(RegionRouter router, IRegionDirectory directory, TimeProvider time)
     {
-        (Router, Time, Resolver) = (router, time, new IntentResolver(router, time));
+        (Router, Time, Resolver) = (router, time, new IntentResolver(router, time) { DefersDeletion = true });
         (_directory, _lastId) = (directory, directory.DrawBits() >> 1);
         _delays = new Prng(unchecked((ulong)directory.DrawBits()));
     }

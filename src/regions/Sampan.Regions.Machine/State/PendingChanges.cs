@@ -20,7 +20,7 @@ internal sealed class PendingChanges
     private readonly List<(byte[] Key, ReadOnlyMemory<byte>? Value, int Position)> _changes = [];
 
     // The new value of each key, from the first changes. Only reads fill it, because most batches have none.
-    private readonly SortedDictionary<byte[], ReadOnlyMemory<byte>?> _index = new(new ByteOrder());
+    private readonly Dictionary<byte[], ReadOnlyMemory<byte>?> _index = new(new ByteEquality());
     private int _indexed;
     private int _begun;
 
@@ -132,6 +132,7 @@ internal sealed class PendingChanges
         {
             _batch = new StorageBatch();
             _changes.Capacity = 0;
+            _index.TrimExcess();
         }
 
         _batch.Clear();
@@ -143,7 +144,7 @@ internal sealed class PendingChanges
         SizeBytes += key.Length + (value?.Length ?? 0);
     }
 
-    private SortedDictionary<byte[], ReadOnlyMemory<byte>?> Index()
+    private Dictionary<byte[], ReadOnlyMemory<byte>?> Index()
     {
         for (; _indexed < _changes.Count; _indexed++)
         {

@@ -16,7 +16,7 @@ namespace Sampan.Regions.Machine.State;
 /// region (8), 3, source region (8)        outcome of the latest move from this region, see MoveOutcome
 /// region (8), 4, key                      see StoredValue
 /// region (8), 5, expiry time (8), key     no value, see KeyExpiry
-/// region (8), 6, number (8)               see TransactionRow
+/// region (8), 6, block (8)                see TransactionTable
 /// </code>
 /// The slot is the command's number modulo 1,024. The numbers in values are little-endian.
 /// </remarks>
@@ -27,7 +27,7 @@ internal sealed class RegionKeys
     private const byte Outcomes = 3;
     private const byte Keys = 4;
     private const byte Expiries = 5;
-    private const byte Rows = 6;
+    private const byte Blocks = 6;
 
     /// <summary>The size of the region's number, with which all keys begin.</summary>
     public const int RegionBytes = 8;
@@ -42,7 +42,7 @@ internal sealed class RegionKeys
     {
         _region = region.Value;
         State = Prefixed(kind: 0, length: 0);
-        All = KeyRange.Between(State, Prefixed(Rows + 1, length: 0));
+        All = KeyRange.Between(State, Prefixed(Blocks + 1, length: 0));
         AllButState = KeyRange.Between(Prefixed(Sessions, length: 0), All.End);
         AllSessions = KeyRange.Between(AllButState.Start, Prefixed(Results, length: 0));
     }
@@ -60,10 +60,10 @@ internal sealed class RegionKeys
     public KeyRange AllSessions { get; }
 
     /// <summary>All rows of unfinished writes.</summary>
-    public KeyRange AllRows => KeyRange.Between(Prefixed(Rows, length: 0), All.End);
+    public KeyRange AllRows => KeyRange.Between(Prefixed(Blocks, length: 0), All.End);
 
-    /// <summary>The key of such a row.</summary>
-    public byte[] Row(ulong number) => Numbered(Rows, number, more: 0);
+    /// <summary>The key of a block of such rows.</summary>
+    public byte[] Rows(ulong block) => Numbered(Blocks, block, more: 0);
 
     /// <summary>The key of a session.</summary>
     public byte[] Session(ulong session) => Numbered(Sessions, session, more: 0);

@@ -33,10 +33,7 @@ internal static class BlockedReads
         List<TransactionRow> rows = keys is null ? [.. table.All] : [];
         foreach (var key in keys ?? [])
         {
-            foreach (var node in table.On(key))
-            {
-                rows.Add(node.Value);
-            }
+            rows.AddRange(table.On(key));
         }
 
         return rows.FindAll(row => lastRow > 0

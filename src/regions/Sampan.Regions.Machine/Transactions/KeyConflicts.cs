@@ -83,9 +83,8 @@ internal sealed class KeyConflicts(TransactionTable table)
     private RegionStatus JudgeIntents(RegionState state, in WriteOperation operation, long startTicks)
     {
         var status = RegionStatus.Done;
-        foreach (var node in table.On(operation.Key))
+        foreach (var row in table.On(operation.Key))
         {
-            var row = node.Value;
             if (row.IsChange || row.DelaysExpiry(state.TimeTicks)
                 || (row.Kind == RowKind.Check && operation.Kind != OperationKind.Check))
             {

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Engine;
+using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 
 namespace Sampan.Regions.Machine.Transactions;
@@ -9,27 +10,32 @@ namespace Sampan.Regions.Machine.Transactions;
 /// The rows of a region's unfinished writes. There are few, so all are in memory too, and a put finds out without the
 /// storage whether its key has an intent.
 /// </summary>
+/// <remarks>
+/// Rows with adjacent numbers are stored together as a block, because they usually come and go together. Otherwise a
+/// transfer would cost the storage three times as much.
+/// </remarks>
 internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
 {
     private const long BytesMax = 16 << 20;
+    private const int BlockRows = 32;
 
-    // Invariant: each row is in the list, which is sorted by number, and in one of the two indexes.
-    private readonly LinkedList<TransactionRow> _rows = [];
-    private readonly Dictionary<ReadOnlyMemory<byte>, List<LinkedListNode<TransactionRow>>> _byKey =
-        new(new ByteEquality());
+    // Each change stores a whole block again, so a larger row gets a block of its own.
+    private const int SharedBytesMax = 1024;
 
-    private readonly Dictionary<UInt128, LinkedListNode<TransactionRow>> _records = [];
+    // Invariant: each row is in its block, which is sorted and not empty, and in one of the two indexes.
+    private readonly SortedList<ulong, List<TransactionRow>> _blocks = [];
+    private readonly Dictionary<ReadOnlyMemory<byte>, List<TransactionRow>> _byKey = new(new ByteEquality());
+    private readonly Dictionary<UInt128, TransactionRow> _records = [];
 
-    // The storage has the rows up to this number, and still has the removed ones.
-    private readonly List<ulong> _removed = [];
-    private ulong _stored;
+    // The blocks that differ from those in the storage.
+    private readonly HashSet<ulong> _changed = [];
     private long _bytes;
 
-    /// <summary>All rows, the oldest first.</summary>
-    public IReadOnlyCollection<TransactionRow> All => _rows;
+    /// <summary>A copy of all rows, the oldest first.</summary>
+    public IReadOnlyCollection<TransactionRow> All => [.. _blocks.Values.SelectMany(static block => block)];
 
     /// <summary>The number of the oldest row; 0 if there is none.</summary>
-    public ulong Oldest => _rows.First?.Value.Number ?? 0;
+    public ulong Oldest => _blocks.Count == 0 ? 0 : _blocks.GetValueAtIndex(0)[0].Number;
 
     /// <summary>Whether any key has an intent or a reservation.</summary>
     public bool HasKeys => _byKey.Count > 0;
@@ -40,30 +46,30 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
     /// <summary>Replaces the rows with those of the storage.</summary>
     public void Load(RegionState state, IRegionStorage storage)
     {
-        _rows.Clear();
+        _blocks.Clear();
         _byKey.Clear();
         _records.Clear();
-        (_stored, _bytes) = (state.LastRow, 0);
+        _bytes = 0;
         using var view = state.LastRow == 0 ? null : storage.Freeze();
         using var cursor = view?.Scan(keys.AllRows);
         while (cursor?.Next() == true)
         {
-            Insert(cursor.Value.ToArray());
+            Array.ForEach(new ByteReader(cursor.Value).List(), row => Insert(row.ToArray()));
         }
     }
 
     /// <summary>Returns the intents and the reservation of a key. They are valid until the next change.</summary>
-    public ReadOnlySpan<LinkedListNode<TransactionRow>> On(ReadOnlyMemory<byte> key) =>
+    public ReadOnlySpan<TransactionRow> On(ReadOnlyMemory<byte> key) =>
         CollectionsMarshal.AsSpan(_byKey.GetValueOrDefault(key));
 
     /// <summary>Finds the intent of a write for a key. With the ID 0, it finds the reservation.</summary>
     public TransactionRow? Find(ReadOnlyMemory<byte> key, UInt128 id)
     {
-        foreach (var node in On(key))
+        foreach (var row in On(key))
         {
-            if (node.Value.Id == id)
+            if (row.Id == id)
             {
-                return node.Value;
+                return row;
             }
         }
 
@@ -71,79 +77,99 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
     }
 
     /// <summary>Finds the outcome of a write.</summary>
-    public TransactionRow? FindRecord(UInt128 id) => _records.GetValueOrDefault(id)?.Value;
+    public TransactionRow? FindRecord(UInt128 id) => _records.GetValueOrDefault(id);
 
     /// <summary>Adds a copy of a row. A record never replaces another one.</summary>
     public void Add(RegionState state, TransactionRow row)
     {
-        if (!row.IsRecord || !_records.ContainsKey(row.Id))
+        if (row.IsRecord && _records.ContainsKey(row.Id))
         {
-            Insert(row.Encode(++state.LastRow));
+            return;
         }
+
+        var encoded = row.Encode(++state.LastRow);
+        if (encoded.Length > SharedBytesMax)
+        {
+            // This is the last number of the next block.
+            state.LastRow = (state.LastRow | (BlockRows - 1)) + BlockRows;
+            encoded = row.Encode(state.LastRow);
+        }
+
+        Insert(encoded);
+        _changed.Add(state.LastRow / BlockRows);
     }
 
     /// <summary>Removes a row of this table.</summary>
     public void Remove(TransactionRow row)
     {
-        _rows.Remove(row.IsRecord && _records.Remove(row.Id, out var record) ? record : RemoveFromKey(row));
+        Remove(_blocks, row.Number / BlockRows, row);
+        _changed.Add(row.Number / BlockRows);
         _bytes -= row.Encoded.Length;
-        if (row.Number <= _stored)
+        if (row.IsRecord)
         {
-            _removed.Add(row.Number);
+            _records.Remove(row.Id);
+        }
+        else
+        {
+            Remove(_byKey, row.Key, row);
         }
     }
 
     /// <summary>Removes the rows of all keys outside a range.</summary>
     public void Keep(KeyRange? range) =>
-        Array.ForEach([.. _rows.Where(row => range?.Contains(row.Key.Span) != true)], Remove);
+        Array.ForEach([.. All.Where(row => range?.Contains(row.Key.Span) != true)], Remove);
 
     /// <summary>Adds the changes to the pending ones. The caller does this before it writes them.</summary>
-    public void Store(RegionState state)
+    public void Store()
     {
-        foreach (var number in _removed)
+        foreach (var number in _changed)
         {
-            pending.Delete(keys.Row(number));
+            if (!_blocks.TryGetValue(number, out var block))
+            {
+                pending.Delete(keys.Rows(number));
+                continue;
+            }
+
+            var writer = new ByteWriter(sizeof(int) + block.Sum(static row => sizeof(int) + row.Encoded.Length));
+            writer.List(block.ConvertAll(static row => row.Encoded));
+            pending.Put(keys.Rows(number), writer.Finish());
         }
 
-        for (var node = _rows.Last; node?.Value.Number > _stored; node = node.Previous)
+        _changed.Clear();
+    }
+
+    private static void Remove<TKey>(IDictionary<TKey, List<TransactionRow>> lists, TKey key, TransactionRow row)
+    {
+        var (rows, position) = (lists[key], 0);
+        while (rows[position].Number != row.Number)
         {
-            pending.Put(keys.Row(node.Value.Number), node.Value.Encoded);
+            position++;
         }
 
-        _removed.Clear();
-        _stored = state.LastRow;
+        rows.RemoveAt(position);
+        if (rows.Count == 0)
+        {
+            lists.Remove(key);
+        }
     }
 
     private void Insert(byte[] encoded)
     {
         var row = TransactionRow.TryDecode(encoded) ?? throw new InvalidDataException("an intent is damaged");
-        var node = _rows.AddLast(row);
+        if (!_blocks.TryGetValue(row.Number / BlockRows, out var block))
+        {
+            _blocks.Add(row.Number / BlockRows, block = []);
+        }
+
+        block.Add(row);
         _bytes += encoded.Length;
         if (row.IsRecord)
         {
-            _records.Add(row.Id, node);
+            _records.Add(row.Id, row);
         }
         else
         {
-            (CollectionsMarshal.GetValueRefOrAddDefault(_byKey, row.Key, out _) ??= new(1)).Add(node);
+            (CollectionsMarshal.GetValueRefOrAddDefault(_byKey, row.Key, out _) ??= new(1)).Add(row);
         }
-    }
-
-    private LinkedListNode<TransactionRow> RemoveFromKey(TransactionRow row)
-    {
-        var (nodes, position) = (_byKey[row.Key], 0);
-        while (nodes[position].Value.Number != row.Number)
-        {
-            position++;
-        }
-
-        var node = nodes[position];
-        nodes.RemoveAt(position);
-        if (nodes.Count == 0)
-        {
-            _byKey.Remove(row.Key);
-        }
-
-        return node;
     }
 }
