@@ -36,7 +36,8 @@ internal static class BlockedReads
             rows.AddRange(table.On(key));
         }
 
-        return rows.FindAll(row => lastRow > 0
-            && ((row.IsChange && (row.Number <= lastRow || row.HasMoved)) || row.DelaysExpiry(timeTicks)));
+        // After a merge, the home can be in this region too. A page would then show half of a committed write.
+        return rows.FindAll(row => lastRow > 0 && (row.DelaysExpiry(timeTicks)
+            || (row.IsChange && (row.Number <= lastRow || row.HasMoved || table.FindRecord(row.Id) is not null))));
     }
 }

@@ -77,7 +77,14 @@ internal sealed class KeyConflicts(TransactionTable table)
             return RegionStatus.Queued;
         }
 
-        return status == RegionStatus.Done && first == 0 ? RegionStatus.Wait : status;
+        if (status != RegionStatus.Done || first != 0)
+        {
+            return status;
+        }
+
+        // The write that has reserved the key waits for all its checks, so this step would wait for them too.
+        status = JudgeIntents(state, WriteOperation.Delete(operation.Key), step.StartTicks);
+        return status == RegionStatus.Done ? RegionStatus.Wait : status;
     }
 
     private RegionStatus JudgeIntents(RegionState state, in WriteOperation operation, long startTicks)

@@ -138,8 +138,9 @@ internal sealed class KeyWriter
         FoundKey previous = default;
         foreach (ref readonly var operation in operations)
         {
+            var expiresTicks = planned is null || operation.NeedsPrevious ? 0 : ReadExpiry(state, operation.Key);
             var status = Run(state, operation, revision, out previous, out var change);
-            planned?.Add(change);
+            planned?.Add(expiresTicks == 0 ? change : change with { PreviousExpiresTicks = expiresTicks });
             if (status != RegionStatus.Done)
             {
                 _pending.Undo();
@@ -207,6 +208,12 @@ internal sealed class KeyWriter
         Store(key, kind, change.Next);
         return RegionStatus.Done;
     }
+
+    // The intent of a plain put needs this time too: a read that ignores the intent must not find a renewed key absent.
+    private long ReadExpiry(RegionState state, ReadOnlyMemory<byte> key) =>
+        state.NextExpiryTicks != 0 && _pending.TryRead(_keys.Key(key.Span), out var bytes)
+            ? StoredValue.Decode(bytes).ExpiresTicks
+            : 0;
 
     private void Store(byte[] key, RowKind kind, in StoredValue value)
     {
