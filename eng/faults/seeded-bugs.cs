@@ -127,6 +127,7 @@ static int WorkloadOf(string bug) => bug switch
     ['R', ..] => 5,
     ['Q', '2', ..] => 7,
     ['Q', ..] => 6,
+    ['V', ..] => 8,
     ['T', ..] => 20,
     _ => 0,
 };
@@ -136,8 +137,8 @@ static int WorkloadOf(string bug) => bug switch
 Finding Look(Process hunter, Bug bug, int number)
 {
     var first = Read("--base", 1);
-    hunter.StandardInput.WriteLine($"{number} {first} {Read("--seeds", 2000)} {Read("--events", 10_000)} "
-        + WorkloadOf(bug.Name));
+    var events = Read("--events", bug.Name.StartsWith('V') ? 30_000 : 10_000);
+    hunter.StandardInput.WriteLine($"{number} {first} {Read("--seeds", 2000)} {events} {WorkloadOf(bug.Name)}");
     var answer = hunter.StandardOutput.ReadLine()
         ?? throw new InvalidOperationException($"{bug.Name}: the search process crashed, see above");
     return answer.Length == 0

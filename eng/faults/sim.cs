@@ -19,6 +19,7 @@ var isQuiet = count > 20;
 var goesOn = args.Contains("--go-on");
 var everything = new object();
 var faults = new SortedDictionary<FaultKind, long>();
+var transactions = new SortedDictionary<string, long>(StringComparer.Ordinal);
 var (begun, done, failed, unjudged, events, moves) = (0L, 0L, 0L, 0L, 0L, 0L);
 var watch = Stopwatch.StartNew();
 var lastStatus = TimeSpan.Zero;
@@ -33,6 +34,11 @@ if (faults.Count > 0)
     var never = Enum.GetValues<FaultKind>().Where(kind => !faults.ContainsKey(kind)).ToArray();
     Console.WriteLine("\nfaults: " + string.Join(", ", faults.Select(pair => $"{pair.Key} {pair.Value}")));
     Console.WriteLine(never.Length == 0 ? "every kind of fault happened" : "never: " + string.Join(", ", never));
+}
+
+if (transactions.Count > 0)
+{
+    Console.WriteLine("transactions: " + string.Join(", ", transactions.Select(pair => $"{pair.Key} {pair.Value}")));
 }
 
 Console.WriteLine(Status());
@@ -76,6 +82,11 @@ void Take(SimulationReport report)
     foreach (var (kind, times) in report.Faults)
     {
         faults[kind] = faults.GetValueOrDefault(kind) + times;
+    }
+
+    foreach (var (kind, times) in report.Transactions)
+    {
+        transactions[kind] = transactions.GetValueOrDefault(kind) + times;
     }
 
     if (!isQuiet)

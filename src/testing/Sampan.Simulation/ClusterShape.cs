@@ -16,13 +16,14 @@ internal sealed class ClusterShape
     /// <summary>Draws a shape.</summary>
     public ClusterShape(SimulationOptions options, Prng prng)
     {
+        options = options.Workload == SimulatedWorkload.Transactions ? Shrink(options, prng) : options;
         Voters = options.Voters ?? DrawVoters(options, prng);
         Learners = options.Learners ?? (prng.Chance(1, 4) ? prng.NextBetween(1, 3) : 0);
         var spares = options.Stores is { } stores ? Math.Max(0, stores - Voters) : prng.NextBelow(3);
         Stores = options.Stores ?? Voters + Learners + spares;
         Learners = Math.Min(Learners, Math.Max(0, Stores - Voters));
         Groups = options.Groups ?? DrawGroups(prng);
-        if (options is { Workload: SimulatedWorkload.Regions, Groups: null })
+        if (options is { Workload: SimulatedWorkload.Regions or SimulatedWorkload.Transactions, Groups: null })
         {
             Groups = 2 + (int)(options.Seed % 4);
         }
@@ -141,6 +142,18 @@ internal sealed class ClusterShape
     public override string ToString() =>
         $"{Stores} stores, {Groups} groups of {Voters} voters and {Learners} learners, {Workload}"
         + (LeaseReads ? ", leases" : string.Empty);
+
+    // A write across regions needs many entries. In a large cluster, the events of a run would suffice for only a few.
+    private static SimulationOptions Shrink(SimulationOptions options, Prng prng) =>
+        options is { Stores: null, Voters: null, Learners: null }
+            ? options with
+            {
+                Stores = 3,
+                Voters = prng.Chance(1, 2) ? 1 : 3,
+                Learners = 0,
+                Clients = options.Clients ?? 0,
+            }
+            : options;
 
     private static int DrawVoters(SimulationOptions options, Prng prng)
     {

@@ -135,6 +135,7 @@ public sealed class ClusterSimulation
             Moves = _world.Regions?.Checker.Moves ?? 0,
             Backups = _world.Regions?.Checker.Backups ?? 0,
             Expiries = _world.Regions?.Checker.Expiries ?? 0,
+            Transactions = (_world.Regions?.Checker.Transactions ?? new()).All,
             QueueSuccesses = _queue?.Successes ?? 0,
             Situations = _world.Situations,
             Crashes = _world.Crashes,

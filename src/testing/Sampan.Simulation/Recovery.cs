@@ -105,7 +105,9 @@ internal sealed class Recovery
         }
 
         _backlog = CountBacklog();
-        BeginWait(times: 3);
+
+        // Paused callers must return, and the members need seconds for each abandoned write.
+        BeginWait(times: _world.Shape.Workload == SimulatedWorkload.Transactions ? 10 : 3);
         Await(haveAllEnded, complaint);
         BeginWait();
     }

@@ -40,4 +40,9 @@ public enum SimulatedWorkload
     /// The registers beside the catalog of the message queue, whose leaders coordinate a changing consumer group.
     /// </summary>
     ConsumerGroups = 7,
+
+    /// <summary>
+    /// The registers beside regions whose keys move, with callers that write keys of several regions, crash and pause.
+    /// </summary>
+    Transactions = 8,
 }

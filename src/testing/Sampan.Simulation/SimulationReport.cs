@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Sampan.Simulation.Faults;
 
 namespace Sampan.Simulation;
@@ -43,6 +44,9 @@ public sealed record SimulationReport
 
     /// <summary>The number of keys of regions that a client saw expire.</summary>
     public int Expiries { get; init; }
+
+    /// <summary>What happened to writes across regions, such as <c>AbortedByMember</c>, and how often.</summary>
+    public IReadOnlyDictionary<string, long> Transactions { get; init; } = ReadOnlyDictionary<string, long>.Empty;
 
     /// <summary>Acknowledged batches of idempotent producers, or generations of the consumer group.</summary>
     internal int QueueSuccesses { get; init; }

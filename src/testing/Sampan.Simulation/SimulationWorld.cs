@@ -52,7 +52,8 @@ internal sealed class SimulationWorld
                 _checkers[SagaChecker.Group].History,
                 new AlarmChecker(_checkers[SagaChecker.Group].History, Timeline))
             : null;
-        Regions = options.Machine is null && Shape.Workload == SimulatedWorkload.Regions
+        Regions = options.Machine is null
+            && Shape.Workload is SimulatedWorkload.Regions or SimulatedWorkload.Transactions
             ? new RegionStores(this, new Prng(options.Seed + 0x4E6))
             : null;
         Queue = options.Machine is null && Shape.Workload == SimulatedWorkload.Queue

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Sampan.Simulation.Transactions;
 using Xunit.Abstractions;
 
 namespace Sampan.Simulation.Tests;
@@ -46,6 +47,7 @@ public sealed class NewSeedTests(ITestOutputHelper output)
             SimulatedWorkload.Sagas => report.Situations.Contains(RareSituation.LateSagaStart),
             SimulatedWorkload.Regions => report is { Moves: > 0, Backups: > 0, Expiries: > 0 },
             SimulatedWorkload.Queue or SimulatedWorkload.ConsumerGroups => report.QueueSuccesses > 0,
+            SimulatedWorkload.Transactions => report.Transactions.ContainsKey(nameof(TransactionEvent.RefusedByFence)),
             _ => true,
         });
     }
@@ -59,6 +61,7 @@ public sealed class NewSeedTests(ITestOutputHelper output)
         SimulatedWorkload.Regions => (400, 20_000),
         SimulatedWorkload.Queue => (350, 20_000),
         SimulatedWorkload.ConsumerGroups => (500, 20_000),
+        SimulatedWorkload.Transactions => (250, 40_000),
         _ => (750, 10_000),
     };
 }

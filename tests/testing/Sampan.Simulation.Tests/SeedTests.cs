@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Sampan.Base;
 using Sampan.Simulation.Faults;
+using Sampan.Simulation.Transactions;
 using Xunit.Abstractions;
 
 namespace Sampan.Simulation.Tests;
@@ -85,6 +86,22 @@ public sealed class SeedTests
             RegionSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Regions });
         Assert.True(total.Moves >= RegionSeedsMax, $"only {total.Moves} chunks moved");
         Assert.True(total.Backups > 0 && total.Expiries > 0, $"{total.Backups} backups, {total.Expiries} expiries");
+    }
+
+    /// <summary>The nightly seeds also reach the fence, which needs too many seeds for this level.</summary>
+    [Fact]
+    [Trait("Level", "Slow")]
+    public void Writes_across_regions_stay_atomic_in_each_situation()
+    {
+        var missing = Enum.GetNames<TransactionEvent>().ToList();
+        missing.Remove(nameof(TransactionEvent.RefusedByFence));
+        for (var seed = 1UL; seed <= SeedsMax && missing.Count > 0; seed++)
+        {
+            var report = Run(new() { Seed = seed, Events = 30_000, Workload = SimulatedWorkload.Transactions });
+            missing.RemoveAll(report.Transactions.ContainsKey);
+        }
+
+        Assert.Empty(missing);
     }
 
     [Theory]
@@ -181,6 +198,7 @@ public sealed class SeedTests
     [InlineData(13, SimulatedWorkload.Sagas)]
     [InlineData(9, SimulatedWorkload.Regions)]
     [InlineData(11, SimulatedWorkload.Queue)]
+    [InlineData(3, SimulatedWorkload.Transactions)]
     [InlineData(12, SimulatedWorkload.ConsumerGroups)]
     public void A_seed_twice_is_the_same_history(int seed, SimulatedWorkload? workload)
     {

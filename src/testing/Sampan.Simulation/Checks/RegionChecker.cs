@@ -5,8 +5,11 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Machine.Writes;
 using Sampan.Sessions;
 using Sampan.Simulation.Regions;
+using Sampan.Simulation.Transactions;
 
 namespace Sampan.Simulation.Checks;
 
@@ -43,6 +46,9 @@ internal sealed class RegionChecker
 
     /// <summary>The number of keys that a client has seen expire.</summary>
     public int Expiries { get; set; }
+
+    /// <summary>What has happened to writes across regions.</summary>
+    public TransactionCounts Transactions { get; } = new();
 
     /// <summary>Whether a move is open.</summary>
     public bool HasOpenMove => _regions.Values.Any(region => region.Move is not null);
@@ -85,10 +91,16 @@ internal sealed class RegionChecker
             case RegionCommandKind.Write or RegionCommandKind.WriteEach or RegionCommandKind.WriteExpiring:
                 Written(id, region, position, command.Payload, result);
                 break;
+            case RegionCommandKind.Steps when _executed.Add((id, position.Session, position.Sequence)):
+                Stepped(id, region, command, result);
+                break;
             case RegionCommandKind.PrepareMove when result.Status == RegionStatus.Done:
                 region.Move = result.Region?.Move;
                 break;
-            case RegionCommandKind.Ingest when IngestEntry.TryRead(body) is { } entry:
+            case RegionCommandKind.Ingest or RegionCommandKind.IngestRows
+                when IngestEntry.TryRead(body, (RegionCommandKind)kind) is { } entry:
+                var isMoved = result is { Status: RegionStatus.Done, Outcome.IsMoved: true };
+                Transactions.Moved(isMoved ? entry.Unfinished : null);
                 Decided(id, entry.Source, entry.Version, result);
                 break;
             case RegionCommandKind.AbortMove:
@@ -124,25 +136,45 @@ internal sealed class RegionChecker
         var isBatch = RegionFormat.SplitCommand(command).Kind == RegionCommandKind.WriteEach;
         foreach (var (index, operation) in (RegionFormat.OperationsOf(command) ?? []).Index())
         {
-            if ((isBatch ? BatchFormat.ResultOfWrite(all, index) : all) is not { Status: RegionStatus.Done } result)
+            if ((isBatch ? BatchFormat.ResultOfWrite(all, index) : all) is { Status: RegionStatus.Done } result)
+            {
+                Executed(id, region, operation, result.Revision);
+            }
+        }
+    }
+
+    private void Stepped(GroupId id, Region region, in Command command, RegionResult all)
+    {
+        foreach (var (index, step) in (RegionFormat.StepsOf(command.Payload) ?? []).Index())
+        {
+            if (BatchFormat.ResultOfWrite(all, index) is not { } result)
             {
                 continue;
             }
 
-            foreach (var owner in _owners.Where(owner => operation.Keys.Contains(owner.Key.Span)))
+            Transactions.Executed(step, result, command.TimeTicks);
+            if (result.Status == RegionStatus.Done && step.Kind != TransactionStepKind.Probe)
             {
-                if (owner.Region != id || region.Move?.Chunk.Contains(owner.Key.Span) == true)
-                {
-                    Fail("I-87", id, $"it executed a write of {owner.Key}, which it does not serve");
-                }
-
-                if (result.Revision < owner.Revision)
-                {
-                    Fail("I-86", id, $"{owner.Key} has revision {result.Revision} after {owner.Revision}");
-                }
-
-                owner.Revision = result.Revision;
+                Array.ForEach(step.Operations, operation => Executed(id, region, operation, result.Revision));
             }
+        }
+    }
+
+    private void Executed(GroupId id, Region region, WriteOperation operation, ulong revision)
+    {
+        foreach (var owner in _owners.Where(owner => operation.Keys.Contains(owner.Key.Span)))
+        {
+            if (owner.Region != id || region.Move?.Chunk.Contains(owner.Key.Span) == true)
+            {
+                Fail("I-87", id, $"it executed a write of {owner.Key}, which it does not serve");
+            }
+
+            if (revision < owner.Revision)
+            {
+                Fail("I-86", id, $"{owner.Key} has revision {revision} after {owner.Revision}");
+            }
+
+            owner.Revision = revision;
         }
     }
 

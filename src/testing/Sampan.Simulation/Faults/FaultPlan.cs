@@ -38,8 +38,9 @@ internal sealed class FaultPlan
         _weights = [.. Enumerable.Range(0, 5).Select(_ => 1 + prng.NextBelow(10))];
         // Fault scripts find most bugs, so they are frequent.
         _weights[ScriptArea] += 10;
-        // A move needs six requests to two groups. With more faults, few would end.
-        _meanPauseMilliseconds = (world.Regions is null ? 25 : 100) << prng.NextBelow(5);
+        // A move needs six requests to two groups. With more faults, few would end, and even fewer transactions.
+        var shortest = world.Regions is null ? 25 : world.Shape.Workload == SimulatedWorkload.Regions ? 100 : 300;
+        _meanPauseMilliseconds = shortest << prng.NextBelow(5);
     }
 
     /// <summary>Begins.</summary>

@@ -34,7 +34,8 @@ internal sealed class BackupJudge(
     }
 
     /// <summary>Makes a backup, and checks it. Some pause or crash while writes wait.</summary>
-    public async Task SaveAsync()
+    /// <param name="check">A further check of its keys.</param>
+    public async Task SaveAsync(Action<List<FoundKey>>? check = null)
     {
         var regions = new FrozenRegions(directory, prng.Next(), requestTimeout, time);
         var (outside, crashes) = (0, prng.Chance(1, 30));
@@ -42,7 +43,8 @@ internal sealed class BackupJudge(
         {
             if (await regions.TryFreezeAsync(FreezeOutsideAsync, CancellationToken.None).ConfigureAwait(false))
             {
-                await CheckAsync(regions, outside).ConfigureAwait(false);
+                var keys = await CheckAsync(regions, outside).ConfigureAwait(false);
+                check?.Invoke(keys);
             }
         }
         finally
@@ -52,7 +54,9 @@ internal sealed class BackupJudge(
 
         async Task FreezeOutsideAsync()
         {
-            var pause = TimeSpan.FromMilliseconds(1 + prng.NextBelow(prng.Chance(1, 5) ? 1_500 : 100));
+            // Only the three numbers need a pause to differ.
+            var longest = check is not null ? 1 : prng.Chance(1, 5) ? 1_500 : 100;
+            var pause = TimeSpan.FromMilliseconds(1 + prng.NextBelow(longest));
             await Task.Delay(pause, time).ConfigureAwait(false);
             outside = crashes
                 ? throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, "the store has crashed")
@@ -60,7 +64,7 @@ internal sealed class BackupJudge(
         }
     }
 
-    private async Task CheckAsync(FrozenRegions regions, int outside)
+    private async Task<List<FoundKey>> CheckAsync(FrozenRegions regions, int outside)
     {
         var keys = new List<FoundKey>();
         foreach (var (region, _) in regions.List())
@@ -75,6 +79,7 @@ internal sealed class BackupJudge(
         }
 
         checker.Backups++;
+        return keys;
 
         Task AddAsync(RegionResult page)
         {

@@ -1,6 +1,7 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Regions.Machine.Format;
 using Sampan.Sessions;
 using Sampan.Simulation.Faults;
 using Sampan.Simulation.Stores;
@@ -25,6 +26,14 @@ internal sealed class RegionChannel(SimulationWorld world, RegisterClients clien
     public ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
         ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)
     {
+        // This workload stands for a cluster during the upgrade, whose clients must do without steps.
+        if (world.Shape.Workload == SimulatedWorkload.Regions
+            && RegionFormat.SplitCommand(command).Kind == RegionCommandKind.Steps)
+        {
+            return ValueTask.FromException<ReadOnlyMemory<byte>>(new RaftException(
+                RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "a member is not upgraded yet"));
+        }
+
         var bytes = command.ToArray();
         var isLate = !world.HaveFaultsStopped && prng.Chance(1, 8);
         return SendAsync(

@@ -62,7 +62,7 @@ internal sealed class RegionHistory
         return lists.OutcomeAt(ConsistencyLevel.StrictSerializable) switch
         {
             ConsistencyResult.Violated => throw new SimulationFailedException(
-                $"the lists contradict each other: {lists.Anomalies[0]} (I-24)"),
+                $"the lists contradict each other: {lists.Anomalies[0]} (I-105)"),
             ConsistencyResult.Holds => result.Outcome == CheckOutcome.Linearizable,
             _ => false,
         };

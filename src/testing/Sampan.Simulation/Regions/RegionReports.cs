@@ -15,8 +15,14 @@ internal sealed class RegionReports(SimulationWorld world, RegisterClients clien
     /// <summary>Whether the latest question for a rule got the answer that there is none.</summary>
     public bool HasDeniedRule { get; private set; }
 
+    /// <summary>Adds the faults of the client's process to a channel.</summary>
+    public Func<IGroupChannel, IGroupChannel> Connect { get; init; } = channel => channel;
+
     /// <inheritdoc/>
-    public IGroupChannel Open(GroupId region) => new RegionChannel(world, clients, region, prng);
+    public IGroupChannel Open(GroupId region) => Connect(new RegionChannel(world, clients, region, prng));
+
+    /// <inheritdoc/>
+    public UInt128 DrawBits() => new(prng.Next(), prng.Next());
 
     /// <inheritdoc/>
     public Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(

@@ -6,6 +6,7 @@ using Sampan.Regions.Machine.Writes;
 using Sampan.Routing;
 using Sampan.Simulation.Checks;
 using Sampan.Simulation.Sagas;
+using Sampan.Simulation.Transactions;
 using Sampan.Simulation.Workloads;
 
 namespace Sampan.Simulation.Regions;
@@ -21,9 +22,7 @@ internal sealed class RegionWorkload
 
     // Requests that take long are retried for ever. Without a limit, a run would consist of these retries.
     private const int TasksMax = Users + Agents + 9;
-
-    // Clients stop to wait earlier. A canceled delay would continue on another thread.
-    private static readonly TimeSpan _requestTimeout = TimeSpan.FromHours(1);
+    private const int TransactionTasksMax = 10;
 
     private readonly SimulationWorld _world;
     private readonly Prng _prng;
@@ -34,6 +33,7 @@ internal sealed class RegionWorkload
     private readonly RegionReports _directory;
     private readonly List<Task> _tasks = [];
     private readonly ProgramClock _clock;
+    private readonly TransactionWorkload? _transactions;
     private bool _hasStopped;
     private Task? _last;
 
@@ -49,15 +49,27 @@ internal sealed class RegionWorkload
         _newUser = () =>
         {
             var reports = new RegionReports(world, clients, prng.Fork());
-            return new RegionUser(new KeyValueStore(reports, _requestTimeout, _clock), reports, _history, prng.Fork());
+            return new RegionUser(new KeyValueStore(reports, RequestTimeout, _clock), reports, _history, prng.Fork());
         };
         _newAgent = () => new MoveAgent(
-            regions, _checker, new RegionReports(world, clients, prng.Fork()), _requestTimeout, _clock, prng.Fork());
+            regions, _checker, new RegionReports(world, clients, prng.Fork()), RequestTimeout, _clock, prng.Fork());
+        _transactions = world.Shape.Workload == SimulatedWorkload.Transactions
+            ? new TransactionWorkload(world, clients, new Bank(_history), _checker.Transactions, prng.Fork())
+            : null;
     }
+
+    /// <summary>Clients stop to wait earlier. A canceled delay would continue on another thread.</summary>
+    public static TimeSpan RequestTimeout => TimeSpan.FromHours(1);
 
     /// <summary>Begins.</summary>
     public void Start()
     {
+        if (_transactions is not null)
+        {
+            Start(_transactions);
+            return;
+        }
+
         for (var i = 0; i < Users; i++)
         {
             Begin(RunUserAsync());
@@ -68,7 +80,7 @@ internal sealed class RegionWorkload
             Begin(RepeatAsync(_newAgent().ActAsync, millisecondsMax: 30));
         }
 
-        var store = new KeyValueStore(_directory, _requestTimeout, _clock);
+        var store = new KeyValueStore(_directory, RequestTimeout, _clock);
         var expiry = new ExpiryJudge(store, _checker, _prng.Fork());
         Begin(RepeatAsync(() => TryAsync(expiry.ActAsync()), millisecondsMax: 30));
         Begin(RepeatAsync(() => TryAsync(CleanUpAsync()), millisecondsMax: 300));
@@ -85,7 +97,7 @@ internal sealed class RegionWorkload
         // Backups stop writes and moves, which the other checks need.
         if (_prng.Chance(1, 2))
         {
-            var judge = new BackupJudge(_directory, _checker, _requestTimeout, _clock, _prng.Fork());
+            var judge = new BackupJudge(_directory, _checker, RequestTimeout, _clock, _prng.Fork());
             Begin(RepeatAsync(() => TryAsync(judge.IncrementAsync()), millisecondsMax: 3));
             Begin(RepeatAsync(() => TryAsync(judge.SaveAsync()), millisecondsMax: 400));
         }
@@ -110,30 +122,66 @@ internal sealed class RegionWorkload
     /// <summary>Says what is left to do.</summary>
     public string Describe() => _checker.HasOpenMove ? "a move is open (I-91)"
         : _tasks.Count > 0 ? $"{_tasks.Count} clients wait for regions (I-91)"
+        : _transactions is { IsAudited: true } ? "a region has rows of unfinished writes (I-106)"
         : "the keys cannot be read (I-91)";
 
     /// <summary>Judges all answers. Returns false if the checks reached their limits.</summary>
     public bool Check() => _history.Check();
 
+    // A write across regions needs several keys that neither move nor wait for a backup, so both are rarer.
+    private void Start(TransactionWorkload transactions)
+    {
+        transactions.Start();
+        var (agent, callers) = (_newAgent(), _prng.NextBetween(2, 4));
+        Begin(RepeatAsync(MoveAsync, millisecondsMax: 10));
+        Begin(RepeatAsync(() => TryAsync(CleanUpAsync()), millisecondsMax: 300));
+        if (_prng.Chance(1, 2))
+        {
+            var judge = new BackupJudge(_directory, _checker, RequestTimeout, _clock, _prng.Fork());
+            Begin(RepeatAsync(
+                () => transactions.WantsBackup()
+                    ? TryAsync(judge.SaveAsync(transactions.BeginBackup()))
+                    : Task.CompletedTask,
+                millisecondsMax: 20));
+        }
+
+        async Task MoveAsync()
+        {
+            await agent.ActAsync().ConfigureAwait(false);
+            if (!_checker.HasOpenMove && ClientKeys.All.DistinctBy(_checker.OwnerOf).Skip(1).Any())
+            {
+                // The callers begin after the first split.
+                for (; callers > 0; callers--)
+                {
+                    Begin(RunUserAsync());
+                }
+
+                await DelayAsync(_prng.NextBelow(300)).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private Func<Task> NewAction() => _transactions?.NewCaller() ?? _newUser().ActAsync;
+
     // After a request that takes too long, another client continues. The request may still take effect, and succeed.
     private Task RunUserAsync()
     {
-        var user = _newUser();
+        var act = NewAction();
         return RepeatAsync(
             async () =>
             {
-                var request = user.ActAsync();
+                var request = act();
                 await Task.WhenAny(request, DelayAsync((int)_world.Options.ElectionTimeout.TotalMilliseconds * 2))
                     .ConfigureAwait(false);
                 Sweep();
-                if (request.IsCompleted || _tasks.Count >= TasksMax)
+                if (request.IsCompleted || _tasks.Count >= (_transactions is null ? TasksMax : TransactionTasksMax))
                 {
                     await request.ConfigureAwait(false);
                     return;
                 }
 
                 Begin(request);
-                user = _newUser();
+                act = NewAction();
             },
             millisecondsMax: 20);
     }
@@ -157,7 +205,7 @@ internal sealed class RegionWorkload
                 && (hold.IsOpen ? _hasStopped || _prng.Chance(1, 10) : expiry > 0 && !_hasStopped))
             {
                 var command = hold.IsOpen ? RegionBackups.Encode(BackupStep.Release, hold.Backup) : KeyExpiry.Encode(2);
-                await new RegionClient(_directory.Open(region), _requestTimeout, _clock)
+                await new RegionClient(_directory.Open(region), RequestTimeout, _clock)
                     .MoveAsync(command, CancellationToken.None).ConfigureAwait(false);
             }
         }
@@ -197,7 +245,7 @@ internal sealed class RegionWorkload
             await _newAgent().AbandonMoveAsync().ConfigureAwait(false);
         }
 
-        var reading = _newUser().ReadAllAsync();
+        var reading = _transactions?.FinishAsync() ?? _newUser().ReadAllAsync();
         while (!reading.IsCompleted)
         {
             // A late copy of PrepareMove can still open a move. The agents of real stores never stop.

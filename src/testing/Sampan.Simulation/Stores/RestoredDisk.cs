@@ -24,7 +24,7 @@ internal static class RestoredDisk
         // Its own random numbers, so that the rest of a run does not depend on it.
         options.HasFaults && shape is { Groups: 1, HasDurableMachines: false }
         && shape.Workload is not (SimulatedWorkload.Leases or SimulatedWorkload.Sagas or SimulatedWorkload.Regions
-            or SimulatedWorkload.Queue or SimulatedWorkload.ConsumerGroups)
+            or SimulatedWorkload.Queue or SimulatedWorkload.ConsumerGroups or SimulatedWorkload.Transactions)
         && new Prng(options.Seed + 0x4E5).Chance(1, 6);
 
     /// <summary>
