@@ -102,7 +102,8 @@ public sealed class KeyValueStore
     /// <summary>Returns the keys from one (inclusive) to another one (exclusive), in their order.</summary>
     /// <remarks>
     /// They are read in pages of up to 1,000 keys or 1 MiB; the first has up to 100 keys. Each page shows the store at
-    /// one point in time, the next one at a later one.
+    /// one point in time, the next one at a later one. A page may omit a write across regions that took effect while
+    /// the page was being read, although it includes a later write.
     /// </remarks>
     /// <param name="from">The first key; empty for the first one of the store.</param>
     /// <param name="to">The key after the last one; empty for all that follow.</param>
