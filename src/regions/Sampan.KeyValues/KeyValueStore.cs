@@ -46,6 +46,9 @@ public sealed class KeyValueStore
     /// <summary>The revisions of all regions, for backups.</summary>
     internal StoreRevisions Revisions => new(_router);
 
+    /// <summary>The clock of this client.</summary>
+    internal TimeProvider Time => _writes.Time;
+
     /// <summary>The source of the spans of requests; null if the directory reports them itself.</summary>
     internal ActivitySource? Activities { get; init; }
 

@@ -29,8 +29,13 @@ public sealed class ReceivedMessage<T>(T value)
     /// <c>message.Inbox.RunOnceAsync(context, work)</c> from the package Sampan.Sagas.EntityFrameworkCore. If the
     /// work throws a <see cref="SagaRefusedException"/>, the message becomes a dead letter.
     /// </summary>
-    public SagaCall Inbox =>
-        new(Id, Receiver, isFinal: true) { Attempts = Attempts, Answered = answer => LastAnswer = answer };
+    public SagaCall Inbox => new(Id, Receiver, isFinal: true)
+    {
+        Attempts = Attempts, IdOwner = Tenant, Answered = answer => LastAnswer = answer,
+    };
+
+    /// <summary>The tenant of the sender. Several tenants can choose the same ID.</summary>
+    internal Tenants.Tenant? Tenant { get; init; }
 
     /// <summary>The last answer of the inbox; null if it was not called.</summary>
     internal SagaAnswer? LastAnswer { get; private set; }
@@ -45,9 +50,19 @@ public sealed class ReceivedMessage<T>(T value)
     /// Runs the work in a transaction of this connection, unless an earlier delivery of this message has committed it.
     /// The ID is kept in the table <c>sampan_inbox</c>; see <see cref="SagaInbox"/>.
     /// </summary>
-    public async Task RunOnceAsync(DbConnection connection, Func<DbTransaction, Task> work)
+    public async Task RunOnceAsync(DbConnection connection, Func<DbTransaction, Task> work) =>
+        RequireDone(await Inbox.RunOnceAsync(connection, work).ConfigureAwait(false));
+
+    /// <summary>
+    /// Runs the work in a transaction of the key-value store, unless an earlier delivery of this message has committed
+    /// it. The work can run several times, but only the writes of one run take effect. The ID is kept for 30 days; see
+    /// <see cref="SagaCall.WithInboxKeys"/>.
+    /// </summary>
+    public async Task RunOnceAsync(KeyValueStore store, Func<KeyTransaction, Task> work) =>
+        RequireDone(await Inbox.RunOnceAsync(store, work).ConfigureAwait(false));
+
+    private static void RequireDone(SagaAnswer answer)
     {
-        var answer = await Inbox.RunOnceAsync(connection, work).ConfigureAwait(false);
         if (answer.Status != StatusCodes.Status200OK)
         {
             throw new RejectedMessageException(answer.Reason);

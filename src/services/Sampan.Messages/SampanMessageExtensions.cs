@@ -74,7 +74,7 @@ public static class SampanMessageExtensions
 
     /// <summary>
     /// Adds a step that sends the input of the saga as a message. It cannot be undone. After a step that commits a
-    /// database transaction with <see cref="SagaCall.RunOnceAsync"/>, the message is sent exactly if the transaction
+    /// database transaction with <c>SagaCall.RunOnceAsync</c>, the message is sent exactly if the transaction
     /// has committed. If the step is repeated, the copies of the message have the same ID.
     /// </summary>
     /// <param name="saga">The saga. The application must also call <see cref="AddMessageSender"/>.</param>

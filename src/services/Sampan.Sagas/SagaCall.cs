@@ -1,9 +1,11 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Inbox;
+using Sampan.Records;
 using Sampan.Steps;
 
 namespace Sampan;
@@ -78,6 +80,15 @@ public sealed class SagaCall
     /// <summary>The database of the inbox; null if the connection decides.</summary>
     internal InboxDialect? Dialect { get; private set; }
 
+    /// <summary>The beginning of the inbox's keys in the key-value store.</summary>
+    internal string KeyPrefix { get; private set; } = "sampan-inbox/";
+
+    /// <summary>How long the key-value store remembers the call.</summary>
+    internal TimeSpan KeepKeys { get; private set; } = KeyInbox.KeepMin;
+
+    /// <summary>The tenant within which the ID is unique; null if it is unique among all tenants.</summary>
+    internal Tenants.Tenant? IdOwner { get; init; }
+
     /// <summary>Why the request is not the call of a saga; null if it is.</summary>
     private string? Problem { get; }
 
@@ -100,8 +111,8 @@ public sealed class SagaCall
         InboxCall.ExecuteAsync(this, isUndo: false, connection, work, result: null);
 
     /// <summary>
-    /// Like <see cref="RunOnceAsync"/>, for a step with a result. The result is stored in the same transaction, and a
-    /// repeated call gets the result of the first one.
+    /// Like <see cref="RunOnceAsync(DbConnection, Func{DbTransaction, Task})"/>, for a step with a result. The result
+    /// is stored in the same transaction, and a repeated call gets the result of the first one.
     /// </summary>
     public Task<SagaAnswer> RunOnceWithResultAsync<TResult>(
         DbConnection connection, Func<DbTransaction, Task<TResult>> work)
@@ -123,6 +134,52 @@ public sealed class SagaCall
     public Task<SagaAnswer> UndoOnceAsync(DbConnection connection, Func<DbTransaction, Task> work) =>
         InboxCall.ExecuteAsync(this, isUndo: true, connection, work, result: null);
 
+    /// <summary>
+    /// Runs a step in a transaction of the key-value store, unless an earlier call has done so or the step has been
+    /// undone. If the work throws a <see cref="SagaRefusedException"/>, the step is refused for good. After other
+    /// exceptions, nothing is written, and the saga calls again. The work can run several times, but only the writes of
+    /// one run take effect.
+    /// </summary>
+    public Task<SagaAnswer> RunOnceAsync(KeyValueStore store, Func<KeyTransaction, Task> work) =>
+        new KeyInbox(this, store, KeyInbox.WithoutResult(work)).ExecuteAsync(isUndo: false);
+
+    /// <summary>
+    /// Like <see cref="RunOnceAsync(KeyValueStore, Func{KeyTransaction, Task})"/>, for a step with a result. A repeated
+    /// call gets the result of the first one.
+    /// </summary>
+    public Task<SagaAnswer> RunOnceWithResultAsync<TResult>(
+        KeyValueStore store, Func<KeyTransaction, Task<TResult>> work)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return new KeyInbox(this, store, async keys => SagaAnswer.DoneWith(await work(keys).ConfigureAwait(false)))
+            .ExecuteAsync(isUndo: false);
+    }
+
+    /// <summary>
+    /// Undoes a step in a transaction of the key-value store, if the step has run and has not been undone. Otherwise a
+    /// late call of the step will not run.
+    /// </summary>
+    public Task<SagaAnswer> UndoOnceAsync(KeyValueStore store, Func<KeyTransaction, Task> work) =>
+        new KeyInbox(this, store, KeyInbox.WithoutResult(work)).ExecuteAsync(isUndo: true);
+
+    /// <summary>Returns this call with other settings for the inbox in the key-value store.</summary>
+    /// <param name="prefix">
+    /// The beginning of the inbox's keys; by default <c>sampan-inbox/</c>. A step, its confirmation and its undo need
+    /// the same prefix.
+    /// </param>
+    /// <param name="keep">How long the key remains after the last call: from 30 days, the default, to 3,650.</param>
+    public SagaCall WithInboxKeys(string? prefix = null, TimeSpan? keep = null)
+    {
+        var call = (SagaCall)MemberwiseClone();
+        call.KeyPrefix = prefix is { Length: 0 }
+            ? throw new ArgumentException("The prefix is empty; use one such as \"bank/inbox/\".", nameof(prefix))
+            : prefix ?? KeyPrefix;
+        call.KeepKeys = keep < KeyInbox.KeepMin || keep > TimeSpan.FromDays(3650)
+            ? throw new ArgumentOutOfRangeException(nameof(keep), $"The time is {keep}; it must be 30 to 3,650 days.")
+            : keep ?? KeepKeys;
+        return call;
+    }
+
     /// <summary>Returns this call for a database that the inbox does not recognize by its connection.</summary>
     public SagaCall WithDialect(InboxDialect dialect)
     {
@@ -137,6 +194,16 @@ public sealed class SagaCall
         ? $"The header {HeaderName} is {Key}, but this URL {(isUndo ? "undoes" : "runs")} the step, and expects "
             + $"{new SagaCall(Saga, Step, isUndo).Key}. Compare the URLs of the saga."
         : Problem;
+
+    /// <summary>Returns the JSON of a result for the inbox; null if there is none. Throws if it is too large.</summary>
+    internal string? WriteResult(SagaAnswer? answer)
+    {
+        var json = answer?.WriteResult?.Invoke(Json);
+        return Encoding.UTF8.GetByteCount(json ?? string.Empty) is var size and > SagaJson.ValuesBytesMax
+            ? throw new InvalidOperationException(
+                $"The result of {Step} has {size:N0} bytes as JSON; it can have {SagaJson.ValuesBytesMax:N0}.")
+            : json;
+    }
 
     /// <summary>When the saga began, which UUIDs of version 7 contain; otherwise null.</summary>
     internal DateTime? FindStart() => Guid.TryParse(Saga, out var uuid) && uuid.Version == 7

@@ -105,7 +105,7 @@ internal static class ProjectTable
         {
             Namespace = Embedded,
             MayLock = true,
-            Friends = ["Answers", "AspNetCore", "Cli", "Client", "Regions", "Server", "Simulation"],
+            Friends = ["Answers", "AspNetCore", "Cli", "Client", "Regions", "Sagas", "Server", "Simulation"],
         },
         new(
             "Embedding",
@@ -301,7 +301,7 @@ internal static class ProjectTable
             MayLock = true,
             MayInject = true,
         },
-        new("Sagas", ProjectKind.Async, ["Alarms", "EtcdClient"], FirstEventId: 20000)
+        new("Sagas", ProjectKind.Async, ["Alarms", "EtcdClient", "KeyValues"], FirstEventId: 20000)
         {
             Namespace = Embedded,
             IsWeb = true,
@@ -320,7 +320,7 @@ internal static class ProjectTable
             IsWeb = true,
             MayLock = true,
         },
-        new("Messages", ProjectKind.Async, ["Alarms", "EtcdClient", "Sagas"], FirstEventId: 24000)
+        new("Messages", ProjectKind.Async, ["Alarms", "EtcdClient", "KeyValues", "Sagas"], FirstEventId: 24000)
         {
             Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
             Friends = ["Messages.EntityFrameworkCore"],

@@ -27,6 +27,7 @@ internal sealed class HandlerCall<T, THandler>(
             Attempt = attempt,
             Headers = MessageHeaders.OfSender(received.Message),
             Receiver = settings.Name,
+            Tenant = MessageHeaders.TenantOf(received.Message),
             Attempts = Attempts,
         };
         var scope = scopes.CreateAsyncScope();

@@ -1,8 +1,6 @@
 using System.Data;
 using System.Data.Common;
-using System.Text;
 using System.Transactions;
-using Sampan.Records;
 using IsolationLevel = System.Data.IsolationLevel;
 
 namespace Sampan.Inbox;
@@ -187,15 +185,9 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
 
     private async Task<SagaAnswer> StoreResultAsync(DbTransaction transaction)
     {
-        if (result?.Invoke().WriteResult?.Invoke(call.Json) is not { } json)
+        if (call.WriteResult(result?.Invoke()) is not { } json)
         {
             return SagaAnswer.Done;
-        }
-
-        if (Encoding.UTF8.GetByteCount(json) is var size and > SagaJson.ValuesBytesMax)
-        {
-            throw new InvalidOperationException(
-                $"The result of {call.Step} has {size:N0} bytes as JSON; it can have {SagaJson.ValuesBytesMax:N0}.");
         }
 
         await _table.TryInsertAsync(transaction, InboxTable.ResultRowOf(call), json).ConfigureAwait(false);

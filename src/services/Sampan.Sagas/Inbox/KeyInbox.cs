@@ -1,0 +1,137 @@
+using Sampan.Tenants;
+using static Sampan.Inbox.InboxTable;
+
+namespace Sampan.Inbox;
+
+/// <summary>Executes one call in the key-value store, by the rules of <see cref="InboxCall"/>.</summary>
+/// <remarks>
+/// The transaction of the work also reads and writes the key <c>PREFIX STEP/ID[/TENANT]</c>. Its value has four lines:
+/// the format (1), the state, the tenant with its identity, and the JSON of the result.
+/// </remarks>
+internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTransaction, Task<SagaAnswer>> work)
+{
+    /// <summary>The shortest time for which a key is kept.</summary>
+    public static readonly TimeSpan KeepMin = TimeSpan.FromDays(DaysKept);
+
+    // A key lives this much longer, so that clocks may differ, and repeated calls renew it only once a day.
+    private static readonly TimeSpan _margin = TimeSpan.FromDays(1);
+
+    private readonly DateTimeOffset _now = (store ?? throw new ArgumentNullException(nameof(store))).Time.GetUtcNow();
+    private bool _isRenewed;
+    private string? _refusal;
+
+    /// <summary>Adapts work that has no result.</summary>
+    public static Func<KeyTransaction, Task<SagaAnswer>> WithoutResult(Func<KeyTransaction, Task> work)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return async keys =>
+        {
+            await work(keys).ConfigureAwait(false);
+            return SagaAnswer.Done;
+        };
+    }
+
+    /// <summary>Executes the call for an endpoint of steps, or for one of undos.</summary>
+    public async Task<SagaAnswer> ExecuteAsync(bool isUndo)
+    {
+        var answer = call.FindMistake(isUndo) is { } mistake ? SagaAnswer.Wrong(mistake) : null;
+        while (answer is null)
+        {
+            try
+            {
+                answer = await store.TransactAsync(TryAsync).ConfigureAwait(false);
+            }
+            catch (SagaRefusedException refusal)
+            {
+                // The saga repeats refused undos and final steps, so these may take effect later. Other refusals are
+                // stored by the next transaction, unless a copy of the call has succeeded meanwhile.
+                _refusal = refusal.Message;
+                answer = call.IsUndo || call.IsFinal ? SagaAnswer.Refused(_refusal) : null;
+            }
+        }
+
+        call.Answered?.Invoke(answer);
+        return answer;
+    }
+
+    private static SagaAnswer DoneWith(string? json) =>
+        string.IsNullOrEmpty(json) ? SagaAnswer.Done : SagaAnswer.DoneWithJson(_ => json);
+
+    // Returns null if the call needs another transaction.
+    private async Task<SagaAnswer?> TryAsync(KeyTransaction keys)
+    {
+        var found = await keys.GetAsync(KeyOf(call.Step)).ConfigureAwait(false);
+        var (state, result) = Parse(found);
+        if (state is not null && !_isRenewed && found?.ExpiresAt < _now + call.KeepKeys)
+        {
+            // This commits without the work, so the key also outlasts an undo that fails for weeks.
+            _isRenewed = true;
+            Write(keys, state, result);
+            return null;
+        }
+
+        switch (state, call.IsUndo)
+        {
+            case (null, false) when _refusal is not null:
+                Write(keys, Refused);
+                return SagaAnswer.Refused(_refusal);
+            case (null, false):
+                return await WorkAsync(keys, Done).ConfigureAwait(false);
+            case (null, true):
+                // The undo of a step that has not run. This key also refuses the step if it arrives later.
+                RequireRecent();
+                Write(keys, Undone);
+                return SagaAnswer.Done;
+            case (Done, true):
+                // Only a saga that was restored from a backup can cancel a confirmed reservation.
+                return await keys.GetAsync(KeyOf($"{call.Step}.confirm")).ConfigureAwait(false) is null
+                    ? await WorkAsync(keys, Undone).ConfigureAwait(false)
+                    : SagaAnswer.Refused($"The step {call.Step} is confirmed.");
+            case (Done, false) or (_, true):
+                return DoneWith(result);
+            default:
+                return SagaAnswer.Refused($"The step {call.Step} was {state} by an earlier call.");
+        }
+    }
+
+    private async Task<SagaAnswer> WorkAsync(KeyTransaction keys, string state)
+    {
+        call.Attempts?.Begin(call);
+        var result = call.WriteResult(await work(keys).ConfigureAwait(false));
+        Write(keys, state, result);
+        return DoneWith(result);
+    }
+
+    // The step may have been called with a shorter time than this undo.
+    private void RequireRecent()
+    {
+        if (call.FindStart() < (_now - KeepMin).UtcDateTime)
+        {
+            throw new InvalidOperationException(
+                $"The saga {call.Saga} began more than {DaysKept} days ago, and its key in {call.KeyPrefix} may have "
+                + $"expired. So it is unknown whether the step {call.Step} must be undone.");
+        }
+    }
+
+    // The step comes first, so that a role can be limited to its own steps and topics.
+    private string KeyOf(string step) =>
+        $"{call.KeyPrefix}{Uri.EscapeDataString(step)}/{Uri.EscapeDataString(call.Saga)}"
+        + (call.IdOwner is { } tenant ? $"/{Uri.EscapeDataString(tenant.Name)}" : string.Empty);
+
+    private void Write(KeyTransaction keys, string state, string? result = null) => keys.Write(
+        KeyWrite.Put(KeyOf(call.Step), $"1\n{state}\n{Uri.EscapeDataString($"{call.IdOwner}")}\n{result}")
+            .ExpireAfter(call.KeepKeys + _margin));
+
+    // The key of a deleted tenant does not count for a new one with the same name.
+    private (string? State, string? Result) Parse(KeyValue? found) => found?.Value.ToString().Split('\n', 4) switch
+    {
+        null => default,
+        ["1", (Done or Undone or Refused) and var state, var tenant, var result] =>
+            Tenant.Parse(Uri.UnescapeDataString(tenant)) is { } owner && call.IdOwner?.Is(owner) == false
+                ? default
+                : (state, result),
+        _ => throw new InvalidOperationException(
+            $"The key {KeyOf(call.Step)} is not a record of the inbox, so it is unknown whether the call has taken "
+            + "effect. If it has not, delete the key."),
+    };
+}
