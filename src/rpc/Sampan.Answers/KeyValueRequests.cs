@@ -71,7 +71,7 @@ internal sealed class KeyValueRequests(KeyValueStore store)
     {
         try
         {
-            var result = await store.WriteAsync([.. request.Operations.Select(Decode)], cancellation)
+            var result = await store.WriteAsync([.. request.Operations.Select(WireOperations.Decode)], cancellation)
                 .ConfigureAwait(false);
             var response = new WriteResponse
             {
@@ -107,33 +107,6 @@ internal sealed class KeyValueRequests(KeyValueStore store)
         Revision = found.Revision,
         ExpiresAtMs = found.ExpiresAt?.ToUnixTimeMilliseconds() ?? 0,
     };
-
-    private static KeyWrite Decode(Operation operation)
-    {
-        var key = operation.Key.Memory;
-        var write = operation.ChangeCase switch
-        {
-            Operation.ChangeOneofCase.Put => KeyWrite.Put(key, operation.Put.Memory),
-            Operation.ChangeOneofCase.Append => KeyWrite.Append(key, operation.Append.Memory),
-            Operation.ChangeOneofCase.Add => KeyWrite.Add(key, operation.Add),
-            Operation.ChangeOneofCase.Delete => KeyWrite.Delete(key),
-            _ => throw new ArgumentException(
-                "An operation has no change that this store knows: put, append, add or delete.", nameof(operation)),
-        };
-        write = operation.ConditionCase switch
-        {
-            Operation.ConditionOneofCase.IfAbsent => write.IfAbsent(),
-            Operation.ConditionOneofCase.IfRevision => write.IfRevision(operation.IfRevision),
-            Operation.ConditionOneofCase.IfValue => write.IfValue(operation.IfValue.Memory),
-            _ => write,
-        };
-        write = !operation.HasTtlMs ? write
-            : operation.TtlMs > 0 && operation.TtlMs <= KeyWrite.TimeToLiveMax.TotalMilliseconds
-                ? write.ExpireAfter(TimeSpan.FromMilliseconds(operation.TtlMs))
-            : throw new ArgumentException(
-                $"ttl_ms is {operation.TtlMs}; it must be above 0 and at most 36,500 days.", nameof(operation));
-        return operation.ReturnPrevious ? write.ReturnPrevious() : write;
-    }
 
     private static RaftException Refuse(Exception refusal)
     {

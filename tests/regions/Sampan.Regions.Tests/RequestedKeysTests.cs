@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 
 namespace Sampan.Regions.Tests;
@@ -23,6 +24,27 @@ public sealed class RequestedKeysTests
         Assert.Null(KeysOf(BatchFormat.End(gets, isWrite: false, 1), isCommand: false));
         Assert.Null(KeysOf(RegionBackups.EncodeScan(1, KeyRange.All), isCommand: false));
         Assert.Null(KeysOf(RegionBackups.Encode(BackupStep.Hold, 1), isCommand: true));
+    }
+
+    [Fact]
+    public void A_step_needs_the_rights_for_its_home_and_only_members_ask_or_end_reservations()
+    {
+        var step = new TransactionStep(TransactionStepKind.Prepare, Id: 1)
+        {
+            Home = "h"u8.ToArray(),
+            ChangesHome = true,
+            Keys = ["k"u8.ToArray()],
+            Operations = [WriteOperation.Delete("a"u8.ToArray()), WriteOperation.Check("b"u8.ToArray())],
+        };
+
+        Assert.Equal("a h", WrittenBy(step));
+        Assert.Equal("a", WrittenBy(step with { ChangesHome = false }));
+        Assert.NotNull(WrittenBy(step with { Kind = TransactionStepKind.Resolve }));
+        Assert.Null(WrittenBy(step with { Kind = TransactionStepKind.Resolve, Id = 0 }));
+        Assert.Null(WrittenBy(step with { Kind = TransactionStepKind.Ask }));
+
+        static string? WrittenBy(TransactionStep step) =>
+            KeysOf(TransactionStep.CommandOf(step.Encode().Span), isCommand: true);
     }
 
     private static string? KeysOf(ReadOnlyMemory<byte> request, bool isCommand) =>

@@ -105,6 +105,9 @@ internal sealed class StoreHost : IDisposable
     /// <summary>Why some groups refuse writes on this store; null if none do.</summary>
     public string? Refusal => _declared.Ranges.Select(range => range.Refusal).OfType<string>().FirstOrDefault();
 
+    /// <inheritdoc cref="GroupRange.Warning"/>
+    public string? Warning => _declared.Ranges.Select(range => range.Warning).OfType<string>().FirstOrDefault();
+
     /// <summary>Whether some groups refuse new data on this store, because its disk is nearly full.</summary>
     public bool IsShortOfSpace => _declared.Ranges.Any(range => range.IsShortOfSpace);
 

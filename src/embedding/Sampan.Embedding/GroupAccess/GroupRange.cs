@@ -58,6 +58,9 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     /// <summary>Why these groups refuse writes on this store, for its health check; null if they do not.</summary>
     public virtual string? Refusal => null;
 
+    /// <summary>Why some other requests to these groups fail, for the health check; null if none do.</summary>
+    public virtual string? Warning => null;
+
     /// <summary>Whether the groups refuse new data on this store, so that other stores should lead them.</summary>
     public virtual bool IsShortOfSpace => Refusal is not null;
 

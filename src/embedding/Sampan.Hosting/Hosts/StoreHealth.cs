@@ -47,8 +47,8 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
             ? HealthCheckResult.Degraded(
                 $"group {leaderless.Group} has no known leader: {store.Obstacle ?? "an election is in progress"}",
                 data: leaderless.CommitIndex == 0 ? _unready : null)
-            : store.Host.Refusal is { } refusal
-            ? HealthCheckResult.Degraded(refusal)
+            : (store.Host.Refusal ?? store.Host.Warning) is { } warning
+            ? HealthCheckResult.Degraded(warning)
             : HealthCheckResult.Healthy($"{groups.Length} groups, {groups.Count(IsLed)} led by this store{notes}");
     }
 

@@ -37,6 +37,9 @@ internal sealed class RegionRange : GroupRange
     public override string? Refusal => _store.Space.Refusal;
 
     /// <inheritdoc/>
+    public override string? Warning => _store.Abandoned?.Warning;
+
+    /// <inheritdoc/>
     public override void Open(string dataPath, IFileSystem files, TimeProvider time) =>
         _store.Open(dataPath, files, time);
 

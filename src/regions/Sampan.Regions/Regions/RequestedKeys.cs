@@ -16,9 +16,10 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
     /// <summary>
     /// Returns the keys of a request to a region or the placement group; null if it is not a request for keys. It is
     /// empty for what every client needs: to open a session, and to learn which region has a key and which keys stay
-    /// together.
+    /// together. A step with a revision above <paramref name="revisionMax"/> is not a request for keys.
     /// </summary>
-    public static IReadOnlyList<RequestedKeys>? Of(GroupId group, ReadOnlyMemory<byte> request, bool isCommand)
+    public static IReadOnlyList<RequestedKeys>? Of(
+        GroupId group, ReadOnlyMemory<byte> request, bool isCommand, ulong revisionMax = ulong.MaxValue)
     {
         if (isCommand && RequestFormat.IsOpen(request.Span))
         {
@@ -46,7 +47,9 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
 
         if (isCommand && RegionFormat.StepsOf(request) is { } steps)
         {
-            return Array.Exists(steps, step => step.Kind == TransactionStepKind.Ask) ? null : [.. steps.SelectMany(Of)];
+            return Array.Exists(steps, step => IsOfMember(step) || step.Revision > revisionMax)
+                ? null
+                : [.. steps.SelectMany(Of)];
         }
 
         var body = new ByteReader(RegionFormat.BodyOf(part));
@@ -73,6 +76,10 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
 
     private static KeyRange RangeOf(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end) =>
         end.IsEmpty ? KeyRange.From(start) : KeyRange.Between(start, end);
+
+    // Reservations have no ID that would protect them.
+    private static bool IsOfMember(TransactionStep step) =>
+        step.Kind == TransactionStepKind.Ask || (step.Kind == TransactionStepKind.Resolve && step.Id == 0);
 
     // The other steps only complete a write that was allowed. They need its ID, which nobody else can guess.
     private static List<RequestedKeys> Of(TransactionStep step) =>

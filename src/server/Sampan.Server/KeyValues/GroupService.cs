@@ -134,7 +134,7 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
 
     private ValueTask AuditAsync(GrpcCall call, AuthUser? user, GroupId group, ReadOnlyMemory<byte> command) =>
         AuditedCommand.Of(group, command, parts.Catalog) is { } audited
-        && KeyRights.ObjectionTo(user, group, command, isCommand: true) is null
+        && rights.ObjectionTo(user, group, command, isCommand: true) is null
             ? rights.AuditAsync(call, audited.Kind, audited.Subject, audited.IsFrequent)
             : ValueTask.CompletedTask;
 
@@ -157,7 +157,7 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
             await requests.BatchAsync(
                 request,
                 item => rights.AuditDenial(
-                    call, user, KeyRights.ObjectionTo(user, new(item.Group), item.Request.Memory, !item.IsQuery)),
+                    call, user, rights.ObjectionTo(user, new(item.Group), item.Request.Memory, !item.IsQuery)),
                 (response, isLast) => SendAsync(responses, Encrypt(response, request, cipher), isLast),
                 call.Cancellation).ConfigureAwait(false);
         }

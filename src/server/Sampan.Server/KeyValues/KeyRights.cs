@@ -11,7 +11,7 @@ namespace Sampan.Server.KeyValues;
 /// Checks the rights of callers when etcd's users are enabled. A key needs the permission for the same key in etcd,
 /// behind <see cref="Prefix"/>; everything else needs the role <c>root</c>. Refusals are <see cref="GrpcException"/>s.
 /// </summary>
-internal sealed class KeyRights(GrpcUsers users)
+internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
 {
     /// <summary>The beginning of the keys in the permissions of roles.</summary>
     public const string Prefix = "/sampan/kv/";
@@ -20,11 +20,17 @@ internal sealed class KeyRights(GrpcUsers users)
 
     private static readonly byte[] _prefix = [.. "/sampan/kv/"u8];
 
+    // A write across regions raises their revisions to the one that its caller names. Restores and rescues set
+    // revisions to the time in microseconds, so this limit leaves room for them, and rises faster than any revision.
+    private ulong RevisionMax => 2 * (ulong)Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds()) * 1000;
+
     /// <summary>Returns why a user of <see cref="FindLimitedAsync"/> may not send a request; null if it may.</summary>
-    public static string? ObjectionTo(AuthUser? user, GroupId group, ReadOnlyMemory<byte> request, bool isCommand) =>
+    public string? ObjectionTo(AuthUser? user, GroupId group, ReadOnlyMemory<byte> request, bool isCommand) =>
         user is null ? null
-        : KeyValueGroups.Has(group) && RequestedKeys.Of(group, request, isCommand) is { } keys ? ObjectionTo(user, keys)
-        : NeedsRoot;
+        : !KeyValueGroups.Has(group) ? NeedsRoot
+        : RequestedKeys.Of(group, request, isCommand, RevisionMax) is { } keys ? ObjectionTo(user, keys)
+        : RequestedKeys.Of(group, request, isCommand) is null ? NeedsRoot
+        : $"{NeedsRoot}, because the write has a revision above {RevisionMax}";
 
     /// <summary>Returns the user of a call; null if the caller may do everything.</summary>
     public async ValueTask<AuthUser?> FindLimitedAsync(GrpcCall call) =>

@@ -69,7 +69,7 @@ internal sealed class KeyValueGroups : ServerPart
     public override IEnumerable<GrpcServiceDefinition> BuildServices()
     {
         var (host, queue, etcd) = (_member.Host, _member.Queue.Store, _member.Etcd);
-        var (rights, users) = (new KeyRights(etcd.Users), etcd.Observers.Users);
+        var (rights, users) = (new KeyRights(etcd.Users, host.Time), etcd.Observers.Users);
         _metrics = new KeyValueMetrics(Store, _member.Directory);
         var requests = new GroupRequests(
             host,
@@ -109,6 +109,14 @@ internal sealed class KeyValueGroups : ServerPart
             yield return new(
                 "part_missing", Severity.Critical, name, $"On member {name}, {reason.TrimEnd('.')}.",
                 "Then restart the member.");
+        }
+
+        if (Store.Abandoned?.Warning is { } blocked)
+        {
+            yield return new(
+                "keys_blocked", Severity.Critical, name, $"On member {name}, {blocked}.",
+                "Start the members of the unavailable region. If they are lost, remove them, and run "
+                + "`sampan region rescue`.");
         }
 
         if (Store.Database.IsOutOfSpace && host.Disk.State < DiskState.Full)

@@ -25,8 +25,12 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights)
     private static IEnumerable<RequestedKeys> KeysOf(Operation operation)
     {
         var key = KeyRange.Of(operation.Key.Span);
-        yield return new RequestedKeys(key, IsWrite: true);
-        if (operation.ReturnPrevious || operation.ConditionCase != Operation.ConditionOneofCase.None)
+        if (WireOperations.Writes(operation))
+        {
+            yield return new RequestedKeys(key, IsWrite: true);
+        }
+
+        if (WireOperations.Reads(operation))
         {
             yield return new RequestedKeys(key, IsWrite: false);
         }

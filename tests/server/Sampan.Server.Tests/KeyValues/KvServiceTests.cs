@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Sampan.Robustness.Tests.Transactions;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
@@ -62,19 +63,56 @@ public sealed class KvServiceTests : IDisposable
         await PutAsync(86_400_000);
 
         Assert.StartsWith("ttl_ms is 0; it must be above 0", refusal.Status.Detail, StringComparison.Ordinal);
-        var found = await CallAsync("Get", new GetRequest { Key = key });
+        var found = await CallAsync(store, "Get", new GetRequest { Key = key });
         Assert.NotEqual(0, GetResponse.Parser.ParseFrom(found).Found.ExpiresAtMs);
-        var counted = await CallAsync("Scan", new ScanRequest { CountOnly = true });
+        var counted = await CallAsync(store, "Scan", new ScanRequest { CountOnly = true });
         Assert.Equal(1, ScanResponse.Parser.ParseFrom(counted).Count);
 
         Task PutAsync(long life) => CallAsync(
-            "Write", new WriteRequest { Operations = { new Operation { Key = key, Put = key, TtlMs = life } } });
+            store, "Write", new WriteRequest { Operations = { new Operation { Key = key, Put = key, TtlMs = life } } });
+    }
 
-        async Task<byte[]> CallAsync(string name, IMessage request)
+    [Fact]
+    public async Task A_write_has_keys_of_two_regions_conditions_on_numbers_and_kept_expiry_times()
+    {
+        var options = TestStore.OptionsOf(1, _folder)[0];
+        await using var store = await new TestStore(options).StartAsync();
+        using var client = TwoRegions.Connect(options.ClientUrls);
+        await TwoRegions.SplitAsync(client, "m");
+
+        Assert.True((await WriteAsync("'update':{'add':50,'ttl_if_new_ms':86400000}", "'add':0")).Succeeded);
+        var expiry = Assert.NotNull((await client.KeyValues().GetAsync("a"))?.ExpiresAt);
+        await WriteAsync("'update':{'add':-30,'if_at_least':30,'ttl_if_new_ms':1}", "'add':30");
+        Assert.False((await WriteAsync("'update':{'add':-30,'if_at_least':30}", "'add':30")).Succeeded);
+        Assert.Equal(1U, (await WriteAsync("'add':1", "'update':{'check':true,'if_at_most':29}")).FailedCondition);
+        var read = await WriteAsync(
+            "'update':{'put':'','keep_expiry':true},'return_previous':true", "'check':true,'return_previous':true");
+
+        Assert.Equal("20 30", string.Join(' ', read.Previous.Select(one => one.Value.ToStringUtf8())));
+        Assert.Equal(expiry, (await client.KeyValues().GetAsync("a"))?.ExpiresAt);
+        (string Fields, string Reason)[] mistakes =
+        [
+            ("'update':{'if_at_least':1}", "no change"), ("'check':true,'ttl_ms':1", "stores no value"),
+            ("'update':{'add':1,'if_at_most':1},'if_absent':true", "two conditions"),
+            ("'update':{'delete':true,'keep_expiry':true}", "stores no value"),
+            ("'update':{'add':1,'keep_expiry':true},'ttl_ms':1", "only one of"),
+            ("'update':{'add':1,'ttl_if_new_ms':0}", "ttl_if_new_ms is 0"),
+            ("'update':{'check':true,'if_at_least':0}", "not a number"),
+        ];
+        foreach (var (fields, reason) in mistakes)
         {
-            var raw = Marshallers.Create<byte[]>(bytes => bytes, bytes => bytes);
-            var method = new Method<byte[], byte[]>(MethodType.Unary, "sampan.v1.Kv", name, raw, raw);
-            return await store.Channel.CreateCallInvoker().AsyncUnaryCall(method, null, default, request.ToByteArray());
+            var refusal = await Assert.ThrowsAsync<RpcException>(() => WriteAsync(fields, "'add':1"));
+            Assert.Equal(StatusCode.InvalidArgument, refusal.StatusCode);
+            Assert.Contains(reason, refusal.Status.Detail, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(30, await client.KeyValues().AddAsync("z", 0));
+
+        // The keys are "a" and "z".
+        async Task<WriteResponse> WriteAsync(string first, string second)
+        {
+            var json = $"{{'operations':[{{'key':'YQ==',{first}}},{{'key':'eg==',{second}}}]}}".Replace('\'', '"');
+            return WriteResponse.Parser.ParseFrom(await CallAsync(store, "Write", WriteRequest.Parser.ParseJson(json)));
         }
     }
 
@@ -95,10 +133,17 @@ public sealed class KvServiceTests : IDisposable
             prefix sum=5
             3 The value of "user/1" is not a number, or the sum is too large. 0
             3 The key has 0 bytes; it must have 1 to 4,096. 0
-            3 An operation has no change that this store knows: put, append, add or delete. 0
+            3 An operation has no change that this store knows: put, append, add, delete or check. 0
 
             """;
         Assert.Equal(Expected, await JavaScriptClient.RunAsync(
             Program.Replace("KV_PROTO", proto, StringComparison.Ordinal), new Uri(store.Options.ClientUrls[0])));
+    }
+
+    private static async Task<byte[]> CallAsync(TestStore store, string name, IMessage request)
+    {
+        var raw = Marshallers.Create<byte[]>(bytes => bytes, bytes => bytes);
+        var method = new Method<byte[], byte[]>(MethodType.Unary, "sampan.v1.Kv", name, raw, raw);
+        return await store.Channel.CreateCallInvoker().AsyncUnaryCall(method, null, default, request.ToByteArray());
     }
 }

@@ -9,6 +9,7 @@ using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Auth;
 using Sampan.Protocol.Etcd;
+using Sampan.Robustness.Tests.Transactions;
 using Sampan.Server.KeyValues;
 using Sampan.Server.Options;
 using Sampan.TestClusters;
@@ -32,13 +33,7 @@ public sealed class UserSessionTests : IDisposable
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
         await AddUsersAsync(store);
-        using var client = new SampanClient(new SampanClientOptions
-        {
-            Addresses = [.. store.Options.ClientUrls],
-            UserName = "bob",
-            Password = "pw",
-            RequestTimeout = TimeSpan.FromMinutes(3),
-        });
+        using var client = Connect(store, "bob");
         var keys = client.KeyValues();
         await keys.PutAsync("bob/1", "1", TimeSpan.FromDays(1));
 
@@ -53,6 +48,52 @@ public sealed class UserSessionTests : IDisposable
         Assert.Equal(2, await keys.CountAsync("bob/"));
         await Assert.AllAsync(refused, async call => Assert.Equal(
             RaftErrorCode.AccessDenied, (await Assert.ThrowsAsync<RaftException>(() => call)).Code));
+    }
+
+    [Fact]
+    public async Task Write_across_regions_needs_the_rights_for_all_its_keys()
+    {
+        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        await AddUsersAsync(store, ("alice/r", Permission.Types.Type.Read), ("alice/w", Permission.Types.Type.Write));
+        using var root = Connect(store, "root");
+        await TwoRegions.SplitAsync(root, "b");
+        (string Key, Update Update, KeyWrite Write, bool IsAllowed)[] cases =
+        [
+            ("alice/r", new() { Check = true, IfAtMost = 0 }, KeyWrite.Check("alice/r").IfAtMost(0), true),
+            ("alice/w", new() { Add = 1 }, KeyWrite.Add("alice/w", 1), true),
+            ("alice/r", new() { Add = 1 }, KeyWrite.Add("alice/r", 1), false),
+            ("alice/w", new() { Check = true }, KeyWrite.Check("alice/w"), false),
+            ("alice/w", new() { Add = 1, IfAtLeast = 0 }, KeyWrite.Add("alice/w", 1).IfAtLeast(0), false),
+            ("alice/x", new() { Delete = true }, KeyWrite.Delete("alice/x"), false),
+        ];
+
+        foreach (var (key, update, write, isAllowed) in cases)
+        {
+            var request = new WriteRequest();
+            request.Operations.Add(new Operation { Key = ByteString.CopyFromUtf8(key), Update = update });
+            var called = await Record.ExceptionAsync(
+                () => CallAsync<WriteRequest, WriteResponse>(store, "bob", "Kv/Write", request));
+            Assert.Equal(isAllowed ? null : StatusCode.PermissionDenied, ((RpcException?)called)?.StatusCode);
+
+            // A new client chooses the first key that it changes as the home.
+            await using var client = Connect(store, "bob");
+            await client.KeyValues().GetAsync("bob/n");
+            var own = KeyWrite.Add("bob/n", 1);
+            foreach (var writes in (KeyWrite[][])[[write, own], [own, write]])
+            {
+                var sent = await Record.ExceptionAsync(() => client.KeyValues().WriteAsync(writes).AsTask());
+                Assert.Equal(isAllowed ? null : RaftErrorCode.AccessDenied, ((RaftException?)sent)?.Code);
+            }
+        }
+
+        var all = await root.KeyValues().ScanAsync(string.Empty).Select(one => $"{one.Key}={one.Value}").ToListAsync();
+        Assert.Equal("alice/w=3 bob/n=4", string.Join(' ', all));
+        var microseconds = (ulong)TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds() * 1000;
+        await ProposeAsync(store, "bob", Resolve(microseconds));
+        await ProposeAsync(store, "root", Resolve(3 * microseconds));
+        var refusal = await Assert.ThrowsAsync<RpcException>(
+            () => ProposeAsync(store, "bob", Resolve(3 * microseconds)));
+        Assert.Contains("root, because the write has a revision above", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -184,6 +225,21 @@ public sealed class UserSessionTests : IDisposable
             store, user, "Groups/Propose", new() { Group = Region, Command = ByteString.CopyFrom(command) }))
         .Result.ToByteArray();
 
+    private static SampanClient Connect(TestStore store, string user) => new(new SampanClientOptions
+    {
+        Addresses = [.. store.Options.ClientUrls],
+        UserName = user,
+        Password = "pw",
+        RequestTimeout = TimeSpan.FromMinutes(3),
+    });
+
+    // The step that resolves the key "k" of the write 1.
+    private static byte[] Resolve(ulong revision) =>
+    [
+        .. Put(session: 9999, number: 1, "k", "v")[..25], 2, 1, 12, 1, 0, 0, 0, 5, 1, .. new byte[15 + 4 + 1 + 16],
+        .. BitConverter.GetBytes(revision), 0, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, (byte)'k', 0, 0, 0, 0,
+    ];
+
     // A put that returns the previous value, as docs/internals/region-format.md describes it.
     private static byte[] Put(ulong session, ulong number, string key, string value, ulong unanswered = 1) =>
     [
@@ -222,7 +278,7 @@ public sealed class UserSessionTests : IDisposable
         where TMessage : IMessage<TMessage>, new() =>
         new(message => message.ToByteArray(), new MessageParser<TMessage>(() => new TMessage()).ParseFrom);
 
-    private static async Task AddUsersAsync(TestStore store)
+    private static async Task AddUsersAsync(TestStore store, params (string Key, Permission.Types.Type Type)[] ofBob)
     {
         await store.PutAsync("ready", "yes");
         foreach (var name in (string[])["root", "alice", "bob"])
@@ -241,6 +297,13 @@ public sealed class UserSessionTests : IDisposable
                     RangeEnd = ByteString.CopyFromUtf8($"/sampan/kv/{name}0"),
                 },
             });
+        }
+
+        foreach (var (key, type) in ofBob)
+        {
+            var permission = new Permission { PermType = type, Key = ByteString.CopyFromUtf8($"/sampan/kv/{key}") };
+            await store.CallAsync<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>(
+                new() { Name = "bob", Perm = permission });
         }
 
         await store.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());

@@ -10,6 +10,7 @@ using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Rescue;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Transactions;
 using Sampan.Routing;
 using Sampan.Sessions;
 
@@ -54,6 +55,9 @@ internal sealed class RegionRescue(
 
         var claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
         var recovered = isRecovery ? ++_version : 0;
+        var writes = new RescuedWrites(
+            claims, isRecovery, _state, host.Events.OnRemark, decision => ProposeAsync(decision).AsTask());
+        await writes.ListAsync(ReadAsync).ConfigureAwait(false);
 
         // A cluster that only uses the message queue gets no region of keys.
         var hasKeys = claims.Count > 0 || RegionReplicas.HasKeys(_state, groups);
@@ -63,7 +67,7 @@ internal sealed class RegionRescue(
             await (step switch
             {
                 RescueStep.Repair repair => RepairAsync(repair),
-                RescueStep.Copy copy => CopyAsync(copy),
+                RescueStep.Copy copy => CopyAsync(copy, writes),
                 _ => Task.Delay(_interval, host.Time, term.Ended),
             }).ConfigureAwait(false);
             claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
@@ -155,6 +159,19 @@ internal sealed class RegionRescue(
         }
     }
 
+    private async Task<RegionResult> ReadAsync(RangeClaim claim, byte[] query)
+    {
+        if (!claim.IsLost)
+        {
+            return await Open(claim.Region).ReadAsync(query, ReadConsistency.Linearizable, term.Ended)
+                .ConfigureAwait(false);
+        }
+
+        var (_, read) = await groups.ReadReplicaAsync(claim.Store, claim.Region, query, term.Ended)
+            .ConfigureAwait(false);
+        return RegionResult.TryDecode(read.Answer) ?? throw Unreadable(claim.Store);
+    }
+
     // A store that lost its data and was added again has another incarnation.
     private static bool HasMajority(Configuration region, ReadOnlySpan<ReplicaId> voters, Configuration cluster) =>
         region.RecoveryGeneration == cluster.RecoveryGeneration && voters.Length < 2 * voters.ToArray().Count(
@@ -179,7 +196,7 @@ internal sealed class RegionRescue(
             .ConfigureAwait(false);
     }
 
-    private async Task CopyAsync(RescueStep.Copy step)
+    private async Task CopyAsync(RescueStep.Copy step, RescuedWrites writes)
     {
         // A region that is being created, or that moves keys, cannot get any yet.
         if (step.Region is null ? _state.Regions.Values.Any(IsCreatedHere)
@@ -205,6 +222,7 @@ internal sealed class RegionRescue(
                     from.Store, from.Region, RegionFormat.CopyChunk(copy, search), term.Ended)
                     .ConfigureAwait(false)).Read.Answer;
             var chunk = IngestEntry.ChunkOf(entry) ?? throw Unreadable(step.Source?.Store ?? Self);
+            await writes.ListOmittedAsync(entry).ConfigureAwait(false);
             var result = await Open(target.Region).MoveAsync(entry, term.Ended).ConfigureAwait(false);
             rest = result.Outcome is { IsMoved: true } end && end.Move == copy.Version ? keys.Without(chunk) : null;
         }

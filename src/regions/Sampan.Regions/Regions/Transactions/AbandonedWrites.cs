@@ -29,6 +29,12 @@ internal sealed class AbandonedWrites(RegionRouter router, TimeProvider time)
         where row.Kind is RowKind.Put or RowKind.Delete or RowKind.Check
         select row;
 
+    /// <summary>Describes <see cref="Overdue"/> without keys, for everyone; null if there is none.</summary>
+    public string? Warning => Overdue.DistinctBy(row => row.Id).Count() is > 0 and var count
+        ? $"{count} {(count == 1 ? "write has" : "writes have")} blocked keys for more than ten seconds, because the "
+            + "region that knows the outcome does not answer"
+        : null;
+
     /// <summary>Begins the work that is due in the regions that this store leads. One caller, once a second.</summary>
     public void Check(IEnumerable<(GroupId Group, RegionDeadlines Rows)> led)
     {
