@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [cluster, kills, queue, power, upgrades, packages, chart, wine, release, seeds, seeded-bugs]
+        part: [cluster, kills, queue, transactions, power, upgrades, packages, chart, wine, release, seeds, seeded-bugs]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:

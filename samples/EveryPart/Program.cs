@@ -56,6 +56,10 @@ Expect("embedded key-value store", "bob", $"{(await Get<KeyValueStore>().GetAsyn
 await using (var client = new SampanClient(EndpointUrl()))
 {
     Expect("key-value store", "ada", $"{(await client.KeyValues().GetAsync("user/1"))?.Value}");
+    await client.KeyValues().WriteAsync(KeyWrite.Put("account/ann", "100"), KeyWrite.Put("account/bob", "0"));
+    await client.KeyValues().WriteAsync(
+        KeyWrite.Add("account/ann", -30).IfAtLeast(30), KeyWrite.Add("account/bob", 30));
+    Expect("transfer", "30", $"{(await client.KeyValues().GetAsync("account/bob"))?.Value}");
 }
 
 // The saga retries its step until this instance is in the registry.

@@ -33,9 +33,10 @@ internal static class TwoRegions
             all => all.Count(region => region.Report?.Keys is not null) == 2);
     }
 
-    /// <summary>Leaves the first region on one store only.</summary>
+    /// <summary>Leaves the first region on one store only, and that of "z" on three.</summary>
     public static async Task MoveFirstAsync(SampanClient client, ulong store)
     {
+        await client.KeyValues().SetRuleAsync(new KeyRule("z") { Voters = 3 });
         await client.KeyValues().SetRuleAsync(new KeyRule(string.Empty) { Voters = 1 });
         await ReachAsync(
             client, Goal.OfMembers([store], []), all => all[0].Report?.Voters.SequenceEqual([store]) == true);
