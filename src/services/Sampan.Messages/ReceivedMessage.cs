@@ -31,10 +31,12 @@ public sealed class ReceivedMessage<T>(T value)
     /// </summary>
     public SagaCall Inbox => new(Id, Receiver, isFinal: true)
     {
-        Attempts = Attempts, IdOwner = Tenant, Answered = answer => LastAnswer = answer,
+        Attempts = Attempts,
+        IdOwner = Tenant is { IsUser: false } ? Tenant : null,
+        Answered = answer => LastAnswer = answer,
     };
 
-    /// <summary>The tenant of the sender. Several tenants can choose the same ID.</summary>
+    /// <summary>The tenant of the sender. Each tenant has its own IDs, but users share them.</summary>
     internal Tenants.Tenant? Tenant { get; init; }
 
     /// <summary>The last answer of the inbox; null if it was not called.</summary>

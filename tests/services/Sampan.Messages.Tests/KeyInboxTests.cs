@@ -110,14 +110,16 @@ public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue
     [Fact]
     public async Task A_new_tenant_does_not_inherit_the_IDs_of_a_deleted_one_and_a_refusal_rejects_the_message()
     {
-        foreach (var tenant in (string[])["acme;crm;1", "acme", "acme;crm;2", "acme;crm;2"])
+        // Each second message is a copy.
+        string[] tenants = ["acme;crm;1", "acme", "zenith", "acme;crm;1", "acme;crm;2", "acme", "a;;user", "b;;user"];
+        foreach (var tenant in tenants)
         {
             await new ReceivedMessage<int>(0) { Id = _saga, Tenant = Tenant.Parse(tenant) }.RunOnceAsync(Store, Add(1));
         }
 
         await Assert.ThrowsAsync<RejectedMessageException>(
             () => new ReceivedMessage<int>(0).RunOnceAsync(Store, Add(1, '-')));
-        Assert.Equal(2, await Store.AddAsync(_saga, 0));
+        Assert.Equal(4, await Store.AddAsync(_saga, 0));
     }
 
     [Fact]
