@@ -13,7 +13,6 @@ namespace Sampan.Routing;
 internal sealed class BatchRounds(IRegionDirectory directory, TimeProvider time) : ICompletion
 {
     private const int SentMax = 8;
-    private const int WaitingMax = 256;
 
     // Longer than the round trip of writes to many regions, also on a slow machine.
     private static readonly TimeSpan _waitMax = TimeSpan.FromMilliseconds(20);
@@ -28,6 +27,9 @@ internal sealed class BatchRounds(IRegionDirectory directory, TimeProvider time)
     // The requests in progress that were sent in this period. A period ends when a wait reaches its limit.
     private int _sent;
     private long _period;
+
+    /// <summary>So many waiting requests leave without further answers.</summary>
+    public int WaitingMax { get; init; } = 256;
 
     /// <summary>Counts a request, which may have begun a batch. That batch is completed when it shall leave.</summary>
     public void Add(ICompletion? begun)

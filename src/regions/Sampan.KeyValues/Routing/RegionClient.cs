@@ -33,7 +33,7 @@ internal sealed class RegionClient
             shared,
             new(this, directory, shared.Writes, isWrite: true),
             new(this, directory, shared.Gets, isWrite: false),
-            new(this, directory, shared.Writes, isWrite: true) { Kind = RegionCommandKind.Steps });
+            new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.Steps });
 
     /// <summary>Sends an atomic write, which takes effect at most once.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
