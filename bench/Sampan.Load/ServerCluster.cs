@@ -53,7 +53,7 @@ internal sealed class ServerCluster : IDisposable
         }
     }
 
-    /// <summary>Starts members with empty data directories. With an offset, they can run beside another cluster.</summary>
+    /// <summary>Starts members with empty data directories. An offset of the ports allows a second cluster.</summary>
     public static ServerCluster Start(bool isEtcd, string program, string dataPath, int members, int offset = 0)
     {
         var cluster = new ServerCluster(isEtcd, program, dataPath, members) { FirstPort = Programs.FirstPort + offset };

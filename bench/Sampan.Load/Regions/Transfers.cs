@@ -10,7 +10,7 @@ namespace Sampan.Load.Regions;
 internal sealed class Transfers(KeyValueStore store)
 {
     /// <summary>The balance of a new account.</summary>
-    public const long Balance = 1_000_000;
+    public const long Balance = 5_000_000;
 
     private const int Accounts = 100_000;
     private const int Regions = 24;
@@ -88,6 +88,9 @@ internal sealed class Transfers(KeyValueStore store)
         foreach (var keys in _balances.Chunk(Callers))
         {
             await store.WriteAsync([.. keys.Select(key => Add(key, Balance))]).ConfigureAwait(false);
+
+            // This fills the row caches of all members.
+            await store.WriteAsync([.. keys.Select(key => Check(key))]).ConfigureAwait(false);
         }
     }
 

@@ -29,22 +29,23 @@ public sealed class RequestedKeysTests
     [Fact]
     public void A_step_needs_the_rights_for_its_home_and_only_members_ask_or_end_reservations()
     {
-        var step = new TransactionStep(TransactionStepKind.Prepare, Id: 1)
+        Assert.Equal("a h", WrittenBy(TransactionStepKind.Prepare));
+        Assert.Equal("a", WrittenBy(TransactionStepKind.Prepare, changesHome: false));
+        Assert.NotNull(WrittenBy(TransactionStepKind.Resolve));
+        Assert.Null(WrittenBy(TransactionStepKind.Resolve, id: 0));
+        Assert.Null(WrittenBy(TransactionStepKind.Ask));
+
+        static string? WrittenBy(TransactionStepKind kind, ulong id = 1, bool changesHome = true)
         {
-            Home = "h"u8.ToArray(),
-            ChangesHome = true,
-            Keys = ["k"u8.ToArray()],
-            Operations = [WriteOperation.Delete("a"u8.ToArray()), WriteOperation.Check("b"u8.ToArray())],
-        };
-
-        Assert.Equal("a h", WrittenBy(step));
-        Assert.Equal("a", WrittenBy(step with { ChangesHome = false }));
-        Assert.NotNull(WrittenBy(step with { Kind = TransactionStepKind.Resolve }));
-        Assert.Null(WrittenBy(step with { Kind = TransactionStepKind.Resolve, Id = 0 }));
-        Assert.Null(WrittenBy(step with { Kind = TransactionStepKind.Ask }));
-
-        static string? WrittenBy(TransactionStep step) =>
-            KeysOf(TransactionStep.CommandOf(step.Encode().Span), isCommand: true);
+            var step = new TransactionStep(kind, id)
+            {
+                Home = "h"u8.ToArray(),
+                ChangesHome = changesHome,
+                Keys = ["k"u8.ToArray()],
+                Operations = [WriteOperation.Delete("a"u8.ToArray()), WriteOperation.Check("b"u8.ToArray())],
+            };
+            return KeysOf(TransactionStep.CommandOf(step.Encode().Span), isCommand: true);
+        }
     }
 
     private static string? KeysOf(ReadOnlyMemory<byte> request, bool isCommand) =>

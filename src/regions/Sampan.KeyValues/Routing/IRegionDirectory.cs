@@ -36,7 +36,7 @@ internal interface IRegionDirectory
     /// <summary>Runs code that begins requests, which then share calls to the stores if possible.</summary>
     void SendTogether(Action send) => send();
 
-    /// <summary>Returns bits that nobody can guess, for the IDs of a client's writes.</summary>
+    /// <summary>Returns bits that no other client can guess, for the IDs of a client's writes.</summary>
     UInt128 DrawBits() => BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16));
 
     /// <summary>Sets a rule. Throws a <see cref="CommandException"/> if it does not fit the cluster.</summary>

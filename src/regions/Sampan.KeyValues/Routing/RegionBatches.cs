@@ -74,7 +74,7 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         return caller.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Keeps a step for the next batch, unless many wait. Nobody gets its result.</summary>
+    /// <summary>Keeps a step for the next batch, unless many wait. Its result is discarded.</summary>
     public bool TryDefer(ReadOnlyMemory<byte> step)
     {
         lock (_gate)

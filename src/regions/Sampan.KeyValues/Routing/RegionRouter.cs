@@ -111,7 +111,7 @@ internal sealed class RegionRouter
     /// <summary>Sends a write to one region. The result is <c>NotHere</c> if its keys are in several.</summary>
     public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation) =>
         Array.Exists(writes, static write => write.NeedsStep)
-            ? SendAsync(new TransactionStep(TransactionStepKind.Write, Id: 0) { Operations = writes }, cancellation)
+            ? SendAsync(new TransactionStep(TransactionStepKind.Write, id: 0) { Operations = writes }, cancellation)
             : SendAsync(
                 writes[0].Key,
                 writes,

@@ -45,8 +45,10 @@ internal sealed class IntentResolver(RegionRouter router, TimeProvider time)
 
     private Task ResolveAsync(TransactionStep step, long begin, TimeSpan delay) => step.Keys.Count == 1
         ? SendAsync(step, begin, delay)
-        : Task.WhenAll(router.Divide(step.Keys, static key => key)
-            .Select(part => SendAsync(step with { Keys = part.ConvertAll(i => step.Keys[i]) }, begin, delay)));
+        : Task.WhenAll(router.Divide(step.Keys, static key => key).Select(part => SendAsync(
+            new(step.Kind, step.Id) { Keys = part.ConvertAll(i => step.Keys[i]), Revision = step.Revision },
+            begin,
+            delay)));
 
     private async Task SendAsync(TransactionStep step, long begin, TimeSpan delay)
     {

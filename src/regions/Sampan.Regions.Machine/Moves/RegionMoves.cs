@@ -125,7 +125,7 @@ internal sealed class RegionMoves
 
         foreach (var row in entry.Unfinished?.Rows ?? [])
         {
-            _rows.Add(state, row with { HasMoved = true });
+            _rows.Add(state, row);
         }
 
         state.FenceTicks = Math.Max(state.FenceTicks, entry.Unfinished?.FenceTicks ?? 0);

@@ -123,7 +123,7 @@ internal sealed class KeyConflicts(TransactionTable table)
             table.Remove(replaced);
         }
 
-        table.Add(state, new TransactionRow(RowKind.Reservation, Id: 0, key)
+        table.Add(state, new TransactionRow(RowKind.Reservation, id: 0, key)
         {
             StartTicks = startTicks,
             DeadlineTicks = state.TimeTicks + ReservationTicks,

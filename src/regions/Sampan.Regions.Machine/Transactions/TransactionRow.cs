@@ -3,15 +3,24 @@ using Sampan.Regions.Machine.Format;
 namespace Sampan.Regions.Machine.Transactions;
 
 /// <summary>What a region keeps about one key of an unfinished write across regions. It moves with its key.</summary>
-internal sealed record TransactionRow(RowKind Kind, UInt128 Id, ReadOnlyMemory<byte> Key)
+internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<byte> key)
 {
     private const int FieldBytes = 82;
 
+    /// <summary>What it says about its key.</summary>
+    public RowKind Kind => kind;
+
+    /// <summary>The ID of the write; 0 in a reservation.</summary>
+    public UInt128 Id => id;
+
+    /// <summary>The key. That of a record is the home.</summary>
+    public ReadOnlyMemory<byte> Key => key;
+
     /// <summary>Rises with each row that the region gets.</summary>
-    public ulong Number { get; init; }
+    public ulong Number { get; private init; }
 
     /// <summary>Whether the row came from another region, so that it is older than its number suggests.</summary>
-    public bool HasMoved { get; init; }
+    public bool HasMoved { get; private init; }
 
     /// <inheritdoc cref="TransactionStep.StartTicks"/>
     public long StartTicks { get; init; }
@@ -47,13 +56,13 @@ internal sealed record TransactionRow(RowKind Kind, UInt128 Id, ReadOnlyMemory<b
     public bool IsChange => Kind is RowKind.Put or RowKind.Delete;
 
     /// <summary>
-    /// Whether the key would have expired without this intent. The write has seen the key, so nobody may find it absent
-    /// before the write is decided. After a move, it may have expired by the time of the source region.
+    /// Whether the key would have expired without this intent. The write has seen the key, so no read may find it
+    /// absent before the write is decided. After a move, it may have expired in the source region.
     /// </summary>
     public bool DelaysExpiry(long timeTicks) =>
         PreviousExpiresTicks != 0 && (HasMoved || PreviousExpiresTicks <= timeTicks);
 
-    /// <summary>Encodes it with a number.</summary>
+    /// <summary>Encodes it with a new number. A row that already has one comes from another region.</summary>
     public byte[] Encode(ulong number)
     {
         var writer = new ByteWriter(FieldBytes + Key.Length + Home.Length + Value.Length);
@@ -61,7 +70,7 @@ internal sealed record TransactionRow(RowKind Kind, UInt128 Id, ReadOnlyMemory<b
         writer.UInt128(Id);
         writer.Bytes(Key.Span);
         writer.UInt64(number);
-        writer.Byte(HasMoved ? (byte)1 : (byte)0);
+        writer.Byte(Number > 0 ? (byte)1 : (byte)0);
         writer.UInt64((ulong)StartTicks, (ulong)DeadlineTicks, (ulong)ExpiresTicks, (ulong)PreviousExpiresTicks);
         writer.UInt64(Revision);
         writer.Bytes(Home.Span);

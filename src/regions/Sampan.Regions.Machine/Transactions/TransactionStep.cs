@@ -5,10 +5,14 @@ using Sampan.Regions.Machine.Writes;
 namespace Sampan.Regions.Machine.Transactions;
 
 /// <summary>One request of a write across regions. A command carries the steps of several callers.</summary>
-/// <param name="Kind">What it does.</param>
-/// <param name="Id">Identifies one attempt of the write. Only its caller and the members know these bits.</param>
-internal sealed record TransactionStep(TransactionStepKind Kind, UInt128 Id)
+internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
 {
+    /// <summary>What it does.</summary>
+    public TransactionStepKind Kind => kind;
+
+    /// <summary>Identifies one attempt of the write. Only its caller and the members know these bits.</summary>
+    public UInt128 Id => id;
+
     /// <summary>The key whose region decides the write.</summary>
     public ReadOnlyMemory<byte> Home { get; init; }
 

@@ -138,9 +138,7 @@ internal sealed class KeyWriter
         FoundKey previous = default;
         foreach (ref readonly var operation in operations)
         {
-            var expiresTicks = planned is null || operation.NeedsPrevious ? 0 : ReadExpiry(state, operation.Key);
-            var status = Run(state, operation, revision, out previous, out var change);
-            planned?.Add(expiresTicks == 0 ? change : change with { PreviousExpiresTicks = expiresTicks });
+            var status = Run(state, operation, revision, planned, out previous);
             if (status != RegionStatus.Done)
             {
                 _pending.Undo();
@@ -162,11 +160,16 @@ internal sealed class KeyWriter
     }
 
     private RegionStatus Run(
-        RegionState state, in WriteOperation operation, ulong revision, out FoundKey previous, out PlannedChange change)
+        RegionState state,
+        in WriteOperation operation,
+        ulong revision,
+        List<PlannedChange>? planned,
+        out FoundKey previous)
     {
-        // Otherwise a key that is renewed or deleted often would fill the index of expiry times.
+        // Otherwise a key that is renewed or deleted often would fill the index of expiry times. An intent needs
+        // the time too: a read that ignores the intent must not find a renewed key absent.
         var mayBeIndexed = state.NextExpiryTicks != 0
-            && (operation.LifeMilliseconds > 0 || operation.Kind == OperationKind.Delete);
+            && (operation.LifeMilliseconds > 0 || operation.Kind == OperationKind.Delete || planned is not null);
         var key = _keys.Key(operation.Key.Span);
         var old = (operation.NeedsPrevious || mayBeIndexed) && _pending.TryRead(key, out var bytes)
             ? StoredValue.Decode(bytes)
@@ -176,7 +179,7 @@ internal sealed class KeyWriter
         {
             ExpiresTicks = operation.ReturnsPrevious ? stored.ExpiresTicks : 0,
         };
-        change = new PlannedChange(RowKind.Check, operation.Key, default, stored.ExpiresTicks);
+        planned?.Add(new(RowKind.Check, operation.Key, default, (operation.NeedsPrevious ? stored : old).ExpiresTicks));
         Bytes += previous.Value.Length;
         var status = Bytes > RegionLimits.BytesMax ? RegionStatus.TooLarge : OperationEffects.Judge(operation, stored);
         if (status != RegionStatus.Done || operation.Kind == OperationKind.Check)
@@ -204,16 +207,11 @@ internal sealed class KeyWriter
         }
 
         var kind = operation.Kind == OperationKind.Delete ? RowKind.Delete : RowKind.Put;
-        change = change with { Kind = kind, Next = new StoredValue(revision, value, expiresTicks) };
-        Store(key, kind, change.Next);
+        var next = new StoredValue(revision, value, expiresTicks);
+        planned?[^1] = planned[^1] with { Kind = kind, Next = next };
+        Store(key, kind, next);
         return RegionStatus.Done;
     }
-
-    // The intent of a plain put needs this time too: a read that ignores the intent must not find a renewed key absent.
-    private long ReadExpiry(RegionState state, ReadOnlyMemory<byte> key) =>
-        state.NextExpiryTicks != 0 && _pending.TryRead(_keys.Key(key.Span), out var bytes)
-            ? StoredValue.Decode(bytes).ExpiresTicks
-            : 0;
 
     private void Store(byte[] key, RowKind kind, in StoredValue value)
     {

@@ -81,7 +81,7 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
     private static bool IsOfMember(TransactionStep step) =>
         step.Kind == TransactionStepKind.Ask || (step.Kind == TransactionStepKind.Resolve && step.Id == 0);
 
-    // The other steps only complete a write that was allowed. They need its ID, which nobody else can guess.
+    // The other steps only complete a write that was allowed. They need its ID, which no other user can guess.
     private static List<RequestedKeys> Of(TransactionStep step) =>
         step.Kind is TransactionStepKind.Prepare or TransactionStepKind.Decide or TransactionStepKind.Probe
             ? [.. Of(step.Operations), new(KeyRange.Of(step.Home.Span), step.ChangesHome)]

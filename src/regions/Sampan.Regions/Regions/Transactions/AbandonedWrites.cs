@@ -18,7 +18,7 @@ internal sealed class AbandonedWrites(RegionRouter router, TimeProvider time)
     private readonly IntentResolver _resolver = new(router, time);
 
     // Each check replaces the table, which other threads may read.
-    private volatile Dictionary<GroupId, Region> _regions = [];
+    private Dictionary<GroupId, Region> _regions = [];
 
     /// <summary>The intents that have blocked their keys for more than ten seconds. Any thread.</summary>
     public IEnumerable<TransactionRow> Overdue =>
