@@ -1,5 +1,6 @@
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.TestSupport;
 
 namespace Sampan.Regions.Tests;
 
@@ -31,6 +32,20 @@ public sealed class UpgradeTests
             await cluster.StopAsync(id);
             await cluster.StartAsync(id);
         }
+    }
+
+    [Fact]
+    public async Task The_first_transaction_does_not_need_a_store_that_is_down()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, groups => groups.AddKeyValues());
+        var store = cluster.Store(1).KeyValues();
+        await store.PutAsync("ann", "30", TimeSpan.FromDays(1));
+        await Poll.UntilAsync(
+            () => cluster.Store(1).Host.Features.AnswerFor(new(3)).AsSpan().IndexOf("transactions"u8) >= 0);
+
+        await cluster.StopAsync(3);
+
+        Assert.True((await store.WriteAsync(KeyWrite.Add("ann", -30).IfAtLeast(30))).Succeeded);
     }
 
     private static void AddEarlierRelease(SampanGroups groups)

@@ -72,11 +72,12 @@ internal sealed class FeatureTable(StoreHost host)
         await ReadHoldAsync(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature);
 
     /// <summary>Asks the members in advance, so that a feature can also be used while one of them is down.</summary>
-    public Task PrepareAsync(Configuration cluster, CancellationToken cancellation) => Task.WhenAll(
-        from member in cluster.Members.ToArray()
-        from feature in Feature.All
-        where feature != Feature.KeyExpiry && Knows(member.Store, feature) != true
-        select RecordAsync(member.Store, feature, AskAsync(member.Store, feature, cluster, cancellation)));
+    public Task PrepareAsync(Configuration cluster, CancellationToken cancellation, Feature? only = null) =>
+        Task.WhenAll(
+            from member in cluster.Members.ToArray()
+            from feature in only is null ? Feature.All : [only]
+            where feature != Feature.KeyExpiry && Knows(member.Store, feature) != true
+            select RecordAsync(member.Store, feature, AskAsync(member.Store, feature, cluster, cancellation)));
 
     private static byte[] Encode(IEnumerable<Feature> features) =>
         Encoding.UTF8.GetBytes(string.Join(',', features.Select(one => one.Name)));

@@ -1,5 +1,6 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -38,6 +39,13 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
                 && RegionReplicas.HasKeys(state, host.Groups))
             {
                 Begin(RegionNumber.Placement, () => store.Upgrade.EnsureAsync(host));
+            }
+
+            if (host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true)
+            {
+                // The first write across regions can come while a member is down.
+                var members = placement.Status.Configuration;
+                Begin(default, () => host.Features.PrepareAsync(members, stopping, Feature.Transactions));
             }
 
             store.Abandoned?.Check(
