@@ -16,19 +16,11 @@ app.MapPost("/{article}/stock", (string article, long count, KeyValueStore store
 app.MapPost("/{article}/orders", async (string article, uint count, KeyValueStore store) =>
 {
     var order = $"{article}/order/{await store.NextAsync($"{article}/last"):D8}";
-    while (await store.GetAsync($"{article}/stock") is { } stock && long.Parse(stock.Value.ToString()) >= count)
-    {
-        // Both keys change, or none if another order has changed the stock meanwhile. To keep them in one region:
-        // sampan rule set tea/ --keep-together 1
-        var written = await store.WriteAsync(
-            Add(stock.Key, -count).IfRevision(stock.Revision), Put(order, count.ToString()));
-        if (written.Succeeded)
-        {
-            return Results.Text(order);
-        }
-    }
 
-    return Results.Conflict($"there are fewer than {count}");
+    // Both keys change, or none does.
+    var written = await store.WriteAsync(
+        Add($"{article}/stock", -count).IfAtLeast(count), Put(order, count.ToString()));
+    return written.Succeeded ? Results.Text(order) : Results.Conflict($"there are fewer than {count}");
 });
 app.MapGet("/{article}/orders", (string article, KeyValueStore store) =>
     store.ScanAsync($"{article}/order/").Select(order => $"{order.Key}: {order.Value}"));

@@ -64,7 +64,7 @@ internal static class RuleCommand
         var together = Numbers.Option(
             "--keep-together",
             "Keeps keys that share this many leading parts in one region, so that one write can change them "
-            + "atomically. With 2, all keys that start with account/1/ stay together.",
+            + "faster. With 2, all keys that start with account/1/ stay together.",
             values.KeepTogether);
         var command = new ExplainedCommand(
             "set",
