@@ -16,6 +16,7 @@ public sealed class KeyTransaction
     private readonly Lock _gate = new();
     private readonly OrderedDictionary<Bytes, KeyValue?> _reads = [];
     private readonly OrderedDictionary<Bytes, List<WriteOperation>> _writes = [];
+    private int _reading;
     private bool _hasEnded;
 
     internal KeyTransaction(KeyValueStore store, CancellationToken cancellation) =>
@@ -37,14 +38,26 @@ public sealed class KeyTransaction
             {
                 return WithWrites(key, known);
             }
+
+            _reading++;
         }
 
-        var found = await _store.GetAsync(key, ReadConsistency.Linearizable, Cancellation).ConfigureAwait(false);
-        lock (_gate)
+        try
         {
-            RequireOpen();
-            _reads.TryAdd(key.ToArray(), found);
-            return WithWrites(key, _reads[key]);
+            var found = await _store.GetAsync(key, ReadConsistency.Linearizable, Cancellation).ConfigureAwait(false);
+            lock (_gate)
+            {
+                RequireOpen();
+                _reads.TryAdd(key.ToArray(), found);
+                return WithWrites(key, _reads[key]);
+            }
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _reading--;
+            }
         }
     }
 
@@ -97,6 +110,13 @@ public sealed class KeyTransaction
         lock (_gate)
         {
             _hasEnded = true;
+            if (hasWrites && _reading > 0)
+            {
+                throw new InvalidOperationException(
+                    "The function of the transaction returned while it was still reading, so nothing was written. "
+                    + "Await each call that uses the transaction.");
+            }
+
             var all = new List<WriteOperation>();
             foreach (var (key, found) in _reads)
             {
@@ -112,6 +132,20 @@ public sealed class KeyTransaction
             }
 
             return [.. all, .. hasWrites ? _writes.Values.SelectMany(own => own) : []];
+        }
+    }
+
+    /// <summary>Throws if the function is running. Its other writes would take effect once for each run.</summary>
+    internal void RefuseOtherWrite()
+    {
+        lock (_gate)
+        {
+            if (!_hasEnded)
+            {
+                throw new InvalidOperationException(
+                    "The function of a transaction can run several times, so it cannot write through the store or "
+                    + "another transaction. Use its own transaction, or write before or after it.");
+            }
         }
     }
 

@@ -46,6 +46,9 @@ public sealed class KeyValueStore
     /// <summary>The revisions of all regions, for backups.</summary>
     internal StoreRevisions Revisions => new(_router);
 
+    /// <summary>The transaction whose function is the caller.</summary>
+    internal AsyncLocal<KeyTransaction?> Running { get; } = new();
+
     /// <summary>The clock of this client.</summary>
     internal TimeProvider Time => _writes.Time;
 
@@ -192,6 +195,7 @@ public sealed class KeyValueStore
     {
         WriteOperation[] writes = [WriteOperation.Put(key.Memory, value.Memory)];
         Limits.Check(writes);
+        Running.Value?.RefuseOtherWrite();
         using var span = StartSpan("kv put");
         var result = await _router.WriteAsync(writes, cancellation).ConfigureAwait(false);
         span?.SetStatus(ActivityStatusCode.Unset);
@@ -227,6 +231,7 @@ public sealed class KeyValueStore
     /// </summary>
     public async ValueTask<long> DeleteRangeAsync(Bytes from, Bytes to, CancellationToken cancellation = default)
     {
+        Running.Value?.RefuseOtherWrite();
         using var span = StartSpan("kv delete range");
         var deleted = 0L;
         var isEmpty = !to.IsEmpty && from.Span.SequenceCompareTo(to.Span) >= 0;
@@ -346,6 +351,7 @@ public sealed class KeyValueStore
     internal async ValueTask<KeyWriteResult> ExecuteAsync(WriteOperation[] writes, CancellationToken cancellation)
     {
         Limits.Check(writes);
+        Running.Value?.RefuseOtherWrite();
         using var span = StartSpan("kv write");
         var result = ResultOf(writes, await _writes.WriteAsync(writes, cancellation).ConfigureAwait(false));
         span?.SetStatus(ActivityStatusCode.Unset);

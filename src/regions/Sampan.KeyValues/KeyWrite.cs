@@ -1,3 +1,4 @@
+using System.Diagnostics.Contracts;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 
@@ -18,18 +19,23 @@ public readonly record struct KeyWrite
     internal WriteOperation Operation { get; }
 
     /// <summary>Sets the value of a key.</summary>
+    [Pure]
     public static KeyWrite Put(Bytes key, Bytes value) => new(WriteOperation.Put(key.Memory, value.Memory));
 
     /// <summary>Adds bytes to the end of a value. An absent key counts as empty.</summary>
+    [Pure]
     public static KeyWrite Append(Bytes key, Bytes value) => new(WriteOperation.Append(key.Memory, value.Memory));
 
     /// <summary>Adds to a number, which is stored as decimal text. An absent key counts as 0.</summary>
+    [Pure]
     public static KeyWrite Add(Bytes key, long number) => new(WriteOperation.Add(key.Memory, number));
 
     /// <summary>Deletes a key, if it exists.</summary>
+    [Pure]
     public static KeyWrite Delete(Bytes key) => new(WriteOperation.Delete(key.Memory));
 
     /// <summary>Leaves a key as it is. Add a condition to it, or <see cref="ReturnPrevious"/> to read it.</summary>
+    [Pure]
     public static KeyWrite Check(Bytes key) => new(WriteOperation.Check(key.Memory));
 
     /// <summary>

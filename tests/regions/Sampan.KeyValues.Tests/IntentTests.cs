@@ -104,8 +104,9 @@ public sealed class IntentTests
 
     [Theory]
     [InlineData(100, 20)]
-    [InlineData(2, 5000)]
-    public async Task Concurrent_transfers_to_one_merchant_all_succeed(int payers, int commandsMax)
+    [InlineData(2, 110)]
+    [InlineData(1, 210)]
+    public async Task Concurrent_transfers_to_one_merchant_need_few_commands(int payers, int commandsMax)
     {
         var three = new ThreeRegions();
         await three.Store.WriteAsync(Add("a", 0), Add("shop", 0));
@@ -124,6 +125,20 @@ public sealed class IntentTests
         await all;
         Assert.InRange(three.Regions.Requests, 1, commandsMax);
         Assert.EndsWith("shop=100", await three.ListAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Write_does_not_stay_behind_one_that_gets_no_answer()
+    {
+        var three = new ThreeRegions();
+        three.Delay(TransactionStepKind.Prepare);
+        _ = three.Store.WriteAsync(Add("a", -1), Add("z", 1)).AsTask();
+        var next = three.Store.WriteAsync(Add("a", -1), Add("z", 1)).AsTask();
+        Assert.False(next.IsCompleted);
+
+        three.Time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.True(next.IsCompletedSuccessfully);
     }
 
     [Fact]
@@ -146,6 +161,22 @@ public sealed class IntentTests
         three.Time.Advance(_moment);
         Assert.True((await first).Succeeded);
         Assert.Null(await reading);
+    }
+
+    [Fact]
+    public void New_leader_does_not_wait_again_for_a_crashed_caller()
+    {
+        var three = new ThreeRegions();
+        three.Delay(TransactionStepKind.Resolve);
+        _ = three.NewStore().WriteAsync(Put("a", "1"), Put("z", "1")).AsTask();
+        three.Abandoned.Check(three.Regions.Deadlines, leads: _ => false);
+        three.Time.Advance(TimeSpan.FromSeconds(1));
+        three.Abandoned.Check(three.Regions.Deadlines, leads: _ => false);
+        Assert.True(three.HasRows);
+
+        three.Abandoned.Check(three.Regions.Deadlines, leads: _ => true);
+
+        Assert.False(three.HasRows);
     }
 
     [Fact]

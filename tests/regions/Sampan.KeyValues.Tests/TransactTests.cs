@@ -43,7 +43,7 @@ public sealed class TransactTests
             var first = await transaction.GetAsync("a");
             if (++runs == 1)
             {
-                await three.Store.WriteAsync(Put("a", "1"), Put("z", "1"));
+                await three.NewStore().WriteAsync(Put("a", "1"), Put("z", "1"));
             }
 
             var seen = $"{first?.Value}{(await transaction.GetAsync("z"))?.Value}";
@@ -61,6 +61,29 @@ public sealed class TransactTests
     }
 
     [Theory]
+    [InlineData("put")]
+    [InlineData("nested")]
+    [InlineData("not awaited")]
+    public async Task Mistake_in_the_function_writes_nothing(string mistake)
+    {
+        var three = new ThreeRegions();
+        three.Regions.Prepare(2, 3, Base.KeyRange.From("z"u8.ToArray()));
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => three.Store.TransactAsync(transaction =>
+        {
+            transaction.Add("a", -1);
+            return mistake switch
+            {
+                "put" => three.Store.PutAsync("b", "1").AsTask(),
+                "nested" => three.Store.TransactAsync(async inner => inner.Put("b", $"{await inner.GetAsync("a")}")),
+                _ => Task.WhenAny(transaction.GetAsync("z").AsTask(), Task.CompletedTask),
+            };
+        }));
+
+        Assert.Equal(0, await three.Store.CountAsync("a", "c"));
+    }
+
+    [Theory]
     [InlineData(false, "times, most recently \"z\".")]
     [InlineData(true, "its function did not return")]
     public async Task Time_limit_ends_it_with_the_reason(bool hangs, string reason)
@@ -71,7 +94,7 @@ public sealed class TransactTests
             {
                 await transaction.GetAsync(["k", "z"]);
                 transaction.Put("a", "1");
-                await (hangs ? new TaskCompletionSource().Task : three.Store.PutAsync("z", "changed").AsTask());
+                await (hangs ? new TaskCompletionSource().Task : three.NewStore().PutAsync("z", "changed").AsTask());
             },
             TimeSpan.FromSeconds(20));
 

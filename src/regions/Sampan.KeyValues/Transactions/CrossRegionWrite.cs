@@ -19,6 +19,7 @@ internal sealed class CrossRegionWrite(
         Array.ConvertAll(operations, static write => write with { Key = write.Key.ToArray() });
 
     private readonly long _startTicks = coordinator.NextStartTicks();
+    private readonly int _home = coordinator.ChooseHome(operations);
 
     // The time of a home that has refused a deadline.
     private long _homeTicks;
@@ -29,16 +30,38 @@ internal sealed class CrossRegionWrite(
 
     // The present attempt.
     private UInt128 _id;
-    private int _home;
 
     /// <summary>Executes the write. The result is <c>NotHere</c> if a part has keys in several regions.</summary>
     public async Task<RegionResult> RunAsync(List<List<int>> positions)
     {
+        // Checks can share their intents, and the keys at the home get none.
+        var keys = Array.ConvertAll(
+            _writes, static write => (Key: new Bytes(write.Key), IsShared: write.Kind == OperationKind.Check));
+        var homePart = positions.FindIndex(part => part.Contains(_home));
+        positions[homePart].ForEach(position => keys[position].IsShared = true);
+        var place = coordinator.Queue.Enter(keys);
+        try
+        {
+            if (await coordinator.Queue.WaitAsync(place).ConfigureAwait(false) is { } busy)
+            {
+                coordinator.Router.RequireTime(begin, busy.Memory);
+            }
+
+            return await RepeatAsync(positions, homePart).ConfigureAwait(false);
+        }
+        finally
+        {
+            coordinator.Queue.Leave(place);
+        }
+    }
+
+    private async ValueTask<RegionResult> RepeatAsync(List<List<int>> positions, int homePart)
+    {
         while (true)
         {
-            (_id, _home) = coordinator.BeginAttempt(_writes);
+            _id = coordinator.NextId();
             var others = positions.ConvertAll(part => new Part(part, _writes));
-            var home = others[positions.FindIndex(part => part.Contains(_home))];
+            var home = others[homePart];
             others.Remove(home);
             var last = await AttemptAsync(home, others).ConfigureAwait(false);
             if (last.Result.Status is not (RegionStatus.Yield or RegionStatus.Queued or RegionStatus.Aborted))
@@ -185,12 +208,11 @@ internal sealed class CrossRegionWrite(
     // The key is idle until the write that is next in line returns, so that one hardly pauses.
     private Task PauseAsync(Part refused)
     {
-        var key = _writes[refused.Failed].Key;
-        coordinator.Router.RequireTime(begin, key);
+        coordinator.Router.RequireTime(begin, _writes[refused.Failed].Key);
         var isQueued = refused.Result.Status == RegionStatus.Queued;
         (_queueDelay, _conflicts) = isQueued ? (RegionRouter.Next(_queueDelay), 0) : (_queueDelay, _conflicts + 1);
         var limit = isQueued ? _queueDelay : TimeSpan.FromMilliseconds(Math.Clamp(_conflicts - 3, 0, 25));
-        return Task.Delay(coordinator.OnConflict(key.Span, limit), coordinator.Time, cancellation);
+        return Task.Delay(coordinator.DrawDelay(limit), coordinator.Time, cancellation);
     }
 
     private RegionResult Combine(Part last, List<Part> others)

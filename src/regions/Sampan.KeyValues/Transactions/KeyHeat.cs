@@ -11,9 +11,6 @@ internal sealed class KeyHeat
 {
     private const int Slots = 4096;
 
-    // Only a conflict shows what other clients write.
-    private const int ConflictWeight = 16;
-
     // Recent uses by the hash of the key. All are halved from time to time.
     private readonly int[] _uses = new int[Slots];
     private int _counted;
@@ -25,14 +22,16 @@ internal sealed class KeyHeat
         for (var i = 0; i < writes.Length; i++)
         {
             var uses = Add(writes[i].Key.Span, writes[i].Kind == OperationKind.Check ? 0 : 1);
-            (home, most) = uses > most ? (i, uses) : (home, most);
+
+            // Opposite transfers get the same home, so that neither holds an intent while it waits for the other.
+            if (uses > most || (uses == most && writes[i].Key.Span.SequenceCompareTo(writes[home].Key.Span) < 0))
+            {
+                (home, most) = (i, uses);
+            }
         }
 
         return home;
     }
-
-    /// <summary>Counts a conflict.</summary>
-    public void AddConflict(ReadOnlySpan<byte> key) => Add(key, ConflictWeight);
 
     private int Add(ReadOnlySpan<byte> key, int weight)
     {

@@ -37,8 +37,7 @@ internal sealed class TransactionRun(
                 }
 
                 var longest = TimeSpan.FromMilliseconds(1 << Math.Min(++_conflicts, DoublingsMax));
-                await Task.Delay(coordinator.OnConflict(_contended.Span, longest), coordinator.Time, ended.Token)
-                    .ConfigureAwait(false);
+                await Task.Delay(coordinator.DrawDelay(longest), coordinator.Time, ended.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException canceled)
@@ -48,9 +47,12 @@ internal sealed class TransactionRun(
         }
     }
 
-    private static async Task<TResult> CallAsync<TResult>(
-        Func<KeyTransaction, Task<TResult>> function, KeyTransaction transaction) =>
-        await function(transaction).WaitAsync(transaction.Cancellation).ConfigureAwait(false);
+    private async Task<TResult> CallAsync<TResult>(
+        Func<KeyTransaction, Task<TResult>> function, KeyTransaction transaction)
+    {
+        store.Running.Value = transaction;
+        return await function(transaction).WaitAsync(transaction.Cancellation).ConfigureAwait(false);
+    }
 
     // The time limit does not interrupt the write, whose outcome would then be unknown.
     private async Task<bool> TryCommitAsync(WriteOperation[] writes)

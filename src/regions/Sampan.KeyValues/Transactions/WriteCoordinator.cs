@@ -25,6 +25,7 @@ internal sealed class WriteCoordinator
     {
         (Router, Time, Resolver) = (router, time, new IntentResolver(router, time) { DefersDeletion = true });
         (_directory, _lastId) = (directory, directory.DrawBits() >> 1);
+        Queue = new WriteQueue(time);
         _delays = new Prng(unchecked((ulong)directory.DrawBits()));
     }
 
@@ -34,6 +35,9 @@ internal sealed class WriteCoordinator
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; }
 
+    /// <summary>Orders the writes.</summary>
+    public WriteQueue Queue { get; }
+
     /// <summary>Completes the writes.</summary>
     public IntentResolver Resolver { get; }
 
@@ -41,12 +45,21 @@ internal sealed class WriteCoordinator
     public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation) =>
         writes.Length == 1 ? Router.WriteAsync(writes, cancellation) : WriteSeveralAsync(writes, cancellation);
 
-    /// <summary>Returns the ID of a new attempt, and the position of its home.</summary>
-    public (UInt128 Id, int Home) BeginAttempt(WriteOperation[] writes)
+    /// <summary>Returns the ID of a new attempt.</summary>
+    public UInt128 NextId()
     {
         lock (_gate)
         {
-            return (++_lastId, _heat.ChooseHome(writes));
+            return ++_lastId;
+        }
+    }
+
+    /// <inheritdoc cref="KeyHeat.ChooseHome"/>
+    public int ChooseHome(WriteOperation[] writes)
+    {
+        lock (_gate)
+        {
+            return _heat.ChooseHome(writes);
         }
     }
 
@@ -60,12 +73,11 @@ internal sealed class WriteCoordinator
         }
     }
 
-    /// <summary>Counts a conflict on a key, and returns a random delay from half of a limit to that limit.</summary>
-    public TimeSpan OnConflict(ReadOnlySpan<byte> key, TimeSpan limit)
+    /// <summary>Returns a random delay from half of a limit to that limit.</summary>
+    public TimeSpan DrawDelay(TimeSpan limit)
     {
         lock (_gate)
         {
-            _heat.AddConflict(key);
             return limit == TimeSpan.Zero ? limit : limit - _delays.NextBelow(limit / 2);
         }
     }

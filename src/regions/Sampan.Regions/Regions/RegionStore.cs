@@ -127,7 +127,7 @@ internal sealed class RegionStore : IDisposable
         Task[] parts =
         [
             FlushAsync(host, ended.Token), agent.RunAsync(ended.Token), timers.RunAsync(ended.Token),
-            SpaceRecovery.RunAsync(this, host.Time, ended.Token),
+            timers.CheckWritesAsync(Abandoned, ended.Token), SpaceRecovery.RunAsync(this, host.Time, ended.Token),
         ];
         var first = await Task.WhenAny(parts).ConfigureAwait(false);
         await ended.CancelAsync().ConfigureAwait(false);

@@ -9,6 +9,7 @@ using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Regions.Storage;
+using Sampan.Regions.Transactions;
 using Sampan.Routing;
 
 namespace Sampan.Regions.Agents;
@@ -48,10 +49,6 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
                 Begin(default, () => host.Features.PrepareAsync(members, stopping, Feature.Transactions));
             }
 
-            store.Abandoned?.Check(
-                from pair in store.Machines.All
-                where pair.Value.Deadlines.OldestRow > 0 && Leads(pair.Key)
-                select (pair.Key, pair.Value.Deadlines));
             var now = host.Time.GetUtcNow().UtcTicks;
             foreach (var (group, region) in store.Machines.All)
             {
@@ -62,6 +59,16 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
                     BeginWork(group, region, stopping);
                 }
             }
+        }
+    }
+
+    /// <summary>Looks for abandoned writes until it is canceled. They block keys, so it does so more often.</summary>
+    public async Task CheckWritesAsync(AbandonedWrites abandoned, CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(_interval / 2, host.Time);
+        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
+        {
+            abandoned.Check(store.Machines.All.Select(pair => (pair.Key, pair.Value.Deadlines)), Leads);
         }
     }
 

@@ -9,11 +9,12 @@ namespace Sampan.Regions.Transactions;
 
 /// <summary>
 /// Completes the writes across regions that their callers have not completed. A row counts as abandoned if it existed
-/// at the previous check, so this needs no clock.
+/// at a check about a second ago. Followers note that too, so a change of the leader adds no delay.
 /// </summary>
 internal sealed class AbandonedWrites(RegionRouter router, TimeProvider time)
 {
     private static readonly TimeSpan _overdue = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _patience = TimeSpan.FromMilliseconds(900);
 
     private readonly IntentResolver _resolver = new(router, time);
 
@@ -35,19 +36,27 @@ internal sealed class AbandonedWrites(RegionRouter router, TimeProvider time)
             + "region that knows the outcome does not answer"
         : null;
 
-    /// <summary>Begins the work that is due in the regions that this store leads. One caller, once a second.</summary>
-    public void Check(IEnumerable<(GroupId Group, RegionDeadlines Rows)> led)
+    /// <summary>Begins the work that is due in the regions that this store leads. One caller at a time.</summary>
+    public void Check(IEnumerable<(GroupId Group, RegionDeadlines Rows)> all, Predicate<GroupId>? leads = null)
     {
         var regions = new Dictionary<GroupId, Region>();
-        foreach (var (group, rows) in led.Where(one => one.Rows.OldestRow > 0))
+        foreach (var (group, rows) in all.Where(one => one.Rows.OldestRow > 0))
         {
             var region = regions[group] = _regions.GetValueOrDefault(group) ?? new Region();
-            if (region.Listing.IsCompleted)
+            region.Checks.Enqueue((time.GetTimestamp(), rows.LastRow));
+            while (region.Checks.TryPeek(out var check) && time.GetElapsedTime(check.Time) >= _patience)
+            {
+                region.LastRow = region.Checks.Dequeue().LastRow;
+            }
+
+            if (leads?.Invoke(group) == false)
+            {
+                region.Writes = [];
+            }
+            else if (region.Listing.IsCompleted)
             {
                 region.Listing = TryAsync(VisitAsync(group, region, rows.OldestRow, region.LastRow));
             }
-
-            region.LastRow = rows.LastRow;
         }
 
         _regions = regions;
@@ -108,6 +117,9 @@ internal sealed class AbandonedWrites(RegionRouter router, TimeProvider time)
 
     private sealed class Region
     {
+        public Queue<(long Time, ulong LastRow)> Checks { get; } = new();
+
+        // The rows up to this one are abandoned.
         public ulong LastRow { get; set; }
 
         public Task Listing { get; set; } = Task.CompletedTask;
