@@ -255,6 +255,8 @@ internal sealed class RegionWorkload
                 await agent.EndAllAsync().ConfigureAwait(false);
             }
 
+            // The audit is a write, and a hold does not expire while the clock of its leader is behind the log.
+            await (_transactions is null ? Task.CompletedTask : TryAsync(CleanUpAsync())).ConfigureAwait(false);
             await DelayAsync(milliseconds: 10).ConfigureAwait(false);
         }
 

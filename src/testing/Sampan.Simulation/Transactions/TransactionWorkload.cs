@@ -145,7 +145,8 @@ internal sealed class TransactionWorkload(
             {
                 var (process, directory) = StartProcess(isCaller: false);
                 var router = new RegionRouter(directory, RegionWorkload.RequestTimeout, process.Clock);
-                _members[store.Id] = member = (store.ProcessRun, process, new AbandonedWrites(router, process.Clock));
+                var job = new AbandonedWrites(router, process.Clock) { Patience = _shortestInterval / 2 };
+                _members[store.Id] = member = (store.ProcessRun, process, job);
             }
 
             member.Process.Clock.WallOffset = store.WallSkew;

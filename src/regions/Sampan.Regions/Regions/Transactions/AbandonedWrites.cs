@@ -14,12 +14,14 @@ namespace Sampan.Regions.Transactions;
 internal sealed class AbandonedWrites(RegionRouter router, TimeProvider time)
 {
     private static readonly TimeSpan _overdue = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan _patience = TimeSpan.FromMilliseconds(900);
 
     private readonly IntentResolver _resolver = new(router, time);
 
     // Each check replaces the table, which other threads may read.
     private Dictionary<GroupId, Region> _regions = [];
+
+    /// <summary>How long a row may exist. Any time is safe, but a short one aborts writes in progress.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromMilliseconds(900);
 
     /// <summary>The intents that have blocked their keys for more than ten seconds. Any thread.</summary>
     public IEnumerable<TransactionRow> Overdue =>
@@ -44,7 +46,7 @@ internal sealed class AbandonedWrites(RegionRouter router, TimeProvider time)
         {
             var region = regions[group] = _regions.GetValueOrDefault(group) ?? new Region();
             region.Checks.Enqueue((time.GetTimestamp(), rows.LastRow));
-            while (region.Checks.TryPeek(out var check) && time.GetElapsedTime(check.Time) >= _patience)
+            while (region.Checks.TryPeek(out var check) && time.GetElapsedTime(check.Time) >= Patience)
             {
                 region.LastRow = region.Checks.Dequeue().LastRow;
             }
