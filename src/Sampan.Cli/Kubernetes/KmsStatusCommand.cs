@@ -21,12 +21,13 @@ internal static class KmsStatusCommand
             HelpName = "/prefix/",
             DefaultValueFactory = _ => "/registry/secrets/",
         };
+        var strict = new Option<bool>("--strict") { Description = "Also fails if no API server uses the prefix." };
         var command = new ExplainedCommand(
             "status",
             "Counts the secrets that each key protects.",
-            "The exit code is 1 until all secrets use the current key, and if --prefix is wrong.")
+            "The exit code is 1 until all secrets use the current key.")
         {
-            prefix,
+            prefix, strict,
         };
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
         {
@@ -40,7 +41,7 @@ internal static class KmsStatusCommand
             if (code == 0 && counts.Total == 0
                 && !await IsOfApiServerAsync(cluster.Connection, below, cancellation).ConfigureAwait(false))
             {
-                code = Running.Failed;
+                code = parsed.GetValue(strict) ? Running.Failed : code;
                 advice += " No API server uses this prefix; it must be the --etcd-prefix, followed by /secrets/.";
             }
 

@@ -105,6 +105,8 @@ public sealed class KmsCommandTests(SharedClusters clusters) : IClassFixture<Sha
     {
         using var site = await KmsSite.CreateAsync(clusters, kind);
         var status = $"status --prefix {site.Root}/secrets/";
+        Assert.Contains("--etcd-prefix", await site.SucceedAsync(status), StringComparison.Ordinal);
+        status += " --strict";
         var elsewhere = await site.RunAsync(status);
         Assert.True(elsewhere.Code == 1 && elsewhere.Said.Contains("--etcd-prefix", StringComparison.Ordinal));
         await site.Cluster.PutAsync($"{site.Root}/namespaces/default", "k8s");
@@ -158,7 +160,7 @@ public sealed class KmsCommandTests(SharedClusters clusters) : IClassFixture<Sha
         Assert.True(code == 1 && added.Contains("private key: 0000", StringComparison.Ordinal), added);
         await using var plugin = await site.ServeAsync("node2");
         Assert.Equal("seed", await plugin.DecryptAsync(await plugin.EncryptAsync("seed")));
-        var said = rotated + added + await site.SucceedAsync("readers") + (await site.RunAsync("status")).Said
+        var said = rotated + added + await site.SucceedAsync("readers") + await site.SucceedAsync("status")
             + string.Concat(plugin.Lines.All);
         WrongRecords.AssertPlain(said);
         Assert.DoesNotContain(WrongRecords.EndOfLongText, said);
