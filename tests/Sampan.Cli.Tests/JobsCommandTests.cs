@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Quartz;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Cli.Tests;
 
@@ -37,6 +38,10 @@ public sealed class JobsCommandTests(SharedClusters clusters)
         Assert.Equal("DEFAULT.yearly starts jobs again.\n", await RunAsync("resume", "yearly"));
         Assert.Equal("DEFAULT.yearly is not paused.\n", await RunAsync("resume", "yearly"));
 
+        // The instance joins the scheduler in the background.
+        using var connection = cluster.Connect();
+        var nodes = EtcdRange.Prefix("/sampan/jobs/reports/nodes/");
+        await Poll.UntilAsync(async () => (await connection.ReadAsync(nodes, default)).All.Keys.Any());
         Assert.Equal("DEFAULT.report starts now.\n", await RunAsync("run", "report"));
         Assert.StartsWith("MT_", (await started.Task).Trigger.Key.Name, StringComparison.Ordinal);
         using var json = JsonDocument.Parse(await RunAsync("list", "-w", "json"));
