@@ -59,11 +59,17 @@ public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue
     [InlineData(true, '+', 422, 0)]
     public async Task A_call_that_overtakes_a_running_step_decides(bool isUndo, char end, int status, long balance)
     {
-        var answer = await Step.RunOnceAsync(Store, async keys =>
+        var (begun, overtaken) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var running = Step.RunOnceAsync(Store, async keys =>
         {
-            await (isUndo ? Undo.UndoOnceAsync(Store, Add(-1)) : Step.RunOnceAsync(Store, Add(1)));
+            begun.SetResult();
+            await overtaken.Task;
             await Add(1, end)(keys);
         });
+        await Task.WhenAny(begun.Task, running);
+        await (isUndo ? Undo.UndoOnceAsync(Store, Add(-1)) : Step.RunOnceAsync(Store, Add(1)));
+        overtaken.SetResult();
+        var answer = await running;
 
         Assert.Equal((status, balance), (answer.Status, await Store.AddAsync(_saga, 0)));
     }
