@@ -417,6 +417,7 @@ internal static class Sources
             <PackageReference Include="xunit" />
             <Using Include="Xunit" />
             <ProjectReference Include="../src/testing/Sampan.Simulation/Sampan.Simulation.csproj" />
+            <ProjectReference Include="../src/testing/Sampan.Simulation.Workloads/Sampan.Simulation.Workloads.csproj" />
             <ProjectReference Include="../src/engine/Sampan.Base/Sampan.Base.csproj" />
           </ItemGroup>
         </Project>

@@ -30,6 +30,11 @@ internal sealed class ClusterShape
 
         Clients = options.Clients ?? prng.NextBetween(2, 8);
         Workload = options.Workload ?? DrawWorkload(prng);
+        if (options.Machine is null && !SimulatedPart.IsAvailable(Workload))
+        {
+            Workload = SimulatedWorkload.Registers;
+        }
+
         LeaseReads = prng.Chance(1, 2);
         AppendBytesMax = prng.Chance(1, 3) ? prng.NextBetween(1, 200) : 256 * 1024;
         InflightMessagesMax = prng.Chance(1, 3) ? prng.NextBetween(1, 4) : 256;
@@ -72,6 +77,9 @@ internal sealed class ClusterShape
 
     /// <summary>What the groups replicate.</summary>
     public SimulatedWorkload Workload { get; }
+
+    /// <summary>Whether the groups are regions of the message queue.</summary>
+    public bool HasQueue => Workload == SimulatedWorkload.Queue;
 
     /// <summary>Whether reads may rest on leases.</summary>
     public bool LeaseReads { get; }

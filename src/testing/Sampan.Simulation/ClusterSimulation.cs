@@ -1,9 +1,5 @@
 using Sampan.Base;
-using Sampan.Simulation.Checks;
-using Sampan.Simulation.Consumers;
 using Sampan.Simulation.Faults;
-using Sampan.Simulation.Messages;
-using Sampan.Simulation.Regions;
 using Sampan.Simulation.Workloads;
 
 namespace Sampan.Simulation;
@@ -19,9 +15,7 @@ public sealed class ClusterSimulation
     private readonly SimulationOptions _options;
     private readonly SimulationWorld _world;
     private readonly RegisterClients _clients;
-    private readonly LeaseHolders? _holders;
-    private readonly RegionWorkload? _regions;
-    private readonly IFinishingClients? _queue;
+    private readonly IPartClients? _partClients;
     private readonly FaultPlan _faults;
 
     private ClusterSimulation(SimulationOptions options)
@@ -32,23 +26,12 @@ public sealed class ClusterSimulation
         _clients = new RegisterClients(_world, prng.Fork());
         _faults = new FaultPlan(_world, _clients, prng.Fork());
         var readers = new LocalReaders(_world, prng.Fork());
-        _holders = options.Machine is null
-            && _world.Shape.Workload is SimulatedWorkload.Leases or SimulatedWorkload.Sagas
-            ? new LeaseHolders(_world, _clients, prng.Fork())
-            : null;
-        _regions = _world.Regions is { } stores
-            ? new RegionWorkload(_world, stores, _clients, new Prng(options.Seed + 0x4E7))
-            : null;
-        _queue = _world.Queue is { } queue
-            ? new QueueWorkload(_world, queue, _clients, new Prng(options.Seed + 0x4E9))
-            : options.Machine is null && _world.Shape.Workload == SimulatedWorkload.ConsumerGroups
-            ? new ConsumerWorkload(_world, _clients, new Prng(options.Seed + 0x4E9))
-            : null;
+        _partClients = _world.Part?.NewClients(_clients, prng.Fork());
         _world.StoreStarted = store =>
         {
             readers.Started(store);
             _clients.StoreStarted(store);
-            _holders?.Started(store);
+            _partClients?.Started(store);
         };
         _world.StoreCrashed = store =>
         {
@@ -92,19 +75,16 @@ public sealed class ClusterSimulation
         }
 
         _clients.Start(_world.Shape.Clients);
-        _holders?.Start();
-        _regions?.Start();
-        _queue?.Start();
+        _partClients?.Start();
         if (_options.HasFaults)
         {
             _faults.Start();
         }
 
-        var stops = new StopChecker(_world);
         while (_world.Timeline.EventCount < _options.Events)
         {
             Invariant.Holds(_world.Timeline.Step());
-            stops.MaybeCheck();
+            _world.Part?.AfterEvent();
         }
 
         if (_options.HasFaults)
@@ -115,14 +95,10 @@ public sealed class ClusterSimulation
         _world.Away = _faults.Stop(mayLose: _options.HasFaults);
         UpgradeAll();
         _clients.Stop();
-        _holders?.Stop();
-        _regions?.Stop();
-        _queue?.Stop();
+        _partClients?.Stop();
         SitOutPauses();
-        new Recovery(_world, _clients, _holders, _regions, _queue).Run();
-        _queue?.Check();
-        var isJudged = _clients.Check() & _regions?.Check() != false;
-        return new SimulationReport
+        new Recovery(_world, _clients, _partClients).Run();
+        var report = new SimulationReport
         {
             Seed = _options.Seed,
             Hash = _world.Timeline.Hash,
@@ -132,16 +108,12 @@ public sealed class ClusterSimulation
             Writes = _clients.Writes,
             Reads = _clients.Reads,
             Failures = _clients.Failures,
-            Moves = _world.Regions?.Checker.Moves ?? 0,
-            Backups = _world.Regions?.Checker.Backups ?? 0,
-            Expiries = _world.Regions?.Checker.Expiries ?? 0,
-            Transactions = (_world.Regions?.Checker.Transactions ?? new()).All,
-            QueueSuccesses = _queue?.Successes ?? 0,
             Situations = _world.Situations,
             Crashes = _world.Crashes,
-            IsJudged = isJudged,
+            IsJudged = _clients.Check(),
             Faults = _world.FaultCounts.Counts,
         };
+        return _partClients?.Complete(report) ?? report;
     }
 
     // An operator does this at the latest when a store is refused because of its release.

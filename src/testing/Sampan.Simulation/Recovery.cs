@@ -4,7 +4,6 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.MultiRaft.Requests;
 using Sampan.Simulation.Checks;
 using Sampan.Simulation.Faults;
-using Sampan.Simulation.Regions;
 using Sampan.Simulation.Stores;
 using Sampan.Simulation.Workloads;
 
@@ -19,25 +18,16 @@ internal sealed class Recovery
 {
     private readonly SimulationWorld _world;
     private readonly RegisterClients _clients;
-    private readonly LeaseHolders? _holders;
-    private readonly RegionWorkload? _regions;
-    private readonly IFinishingClients? _queue;
+    private readonly IPartClients? _partClients;
     private readonly TimeSpan _timeLimit;
     private readonly SortedDictionary<GroupId, ulong> _committed = [];
     private Instant _end;
     private long _backlog;
 
     /// <summary>Creates the checks.</summary>
-    public Recovery(
-        SimulationWorld world,
-        RegisterClients clients,
-        LeaseHolders? holders,
-        RegionWorkload? regions,
-        IFinishingClients? queue)
+    public Recovery(SimulationWorld world, RegisterClients clients, IPartClients? partClients)
     {
-        _queue = queue;
-        _regions = regions;
-        _holders = holders;
+        _partClients = partClients;
         _world = world;
         _clients = clients;
         _timeLimit = world.Stores.Max(store => store.Timeout) * 10;
@@ -48,36 +38,11 @@ internal sealed class Recovery
     {
         BeginWait();
         Await(HaveLeaders, () => "some group has no leader");
-        if (_world.Sagas is not null)
-        {
-            BeginWait(times: 10);
-        }
-
-        if (_holders is not null)
-        {
-            Await(_holders.HaveAllLeft, _holders.DescribeQueues);
-            BeginWait();
-        }
-
-        if (_regions is not null)
-        {
-            AwaitClients(_regions.HaveAllEnded, _regions.Describe);
-        }
-
-        if (_queue is not null)
-        {
-            AwaitClients(_queue.HaveAllEnded, _queue.Describe);
-        }
-
+        _partClients?.AwaitEnd(this);
         Await(AreAnswered, DescribeOpen);
         Await(AreStable, () => "some group is in a joint state, lacks a member's replica, or has one that was removed");
         Await(AreEqual, () => "replicas are not equal");
-        if (_holders is not null)
-        {
-            BeginWait(_world.Sagas is null ? 1 : 4);
-            Await(_holders.HaveAllEnded, _holders.DescribeRest);
-        }
-
+        _partClients?.AwaitCleanup(this);
         if (_world.Options.HasFaults && _world.Options.Seed % 2 == 0)
         {
             LoseStoreAtRest();
@@ -97,7 +62,8 @@ internal sealed class Recovery
         Await(AreEqual, () => "replicas are not equal");
     }
 
-    private void AwaitClients(Func<bool> haveAllEnded, Func<string> complaint)
+    /// <summary>Waits for clients whose last requests can be behind a backlog of entries.</summary>
+    public void AwaitClients(Func<bool> haveAllEnded, Func<string> complaint)
     {
         foreach (var group in _world.Groups.Keys)
         {
@@ -140,9 +106,11 @@ internal sealed class Recovery
     private static bool LeadsHibernating(SimulatedStore store) => store.Groups?.List()
         .Any(group => group.Status.IsLeader && group is RaftGroup { Core.Hibernation.IsActive: true }) == true;
 
-    private void BeginWait(int times = 1) => _end = _world.Timeline.Now.After(_timeLimit * times);
+    /// <summary>Sets the time limit of the following waits, as a multiple of ten election timeouts.</summary>
+    public void BeginWait(int times = 1) => _end = _world.Timeline.Now.After(_timeLimit * times);
 
-    private void Await(Func<bool> isReached, Func<string> complaint)
+    /// <summary>Runs the simulation until a condition holds. Fails at the time limit.</summary>
+    public void Await(Func<bool> isReached, Func<string> complaint)
     {
         while (!isReached())
         {

@@ -1,6 +1,9 @@
 namespace Sampan.Simulation;
 
-/// <summary>Which state machine the groups replicate.</summary>
+/// <summary>
+/// Which state machine the groups replicate. All but <see cref="Registers"/> and <see cref="Commands"/> test Sampan
+/// itself, and need the package <c>Sampan.Simulation.Workloads</c>.
+/// </summary>
 public enum SimulatedWorkload
 {
     /// <summary>Registers with a hash of their history.</summary>

@@ -58,6 +58,11 @@ public sealed record SimulationOptions
             Machine is null || Machine.CompareEvery > 0, "Machine.CompareEvery", $"{Machine?.CompareEvery}", "above 0");
         Require(Machine is null || Workload is null, nameof(Workload), $"{Workload}", "null beside a Machine");
         Require(
+            Workload is null || SimulatedPart.IsAvailable(Workload.Value),
+            nameof(Workload),
+            $"{Workload}",
+            $"Registers or Commands, unless the project references the package {SimulatedPart.Package}");
+        Require(
             ElectionTimeout > TimeSpan.FromMilliseconds(200),
             nameof(ElectionTimeout),
             $"{ElectionTimeout}",

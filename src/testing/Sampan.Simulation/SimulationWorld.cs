@@ -1,13 +1,9 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Queue.Catalog;
 using Sampan.Simulation.Checks;
-using Sampan.Simulation.Consumers;
 using Sampan.Simulation.Faults;
-using Sampan.Simulation.Messages;
 using Sampan.Simulation.Network;
-using Sampan.Simulation.Regions;
 using Sampan.Simulation.Stores;
 using Sampan.Simulation.Workloads;
 using Sampan.Testing.Workers;
@@ -43,29 +39,14 @@ internal sealed class SimulationWorld
                 Enumerable.Range(i, Math.Min(Shape.Voters, ids.Length)).Select(k => MemberAt(ids, k)),
                 Enumerable.Range(i + Shape.Voters, Shape.Learners).Select(k => MemberAt(ids, k)));
             _groups.Add(group, initial);
-            var draws = new Prng(options.Seed + group.Value);
-            _checkers.Add(group, new GroupChecker(group, initial, Shape.LeaseReads, draws) { Situations = Situations });
+            _checkers.Add(group, new GroupChecker(group, initial, Shape.LeaseReads) { Situations = Situations });
         }
 
-        Sagas = options.Machine is null && Shape.Workload == SimulatedWorkload.Sagas
-            ? new SagaChecker(
-                _checkers[SagaChecker.Group].History,
-                new AlarmChecker(_checkers[SagaChecker.Group].History, Timeline))
-            : null;
-        Regions = options.Machine is null
-            && Shape.Workload is SimulatedWorkload.Regions or SimulatedWorkload.Transactions
-            ? new RegionStores(this, new Prng(options.Seed + 0x4E6))
-            : null;
-        Queue = options.Machine is null && Shape.Workload == SimulatedWorkload.Queue
-            ? new QueueStores(this, new Prng(options.Seed + 0x4E8))
-            : null;
-        Machine = options.Machine ?? Regions?.NewMachine() ?? Queue?.NewMachine() ?? Shape.Workload switch
-        {
-            SimulatedWorkload.Commands => Ledger.NewMachine(Shape.SessionLifetime),
-            SimulatedWorkload.Leases or SimulatedWorkload.Sagas => LeaseHolders.NewMachine(this),
-            SimulatedWorkload.ConsumerGroups => SimulatedCatalog.NewMachine(this, CatalogCommands.CreateSet()),
-            _ => null,
-        };
+        Part = SimulatedPart.Factory?.Invoke(this);
+        Machine = options.Machine
+            ?? (Shape.Workload == SimulatedWorkload.Commands
+                ? Ledger.NewMachine(Shape.SessionLifetime)
+                : Part?.NewMachine());
 
         // Its own random numbers, so that the rest of a run does not depend on it.
         Network.Releases = new StoreReleases(this, ids);
@@ -94,14 +75,8 @@ internal sealed class SimulationWorld
     /// </summary>
     public MachineUnderTest? Machine { get; }
 
-    /// <summary>Checks the sagas of clients; null if there are none.</summary>
-    public SagaChecker? Sagas { get; }
-
-    /// <summary>The regions of a key-value store; null if there are none.</summary>
-    public RegionStores? Regions { get; }
-
-    /// <summary>The regions of the message queue; null if there are none.</summary>
-    public QueueStores? Queue { get; }
+    /// <summary>The part of Sampan that the workload tests; null without the package of the parts.</summary>
+    public SimulatedPart? Part { get; }
 
     /// <summary>Simulated time and scheduled events.</summary>
     public SimulatedTimeline Timeline { get; }

@@ -8,6 +8,7 @@ internal static class ProjectTable
 {
     private const string Protobuf = "Google.Protobuf";
     private const string Logging = "Microsoft.Extensions.Logging.Abstractions";
+    private const string Workloads = "Simulation.Workloads";
 
     // Programs that embed a store name one namespace.
     private const string Embedded = "Sampan";
@@ -57,7 +58,7 @@ internal static class ProjectTable
             ProjectKind.Async,
             ["Base", "Model", "Mvcc", "MultiRaft.Abstractions", "Protocol", "Etcd.Machine"])
         {
-            Packages = [Protobuf], MayLock = true, Friends = ["Etcd", "Simulation"],
+            Packages = [Protobuf], MayLock = true, Friends = ["Etcd", Workloads],
         },
         new(
             "Etcd",
@@ -84,7 +85,7 @@ internal static class ProjectTable
             Friends =
             [
                 "Answers", "AspNetCore", "Client", "ClusterTesting", "Embedding", "KeyValues", "Regions",
-                "Regions.Machine", "Regions.Tests", "Server", "Simulation", "Queue", "Queue.Tests",
+                "Regions.Machine", "Regions.Tests", "Server", "Simulation", Workloads, "Queue", "Queue.Tests",
             ],
         },
         new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"])
@@ -96,7 +97,7 @@ internal static class ProjectTable
             ProjectKind.Pure,
             ["Base", "Commands", "Engine", "Model", "MultiRaft.Abstractions", "Placement"])
         {
-            Friends = ["KeyValues", "Regions", "Simulation"],
+            Friends = ["KeyValues", "Regions", Workloads],
         },
         new(
             "KeyValues",
@@ -105,7 +106,7 @@ internal static class ProjectTable
         {
             Namespace = Embedded,
             MayLock = true,
-            Friends = ["Answers", "AspNetCore", "Cli", "Client", "Regions", "Sagas", "Server", "Simulation"],
+            Friends = ["Answers", "AspNetCore", "Cli", "Client", "Regions", "Sagas", "Server", Workloads],
         },
         new(
             "Embedding",
@@ -134,14 +135,14 @@ internal static class ProjectTable
             ])
         {
             Namespace = Embedded, MayLock = true,
-            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", "Simulation"],
+            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
         },
         new(
             "Queue.Catalog",
             ProjectKind.Pure,
             ["Base", "Commands", "Model"])
         {
-            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", "Simulation"],
+            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
         },
         new(
             "Queue.Machine",
@@ -150,7 +151,7 @@ internal static class ProjectTable
         {
             // Fetches read the files on their own threads, so that they do not delay commands.
             MayLock = true,
-            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", "Simulation"],
+            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
         },
         new(
             "Queue",
@@ -161,7 +162,7 @@ internal static class ProjectTable
             ],
             FirstEventId: 22000)
         {
-            IsWeb = true, MayLock = true, Friends = ["Cli", "Fuzz.Tests", "Server", "Server.Tests", "Simulation"],
+            IsWeb = true, MayLock = true, Friends = ["Cli", "Fuzz.Tests", "Server", "Server.Tests"],
             Packages = ["K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
         },
         new(
@@ -222,7 +223,7 @@ internal static class ProjectTable
                 "Alarms", "Cli", "Configuration", "Discovery", "Discovery.Server", "Kubernetes", "Kubernetes.Tests",
                 "Locks", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Quartz", "RateLimiting", "Sagas", "Sagas.Dtm",
                 "Messages", "Messages.EntityFrameworkCore", "Npgsql.EntityFrameworkCore", "Server.Tests", "Services",
-                "Simulation",
+                Workloads,
             ],
         },
         new("Alarms", ProjectKind.Async, ["EtcdClient", "Locks"], FirstEventId: 19000)
@@ -231,7 +232,7 @@ internal static class ProjectTable
             Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions"],
             MayLock = true,
             MayInject = true,
-            Friends = ["Messages", "Cli", "Kubernetes", "Quartz", "Sagas", "Server", "Server.Tests", "Simulation"],
+            Friends = ["Messages", "Cli", "Kubernetes", "Quartz", "Sagas", "Server", "Server.Tests", Workloads],
         },
         new("Configuration", ProjectKind.Async, ["EtcdClient", "Io"], FirstEventId: 13000)
         {
@@ -307,7 +308,7 @@ internal static class ProjectTable
             IsWeb = true,
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Messages", "Sagas.Dtm", "Sagas.EntityFrameworkCore", "Simulation"],
+            Friends = ["Cli", "Messages", "Sagas.Dtm", "Sagas.EntityFrameworkCore", Workloads],
         },
         new("Sagas.Dtm", ProjectKind.Async, ["EtcdClient", "Sagas"])
         {
@@ -376,11 +377,18 @@ internal static class ProjectTable
             "Simulation",
             ProjectKind.Worker,
             [
+                "Store", "Testing", "Linearizability", "Base", "Model", "Io", "Raft", "Commands",
+                "MultiRaft.Abstractions", "MultiRaft", "Storage",
+            ]) { Friends = ["ClusterTesting", Workloads] },
+        new(
+            Workloads,
+            ProjectKind.Worker,
+            [
                 "Store", "Testing", "Linearizability", "Etcd.Machine", "Etcd.Runtime", "Base", "Model", "Io", "Raft",
                 "Commands", "MultiRaft.Abstractions", "MultiRaft", "Storage", "Engine", "Mvcc", "Protocol", "Alarms",
                 "EtcdClient", "KeyValues", "Placement", "Regions", "Regions.Machine", "Sagas",
-                "Queue.Catalog", "Queue.Machine", "Queue",
-            ]) { Friends = ["ClusterTesting"] },
+                "Queue.Catalog", "Queue.Machine", "Simulation",
+            ]) { Namespace = "Sampan.Simulation" },
         new(
             "ClusterTesting",
             ProjectKind.Async,

@@ -23,7 +23,7 @@ internal sealed class GroupChecker
     private readonly ReadChecker _reads;
 
     /// <summary>Creates the checker of a group with its first configuration.</summary>
-    public GroupChecker(GroupId group, Configuration initial, bool hasLeases, Prng prng)
+    public GroupChecker(GroupId group, Configuration initial, bool hasLeases)
     {
         History = new GroupHistory(group, initial);
         _elections = new ElectionChecker(History);
@@ -35,8 +35,6 @@ internal sealed class GroupChecker
         _reads = new ReadChecker(History, hasLeases);
         Applies = new ApplyChecker(History);
         Machines = new MachineChecker(History);
-        Generations = new GenerationChecker(History);
-        Revisions = new RevisionChecker(History, prng);
     }
 
     /// <summary>The rare situations of the whole run.</summary>
@@ -48,14 +46,8 @@ internal sealed class GroupChecker
     /// <summary>Checks what state machines apply and clients are answered.</summary>
     public ApplyChecker Applies { get; }
 
-    /// <summary>Checks the revisions of the etcd state machine.</summary>
-    public RevisionChecker Revisions { get; }
-
     /// <summary>Checks a user's state machine.</summary>
     public MachineChecker Machines { get; }
-
-    /// <summary>Checks the consumer group, if the state machine is the catalog of the queue.</summary>
-    public GenerationChecker Generations { get; }
 
     /// <summary>
     /// A batch with writes of a replica is about to be made durable: one write, or several in their order.

@@ -39,7 +39,12 @@ internal sealed class FaultPlan
         // Fault scripts find most bugs, so they are frequent.
         _weights[ScriptArea] += 10;
         // A move needs six requests to two groups. With more faults, few would end, and even fewer transactions.
-        var shortest = world.Regions is null ? 25 : world.Shape.Workload == SimulatedWorkload.Regions ? 100 : 300;
+        var shortest = world.Shape.Workload switch
+        {
+            SimulatedWorkload.Regions => 100,
+            SimulatedWorkload.Transactions => 300,
+            _ => 25,
+        };
         _meanPauseMilliseconds = shortest << prng.NextBelow(5);
     }
 

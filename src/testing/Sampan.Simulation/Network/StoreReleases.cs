@@ -25,7 +25,7 @@ internal sealed class StoreReleases
         _prng = new Prng(world.Options.Seed + 0x4E1);
 
         // A cluster gets queue regions only when all stores can request attached files.
-        AreMixed = world.Options.HasFaults && world.Queue is null && _prng.Chance(1, 8);
+        AreMixed = world.Options.HasFaults && !world.Shape.HasQueue && _prng.Chance(1, 8);
         _earlier.UnionWith(AreMixed ? stores : []);
     }
 

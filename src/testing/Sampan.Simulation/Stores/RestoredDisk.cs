@@ -75,7 +75,7 @@ internal static class RestoredDisk
             Origin = _origin,
             SegmentBytes = world.Shape.SegmentBytes,
         };
-        var machines = new SimulatedMachines(store, world.Shape.Workload, world.Machine, world.Checkers, saves: null);
+        var machines = new SimulatedMachines(store, world.Part, world.Machine, world.Checkers, saves: null);
         using var state = machines.Create(group).BeginSnapshot();
         first.Write(
             [new FirstGroup { Group = group, Members = members, State = state, Last = PositionIn(world) }]);

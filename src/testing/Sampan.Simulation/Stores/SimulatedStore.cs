@@ -4,7 +4,6 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation.Checks;
 using Sampan.Simulation.Faults;
-using Sampan.Simulation.Messages;
 using Sampan.Simulation.Workloads;
 using Sampan.Testing.Files;
 using Sampan.Testing.Workers;
@@ -321,11 +320,7 @@ internal sealed class SimulatedStore
     private void CallFailing(FileCall call, FileFailure failure)
     {
         _hasFailedCalls = true;
-
-        // Queue regions rely on the administrator here (docs/internals/queue-format.md): until the file system is
-        // mounted again, it can show names that the disk lacks, and no later sync writes them.
-        _needsReboot |= _world.Queue is not null && call.Kind == FileCallKind.SyncDirectory
-            && QueueProcess.HasNamesIn(call.Path);
+        _needsReboot |= _world.Part?.NeedsReboot(call) == true;
         _world.FaultCounts.Count((failure, call.Kind) switch
         {
             (FileFailure.NoSpace, _) => FaultKind.DiskFull,

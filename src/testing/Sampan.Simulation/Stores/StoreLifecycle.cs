@@ -68,15 +68,14 @@ internal sealed class StoreLifecycle : IWorkerAlarm
                 every: owner.Id.Value % 2 == 0 ? 8UL : 1UL,
                 world.Shape.CompactsToDurableStates)
             : null;
-        Machines = new SimulatedMachines(
-            owner.Id, world.Shape.Workload, world.Machine, world.Checkers, saves);
+        Machines = new SimulatedMachines(owner.Id, world.Part, world.Machine, world.Checkers, saves);
         Events = new StoreEvents(world, owner.Id, _image, Process);
         _options = DrawOptions(world, owner, prng);
         _threads = new StoreThreads
         {
             GroupWorkers = prng.Chance(1, 8) ? 2 : 1,
             ApplyWorkers = (int)(owner.Id.Value % 2) + 1,
-            DiskApplyWorkers = world.Shape.HasDurableMachines || world.Queue is not null ? 2 : 0,
+            DiskApplyWorkers = world.Shape.HasDurableMachines || world.Shape.HasQueue ? 2 : 0,
             IsFused = prng.Chance(1, 2),
         };
         _prng = prng.Fork();
@@ -240,7 +239,7 @@ internal sealed class StoreLifecycle : IWorkerAlarm
             throw contradiction;
         }
 
-        if (!failure.Contains("was removed", StringComparison.Ordinal) && _world.Queue?.IsEnding(_owner) != true
+        if (!failure.Contains("was removed", StringComparison.Ordinal) && _world.Part?.IsEnding(_owner) != true
             && !failure.StartsWith("the store has failed", StringComparison.Ordinal))
         {
             throw new SimulationFailedException($"group {group} at store {_owner.Id} stopped: {failure}");
@@ -257,10 +256,13 @@ internal sealed class StoreLifecycle : IWorkerAlarm
     };
 
     // An entry has all keys that move, two batches of messages, the members of a consumer group, or all alarms.
-    private static int CommandBytesOf(SimulationWorld world) => world.Regions is not null || world.Sagas is not null
-        ? 8192
-        : world.Shape.Workload == SimulatedWorkload.ConsumerGroups ? 14_000
-        : world.Shape.Workload >= SimulatedWorkload.Queue ? 4096 : 1024;
+    private static int CommandBytesOf(SimulationWorld world) => world.Shape.Workload switch
+    {
+        SimulatedWorkload.Regions or SimulatedWorkload.Transactions or SimulatedWorkload.Sagas => 8192,
+        SimulatedWorkload.ConsumerGroups => 14_000,
+        SimulatedWorkload.Queue => 4096,
+        _ => 1024,
+    };
 
     private static StoreOptions DrawOptions(SimulationWorld world, SimulatedStore owner, Prng prng) => new()
     {

@@ -3,10 +3,7 @@ using Sampan.Base;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
 using Sampan.Simulation.Checks;
-using Sampan.Simulation.Messages;
-using Sampan.Simulation.Regions;
 using Sampan.Testing.Files;
 
 namespace Sampan.Simulation.Workloads;
@@ -102,9 +99,7 @@ internal sealed class CheckedMachine : ISimulatedMachine
         _read.Begin(context.Applied);
         Guard("Read", () => _machine.Read(_read, inner));
         _read.View?.Dispose();
-
-        // Only some replicas of a region have the view of a backup.
-        if (_machine is not SimulatedRegion || RegionFormat.SplitQuery(inner).Kind != RegionQueryKind.ScanBackup)
+        if (_machine is not IPartMachine part || part.IsCompared(inner))
         {
             _checker.Answered(_store, LastIndex, inner.Span, _read.Answer.Span);
         }
@@ -163,9 +158,9 @@ internal sealed class CheckedMachine : ISimulatedMachine
 
     private ulong Digest(ulong index)
     {
-        if (_machine is SimulatedQueueRegion queue)
+        if (_machine is IPartMachine { Digest: { } digest })
         {
-            return queue.Digest;
+            return digest;
         }
 
         var meta = new SnapshotMeta(new LogId(0, index), new ConfigurationEntry(0, Configuration.Empty), timeTicks: 0);
@@ -203,12 +198,9 @@ internal sealed class CheckedMachine : ISimulatedMachine
         }
     }
 
-    private bool IsFaultOfStore(string call, Exception cause)
-    {
-        var queue = (_machine as SimulatedQueueRegion)?.Process;
-        return queue?.IsEnding(cause) == true || (call is nameof(Install)
-            && (cause is FileSystemException or SimulatedCrashException || queue?.IsInjectedDamage(cause) == true));
-    }
+    private bool IsFaultOfStore(string call, Exception cause) =>
+        (_machine as IPartMachine)?.IsInjected(cause, isInstalling: call is nameof(Install)) == true
+        || (call is nameof(Install) && cause is FileSystemException or SimulatedCrashException);
 
     private sealed class Writer(ISnapshotWriter registers, ISnapshotWriter machine) : ISnapshotWriter
     {

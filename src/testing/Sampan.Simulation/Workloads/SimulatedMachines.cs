@@ -1,8 +1,6 @@
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation.Checks;
-using Sampan.Simulation.Messages;
-using Sampan.Simulation.Regions;
 
 namespace Sampan.Simulation.Workloads;
 
@@ -10,7 +8,7 @@ namespace Sampan.Simulation.Workloads;
 internal sealed class SimulatedMachines : IStateMachineFactory, IAttachedFiles
 {
     private readonly StoreId _store;
-    private readonly SimulatedWorkload _workload;
+    private readonly SimulatedPart? _part;
     private readonly MachineUnderTest? _tested;
     private readonly IReadOnlyDictionary<GroupId, GroupChecker> _checkers;
     private readonly MachineSaves? _saves;
@@ -19,14 +17,14 @@ internal sealed class SimulatedMachines : IStateMachineFactory, IAttachedFiles
     /// <summary>Creates the factory of a store. Its machines are durable if they can be saved.</summary>
     public SimulatedMachines(
         StoreId store,
-        SimulatedWorkload workload,
+        SimulatedPart? part,
         MachineUnderTest? tested,
         IReadOnlyDictionary<GroupId, GroupChecker> checkers,
         MachineSaves? saves)
     {
         _saves = saves;
         _store = store;
-        _workload = workload;
+        _part = part;
         _tested = tested;
         _checkers = checkers;
     }
@@ -43,20 +41,14 @@ internal sealed class SimulatedMachines : IStateMachineFactory, IAttachedFiles
                 _checkers[group],
                 _tested.CreateReplica?.Invoke(_store, group) ?? _tested.Create(),
                 _tested)
-            : _workload == SimulatedWorkload.Etcd
-            ? new EtcdRegisterMachine(_store, group, _checkers[group])
-            : _saves is not null
-            ? new RegisterMachine(_store, _checkers[group].Applies, group, _saves)
-            : new RegisterMachine(_store, _checkers[group].Applies);
+            : _part?.NewRegisters(_store, group) ?? NewRegisters(group);
         _machines[group] = machine;
         return machine switch
         {
             RegisterMachine when _saves is { ReplaceSnapshots: true } =>
                 new DurableMachine(machine, () => _saves.DurableIndex(group)),
-            CheckedMachine { Tested: SimulatedRegion { ReplacesSnapshots: true } region } =>
+            CheckedMachine { Tested: IPartMachine { ReplacesSnapshots: true } region } =>
                 new DurableMachine(machine, () => region.DurableIndex),
-            CheckedMachine { Tested: SimulatedQueueRegion queue } =>
-                new DurableMachine(machine, () => queue.DurableIndex),
             _ => machine,
         };
     }
@@ -79,4 +71,8 @@ internal sealed class SimulatedMachines : IStateMachineFactory, IAttachedFiles
     /// <inheritdoc/>
     public IAttachedSink? ReceiveAttached(GroupId group, ISnapshotSource snapshot) =>
         _tested?.AttachedOf?.Invoke(_store).ReceiveAttached(group, new CheckedMachine.Source(snapshot));
+
+    private RegisterMachine NewRegisters(GroupId group) => _saves is null
+        ? new RegisterMachine(_store, _checkers[group].Applies)
+        : new RegisterMachine(_store, _checkers[group].Applies, group, _saves);
 }

@@ -8,6 +8,7 @@ using Sampan.Protocol.Etcd;
 using Sampan.Protocol.Mvcc;
 using Sampan.Running;
 using Sampan.Simulation.Checks;
+using Sampan.Simulation.Parts;
 using Sampan.Simulation.Workloads;
 
 namespace Sampan.Simulation.Sagas;
@@ -86,7 +87,7 @@ internal sealed class ProgramCluster : ISagaCluster
             return false;
         }
 
-        _world.Sagas?.AfterExpiry(
+        (_world.Part as LeasePart)?.Sagas?.AfterExpiry(
             first.Key.ToStringUtf8()[keys.Open.Length..],
             () => _world.PlanAfter(TimeSpan.Zero, () => Send(command, isRead: false, CountLateStart)));
         return true;

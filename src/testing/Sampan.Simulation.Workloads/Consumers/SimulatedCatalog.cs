@@ -25,10 +25,11 @@ internal sealed class SimulatedCatalog(CommandSet<CatalogState> commands, Genera
     public CatalogState State => _machine.State;
 
     /// <summary>The machines of a run. Clients of the registers send commands without a session, which fail.</summary>
-    public static MachineUnderTest NewMachine(SimulationWorld world, CommandSet<CatalogState> commands) => new()
+    public static MachineUnderTest NewMachine(
+        Dictionary<GroupId, GenerationChecker> checkers, CommandSet<CatalogState> commands) => new()
     {
         Create = () => throw new NotSupportedException("a catalog needs the checker of its group"),
-        CreateReplica = (_, group) => new SimulatedCatalog(commands, world.Checkers[group].Generations),
+        CreateReplica = (_, group) => new SimulatedCatalog(commands, checkers[group]),
         NextCommand = _ => commands.Encode(new DeleteTopic(Name)),
     };
 

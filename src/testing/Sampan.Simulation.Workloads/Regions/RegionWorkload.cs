@@ -15,7 +15,7 @@ namespace Sampan.Simulation.Regions;
 /// Clients of a key-value store, whose keys move between regions all the time. At the end, no move is open (I-91), and
 /// each client reads all keys.
 /// </summary>
-internal sealed class RegionWorkload
+internal sealed class RegionWorkload : IPartClients
 {
     private const int Users = 5;
     private const int Agents = 3;
@@ -105,6 +105,19 @@ internal sealed class RegionWorkload
 
     /// <summary>The clients and agents stop after their present request.</summary>
     public void Stop() => _hasStopped = true;
+
+    /// <inheritdoc/>
+    public void AwaitEnd(Recovery recovery) => recovery.AwaitClients(HaveAllEnded, Describe);
+
+    /// <inheritdoc/>
+    public SimulationReport Complete(SimulationReport report) => report with
+    {
+        IsJudged = Check() && report.IsJudged,
+        Moves = _checker.Moves,
+        Backups = _checker.Backups,
+        Expiries = _checker.Expiries,
+        Transactions = _checker.Transactions.All,
+    };
 
     /// <summary>Whether no move is open, and all keys were read.</summary>
     public bool HaveAllEnded()

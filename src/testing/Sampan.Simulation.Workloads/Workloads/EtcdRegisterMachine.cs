@@ -39,12 +39,12 @@ internal sealed class EtcdRegisterMachine : ISimulatedMachine
     private (RangeRequest Request, long Revision, DeferredAnswer Answer)? _held;
 
     /// <summary>Creates an empty machine.</summary>
-    public EtcdRegisterMachine(StoreId store, GroupId group, GroupChecker checkers)
+    public EtcdRegisterMachine(StoreId store, GroupId group, ApplyChecker applies, RevisionChecker revisions)
     {
         _store = store;
-        _checker = checkers.Applies;
-        _revisions = checkers.Revisions;
-        _watches = new SimulatedWatches(store, checkers.Revisions, Freeze);
+        _checker = applies;
+        _revisions = revisions;
+        _watches = new SimulatedWatches(store, revisions, Freeze);
         // Small limits, so that most ranges and compactions need several steps.
         var options = new EtcdMachineOptions
         {

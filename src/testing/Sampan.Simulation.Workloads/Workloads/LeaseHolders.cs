@@ -17,7 +17,7 @@ namespace Sampan.Simulation.Workloads;
 /// Clients that hold leases and use locks and elections with them. While a client keeps its lease alive, the lease must
 /// exist (I-77). Without keep-alives, all leases end: each store runs <see cref="LeaseExpiry"/>.
 /// </summary>
-internal sealed class LeaseHolders
+internal sealed class LeaseHolders : IPartClients
 {
     private const int HoldersPerGroup = 6;
     private const int Programs = 3;
@@ -35,23 +35,23 @@ internal sealed class LeaseHolders
     private bool _hasStopped;
 
     /// <summary>Creates clients without leases.</summary>
-    public LeaseHolders(SimulationWorld world, RegisterClients clients, Prng prng)
+    public LeaseHolders(SimulationWorld world, RegisterClients clients, SagaChecker? sagas, Prng prng)
     {
         _world = world;
         _clients = clients;
         _prng = prng;
-        _users = world.Sagas is { } sagas
+        _users = sagas is not null
             ? new SagaPrograms(world, clients, sagas, prng.Fork())
             : new LockClients(world, clients, prng.Fork());
-        foreach (var group in world.Groups.Keys.Where(group => world.Sagas is null || group == SagaChecker.Group))
+        foreach (var group in world.Groups.Keys.Where(group => sagas is null || group == SagaChecker.Group))
         {
-            var count = world.Sagas is null ? HoldersPerGroup : Programs;
+            var count = sagas is null ? HoldersPerGroup : Programs;
             _holders.AddRange(Enumerable.Range(1, count).Select(number => new LeaseHolder(group, number)));
         }
     }
 
     /// <summary>The state machines of a run.</summary>
-    public static MachineUnderTest NewMachine(SimulationWorld world)
+    public static MachineUnderTest NewMachine(SimulationWorld world, SagaChecker? sagas)
     {
         var checkers = world.Checkers.ToDictionary(
             pair => pair.Key, pair => new LeaseEndChecker(pair.Value.History, world.Shape.ClockRatePpmMax));
@@ -68,7 +68,7 @@ internal sealed class LeaseHolders
                 if (!runtimes.TryGetValue((process, group), out var own))
                 {
                     own = new StoreRuntime(
-                        process, _checkInterval, group == SagaChecker.Group ? world.Sagas : null);
+                        process, _checkInterval, group == SagaChecker.Group ? sagas : null);
                     runtimes.Add((process, group), own);
                 }
 
@@ -97,6 +97,25 @@ internal sealed class LeaseHolders
     {
         _hasStopped = true;
         _users.Stop();
+    }
+
+    /// <inheritdoc/>
+    public void AwaitEnd(Recovery recovery)
+    {
+        if (_users is SagaPrograms)
+        {
+            recovery.BeginWait(times: 10);
+        }
+
+        recovery.Await(HaveAllLeft, DescribeQueues);
+        recovery.BeginWait();
+    }
+
+    /// <inheritdoc/>
+    public void AwaitCleanup(Recovery recovery)
+    {
+        recovery.BeginWait(_users is SagaPrograms ? 4 : 1);
+        recovery.Await(HaveAllEnded, DescribeRest);
     }
 
     /// <summary>Whether all clients have left.</summary>

@@ -5,12 +5,13 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.State;
 using Sampan.Simulation.Checks;
+using Sampan.Simulation.Workloads;
 
 namespace Sampan.Simulation.Messages;
 
 /// <summary>The state machine of a queue region, which reports to the checker.</summary>
 internal sealed class SimulatedQueueRegion(
-    QueueProcess process, GroupId group, QueueMachine machine, MessageQueueChecker checker) : IDurableStateMachine
+    QueueProcess process, GroupId group, QueueMachine machine, MessageQueueChecker checker) : IPartMachine
 {
     private QueueCheckpoint? _checkpoint;
 
@@ -29,7 +30,11 @@ internal sealed class SimulatedQueueRegion(
     /// <summary>
     /// A hash of the state after its applied index. Writing a snapshot for it would sync the files, and so hide bugs.
     /// </summary>
-    public ulong Digest => Fingerprint.Of(QueueState.Join(machine.State.Freeze().Parts).AsSpan(16..^4));
+    public ulong? Digest => Fingerprint.Of(QueueState.Join(machine.State.Freeze().Parts).AsSpan(16..^4));
+
+    /// <inheritdoc/>
+    public bool IsInjected(Exception cause, bool isInstalling) =>
+        process.IsEnding(cause) || (isInstalling && process.IsInjectedDamage(cause));
 
     /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)

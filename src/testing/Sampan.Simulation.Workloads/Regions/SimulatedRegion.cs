@@ -6,11 +6,12 @@ using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Storage;
 using Sampan.Simulation.Checks;
+using Sampan.Simulation.Workloads;
 
 namespace Sampan.Simulation.Regions;
 
 /// <summary>The state machine of a region, which reports its commands to the checker.</summary>
-internal sealed class SimulatedRegion : IDurableStateMachine
+internal sealed class SimulatedRegion : IPartMachine
 {
     private readonly GroupId _region;
     private readonly DurableRegion _machine;
@@ -43,6 +44,10 @@ internal sealed class SimulatedRegion : IDurableStateMachine
 
     /// <summary>What needs a command after some time.</summary>
     public RegionDeadlines Deadlines => _machine.Deadlines;
+
+    /// <summary>Only some replicas of a region have the view of a backup.</summary>
+    public bool IsCompared(ReadOnlyMemory<byte> query) =>
+        RegionFormat.SplitQuery(query).Kind != RegionQueryKind.ScanBackup;
 
     /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)

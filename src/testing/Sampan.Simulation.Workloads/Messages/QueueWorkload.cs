@@ -11,7 +11,7 @@ namespace Sampan.Simulation.Messages;
 /// Producers, consumers, delays and retention of queue regions. At the end, all batches are acknowledged, the consumers
 /// have read them, all delayed messages are delivered, and each replica has the messages of its index.
 /// </summary>
-internal sealed class QueueWorkload : IFinishingClients
+internal sealed class QueueWorkload : IPartClients
 {
     // More calls could not be answered in the time allowed after the faults.
     private const int OpenMax = 40;
@@ -60,7 +60,7 @@ internal sealed class QueueWorkload : IFinishingClients
     /// <summary>Whether clients only finish what they have begun.</summary>
     public bool HasStopped { get; private set; }
 
-    /// <inheritdoc/>
+    /// <summary>The acknowledged batches.</summary>
     public int Successes { get; set; }
 
     /// <inheritdoc/>
@@ -90,11 +90,19 @@ internal sealed class QueueWorkload : IFinishingClients
     }
 
     /// <inheritdoc/>
-    public bool HaveAllEnded() => _hasEnded |= Stores.Delays.Waiting == 0
-        && _producers.TrueForAll(producer => producer.IsDone) && _consumers.TrueForAll(consumer => consumer.IsDone);
+    public void AwaitEnd(Recovery recovery) => recovery.AwaitClients(HaveAllEnded, Describe);
 
     /// <inheritdoc/>
-    public string Describe() =>
+    public SimulationReport Complete(SimulationReport report)
+    {
+        Check();
+        return report with { QueueSuccesses = Successes };
+    }
+
+    private bool HaveAllEnded() => _hasEnded |= Stores.Delays.Waiting == 0
+        && _producers.TrueForAll(producer => producer.IsDone) && _consumers.TrueForAll(consumer => consumer.IsDone);
+
+    private string Describe() =>
         Stores.Delays.Waiting > 0 ? $"{Stores.Delays.Waiting} delayed messages are not delivered (I-98)"
         : _producers.TrueForAll(producer => producer.IsDone) ? "a consumer has not read all messages (I-95)"
         : "a batch is not acknowledged (I-94)";

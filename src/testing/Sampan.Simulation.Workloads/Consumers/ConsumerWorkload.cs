@@ -11,7 +11,7 @@ namespace Sampan.Simulation.Consumers;
 /// A consumer group whose members come and go, while the leaders of the catalog coordinate it. At the end, all members
 /// share all partitions (I-96). In half of the runs, the members also change their protocol.
 /// </summary>
-internal sealed class ConsumerWorkload : IFinishingClients
+internal sealed class ConsumerWorkload : IPartClients
 {
     /// <summary>More calls could not be answered in the time allowed after the faults.</summary>
     public const int OpenMax = 30;
@@ -25,8 +25,9 @@ internal sealed class ConsumerWorkload : IFinishingClients
     private bool _hasEnded;
 
     /// <summary>Creates the members.</summary>
-    public ConsumerWorkload(SimulationWorld world, RegisterClients clients, Prng prng)
+    public ConsumerWorkload(SimulationWorld world, RegisterClients clients, GenerationChecker checker, Prng prng)
     {
+        Checker = checker;
         World = world;
         Clients = clients;
         _prng = prng;
@@ -49,7 +50,7 @@ internal sealed class ConsumerWorkload : IFinishingClients
     public CommandSet<CatalogState> Commands { get; } = CatalogCommands.CreateSet();
 
     /// <summary>The checker.</summary>
-    public GenerationChecker Checker => World.Checkers[Group].Generations;
+    public GenerationChecker Checker { get; }
 
     /// <summary>The term of the latest coordinator.</summary>
     public ulong LastTerm { get; private set; }
@@ -60,7 +61,7 @@ internal sealed class ConsumerWorkload : IFinishingClients
     /// <summary>Whether members only try to get their partitions.</summary>
     public bool HasStopped { get; private set; }
 
-    /// <inheritdoc/>
+    /// <summary>The generations of the consumer group.</summary>
     public int Successes => _members.Select(one => one.Generation).Concat(_switching.Select(one => one.Epoch)).Max();
 
     /// <summary>The term in which a store believes that it leads the catalog; 0 if it does not.</summary>
@@ -97,23 +98,21 @@ internal sealed class ConsumerWorkload : IFinishingClients
     public void Stop() => HasStopped = true;
 
     /// <inheritdoc/>
-    public bool HaveAllEnded() => _hasEnded |= _switching.Length > 0
+    public void AwaitEnd(Recovery recovery) => recovery.AwaitClients(HaveAllEnded, Describe);
+
+    /// <inheritdoc/>
+    public SimulationReport Complete(SimulationReport report) => report with { QueueSuccesses = Successes };
+
+    private bool HaveAllEnded() => _hasEnded |= _switching.Length > 0
         ? Array.TrueForAll(_switching, one => one.Reading.Length > 0) && _switching.SelectMany(one => one.Reading)
             .Order().SequenceEqual(Enumerable.Range(0, GenerationChecker.Partitions))
         : Array.TrueForAll(_members, one => one.Partitions is not null && one.Generation == _members[0].Generation)
             && _members.Sum(member => member.Partitions?.Length) == GenerationChecker.Partitions;
 
-    /// <inheritdoc/>
-    public string Describe() => "the consumer group is not stable (I-96): its members are in the generations "
+    private string Describe() => "the consumer group is not stable (I-96): its members are in the generations "
         + string.Join(", ", _switching.Length > 0
             ? _switching.Select(member => $"{member.Epoch} with [{string.Join(' ', member.Reading)}]")
             : _members.Select(member => $"{member.Generation}"));
-
-    /// <inheritdoc/>
-    public void Check()
-    {
-        // Each answer and each command was checked at once.
-    }
 
     /// <summary>A member begins to read a partition. Any other reader of it must be fenced.</summary>
     public void CheckOwner(SwitchingMember member, int partition)
