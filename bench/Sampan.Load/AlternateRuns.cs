@@ -10,10 +10,10 @@ internal static class AlternateRuns
         var results = new List<Measurement>();
         for (var run = 0; run < runs; run++)
         {
-            await MeasureAsync(isPeer: false, Programs.Sampan).ConfigureAwait(false);
+            await MeasureAsync(isPeer: false, Programs.Sampan);
             if (Programs.Etcd is { } etcd)
             {
-                await MeasureAsync(isPeer: true, etcd).ConfigureAwait(false);
+                await MeasureAsync(isPeer: true, etcd);
             }
         }
 
@@ -25,10 +25,10 @@ internal static class AlternateRuns
             using var cluster = ServerCluster.Start(isPeer, program, dataPath, members: 3);
             foreach (var endpoint in ServerCluster.Endpoints)
             {
-                await FirstRead.WaitAsync(cluster, endpoint, time, cancellation).ConfigureAwait(false);
+                await FirstRead.WaitAsync(cluster, endpoint, time, cancellation);
             }
 
-            await measure(new StartedCluster(cluster, isPeer, dataPath, results)).ConfigureAwait(false);
+            await measure(new StartedCluster(cluster, isPeer, dataPath, results));
         }
     }
 

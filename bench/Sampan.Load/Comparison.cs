@@ -41,12 +41,12 @@ internal sealed class Comparison
         {
             if (only is not "etcd")
             {
-                results.AddRange(await MeasureAsync(false, sampan, run, cancellation).ConfigureAwait(false));
+                results.AddRange(await MeasureAsync(false, sampan, run, cancellation));
             }
 
             if (etcd is not null && only is not "sampan")
             {
-                results.AddRange(await MeasureAsync(true, etcd, run, cancellation).ConfigureAwait(false));
+                results.AddRange(await MeasureAsync(true, etcd, run, cancellation));
             }
         }
 
@@ -58,34 +58,34 @@ internal sealed class Comparison
     {
         var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-load-{Environment.ProcessId}");
         using var cluster = ServerCluster.Start(isEtcd, program, dataPath, members: 3);
-        await FillAsync(cancellation).ConfigureAwait(false);
+        await FillAsync(cancellation);
         foreach (var kind in (LoadKind[])[LoadKind.Put, LoadKind.Get])
         {
             // A server in use has compiled its code long ago.
             using var warming = new Cli.Bench.Load(OptionsOf(kind, WarmingClients, _warming), _time);
-            await warming.RunAsync(progress: null, cancellation).ConfigureAwait(false);
+            await warming.RunAsync(progress: null, cancellation);
         }
 
         var results = new List<Measurement>();
         foreach (var clients in _clients)
         {
-            results.Add(await MeasureAsync(cluster, isEtcd, LoadKind.Put, clients, cancellation).ConfigureAwait(false));
+            results.Add(await MeasureAsync(cluster, isEtcd, LoadKind.Put, clients, cancellation));
         }
 
-        await ForgetWritesAsync(cancellation).ConfigureAwait(false);
+        await ForgetWritesAsync(cancellation);
         foreach (var clients in _clients)
         {
-            results.Add(await MeasureAsync(cluster, isEtcd, LoadKind.Get, clients, cancellation).ConfigureAwait(false));
+            results.Add(await MeasureAsync(cluster, isEtcd, LoadKind.Get, clients, cancellation));
         }
 
-        results.Add(await MeasureAsync(cluster, isEtcd, LoadKind.Page, 16, cancellation).ConfigureAwait(false));
+        results.Add(await MeasureAsync(cluster, isEtcd, LoadKind.Page, 16, cancellation));
         foreach (var result in results)
         {
             await Console.Error.WriteLineAsync(string.Create(
                 CultureInfo.InvariantCulture,
                 $"run {run + 1} {(isEtcd ? "etcd" : "sampan")} {result.Workload}: {result.Rate:F0}/s "
                 + $"p50 {result.P50:F2} "
-                + $"p99 {result.P99:F1} cpu {result.CpuMicroseconds:F0} us")).ConfigureAwait(false);
+                + $"p99 {result.P99:F1} cpu {result.CpuMicroseconds:F0} us"));
         }
 
         return results;
@@ -96,12 +96,12 @@ internal sealed class Comparison
     {
         using (var warming = new Cli.Bench.Load(OptionsOf(kind, clients, _duration / 4), _time))
         {
-            await warming.RunAsync(progress: null, cancellation).ConfigureAwait(false);
+            await warming.RunAsync(progress: null, cancellation);
         }
 
         using var load = new Cli.Bench.Load(OptionsOf(kind, clients, _duration), _time);
         var before = cluster.CpuSeconds;
-        var report = await load.RunAsync(progress: null, cancellation).ConfigureAwait(false);
+        var report = await load.RunAsync(progress: null, cancellation);
         var cpu = cluster.CpuSeconds - before;
         var name = kind switch
         {
@@ -128,13 +128,13 @@ internal sealed class Comparison
             try
             {
                 using var filling = new Cli.Bench.Load(OptionsOf(LoadKind.Put, 1, _duration), _time);
-                await filling.FillAsync(progress: null, cancellation).ConfigureAwait(false);
+                await filling.FillAsync(progress: null, cancellation);
                 return;
             }
             catch (LoadException) when (attempt < 100)
             {
                 // The members are still starting.
-                await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancellation).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancellation);
             }
         }
     }
@@ -150,8 +150,8 @@ internal sealed class Comparison
             {
                 await channel.CallAsync<LeaseGrantRequest, LeaseGrantResponse>(
                     new LeaseGrantRequest { TTL = 600 },
-                    new CallOptions(cancellationToken: cancellation)).ConfigureAwait(false);
-                await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancellation).ConfigureAwait(false);
+                    new CallOptions(cancellationToken: cancellation));
+                await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancellation);
             }
             catch (RpcException)
             {

@@ -33,14 +33,12 @@ internal sealed class Embedded
         var folder = Directory.CreateTempSubdirectory("sampan-load-").FullName;
         try
         {
-            var store = await SampanStore.StartAsync(
+            await using var store = await SampanStore.StartAsync(
                 new SampanOptions { DataPath = folder },
-                groups => groups.AddGroup(2, new Machines()).AddGroup<Counter>(1).Command<Counter.Add>("add"))
-                .ConfigureAwait(false);
-            await using var ended = store.ConfigureAwait(false);
+                groups => groups.AddGroup(2, new Machines()).AddGroup<Counter>(1).Command<Counter.Add>("add"));
             var typed = store.Group<Counter>();
-            await typed.ProposeAsync(new Counter.Add(1)).ConfigureAwait(false);
-            await typed.ReadAsync(state => state.Sum).ConfigureAwait(false);
+            await typed.ProposeAsync(new Counter.Add(1));
+            await typed.ReadAsync(state => state.Sum);
             store.Raft.TryGet(new GroupId(2), out var group);
             var raw = group ?? throw new InvalidOperationException("group 2 is missing");
             var (ofTyped, ofRaw, ofJson) = (new List<double>(), new List<double>(), new List<double>());
@@ -48,16 +46,14 @@ internal sealed class Embedded
             for (var run = 0; run <= _runs; run++)
             {
                 var one = await MeasureAsync(
-                    async () => await typed.ProposeAsync(new Counter.Add(1)).ConfigureAwait(false))
-                    .ConfigureAwait(false);
+                    async () => await typed.ProposeAsync(new Counter.Add(1)));
                 var other = await MeasureAsync(
-                    async () => await raw.ProposeAsync(_bytes, CancellationToken.None).ConfigureAwait(false))
-                    .ConfigureAwait(false);
+                    async () => await raw.ProposeAsync(_bytes, CancellationToken.None));
                 var json = await MeasureAsync(static () =>
                 {
                     Counter.RunJson();
                     return ValueTask.CompletedTask;
-                }).ConfigureAwait(false);
+                });
                 if (run > 0)
                 {
                     ofTyped.Add(one);
@@ -90,9 +86,9 @@ internal sealed class Embedded
             await Task.Yield();
             while (Interlocked.Decrement(ref left) >= 0)
             {
-                await command().ConfigureAwait(false);
+                await command();
             }
-        })).ConfigureAwait(false);
+        }));
         process.Refresh();
         return (process.TotalProcessorTime - begun).TotalMicroseconds / _commands;
     }

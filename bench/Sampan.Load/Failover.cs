@@ -57,17 +57,17 @@ internal sealed class Failover
         var (ownTimes, etcdTimes) = (new List<double>(), new List<double>());
         for (var run = 0; run < _runs; run++)
         {
-            ownTimes.Add(await MeasureAsync(own, cancellation).ConfigureAwait(false));
+            ownTimes.Add(await MeasureAsync(own, cancellation));
             if (etcd is not null)
             {
-                etcdTimes.Add(await MeasureAsync(etcd, cancellation).ConfigureAwait(false));
+                etcdTimes.Add(await MeasureAsync(etcd, cancellation));
             }
         }
 
-        await Console.Out.WriteLineAsync(Describe("Sampan", ownTimes)).ConfigureAwait(false);
+        await Console.Out.WriteLineAsync(Describe("Sampan", ownTimes));
         if (etcdTimes.Count > 0)
         {
-            await Console.Out.WriteLineAsync(Describe("etcd", etcdTimes)).ConfigureAwait(false);
+            await Console.Out.WriteLineAsync(Describe("etcd", etcdTimes));
         }
 
         return MedianOf(ownTimes) <= MedianMillisecondsMax ? 0 : 1;
@@ -80,13 +80,13 @@ internal sealed class Failover
         var channels = cluster.Endpoints.Select(endpoint => GrpcClient.Connect(endpoint, ReceiveBytesMax)).ToArray();
         try
         {
-            await LeaderOfAsync(channels, limit.Token).ConfigureAwait(false);
-            await Task.Delay(_rest, _time, limit.Token).ConfigureAwait(false);
-            var leader = await LeaderOfAsync(channels, limit.Token).ConfigureAwait(false);
+            await LeaderOfAsync(channels, limit.Token);
+            await Task.Delay(_rest, _time, limit.Token);
+            var leader = await LeaderOfAsync(channels, limit.Token);
             var others = channels.Where((_, member) => member != leader).ToArray();
             var begun = _time.GetTimestamp();
             cluster.Kill(leader);
-            await FirstWriteAsync(others, limit.Token).ConfigureAwait(false);
+            await FirstWriteAsync(others, limit.Token);
             var elapsed = _time.GetElapsedTime(begun).TotalMilliseconds;
             cluster.Start(leader);
             return elapsed;
@@ -105,7 +105,7 @@ internal sealed class Failover
             cancellation.ThrowIfCancellationRequested();
             writes.RemoveAll(write => write is { IsCompletedSuccessfully: true, Result: false });
             writes.Add(TryWriteAsync(channels[i % channels.Length], cancellation));
-            await Task.WhenAny([Task.Delay(_writeInterval, _time, cancellation), .. writes]).ConfigureAwait(false);
+            await Task.WhenAny([Task.Delay(_writeInterval, _time, cancellation), .. writes]);
         }
     }
 
@@ -115,7 +115,7 @@ internal sealed class Failover
         try
         {
             await channel.CallAsync<PutRequest, PutResponse>(
-                request, new CallOptions(cancellationToken: cancellation)).ConfigureAwait(false);
+                request, new CallOptions(cancellationToken: cancellation));
             return true;
         }
         catch (RpcException)
@@ -130,20 +130,20 @@ internal sealed class Failover
         while (true)
         {
             var answers = await Task.WhenAll(
-                channels.Select(channel => StatusOfAsync(channel, cancellation))).ConfigureAwait(false);
+                channels.Select(channel => StatusOfAsync(channel, cancellation)));
             var leader = Array.FindIndex(
                 answers, answer => answer is not null && answer.Leader == answer.Header.MemberId);
             if (leader >= 0 && Array.TrueForAll(answers, answer => answer?.Leader == answers[leader]?.Leader))
             {
                 var writes = await Task.WhenAll(
-                    channels.Select(channel => TryWriteAsync(channel, cancellation))).ConfigureAwait(false);
+                    channels.Select(channel => TryWriteAsync(channel, cancellation)));
                 if (Array.TrueForAll(writes, isWritten => isWritten))
                 {
                     return leader;
                 }
             }
 
-            await Task.Delay(_pollInterval, _time, cancellation).ConfigureAwait(false);
+            await Task.Delay(_pollInterval, _time, cancellation);
         }
     }
 
@@ -152,7 +152,7 @@ internal sealed class Failover
         try
         {
             return await channel.CallAsync<StatusRequest, StatusResponse>(
-                new StatusRequest(), new CallOptions(cancellationToken: cancellation)).ConfigureAwait(false);
+                new StatusRequest(), new CallOptions(cancellationToken: cancellation));
         }
         catch (RpcException)
         {

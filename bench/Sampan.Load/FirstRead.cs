@@ -23,13 +23,13 @@ internal static class FirstRead
             try
             {
                 await channel.CallAsync<RangeRequest, RangeResponse>(
-                    request, new CallOptions(cancellationToken: cancellation)).ConfigureAwait(false);
+                    request, new CallOptions(cancellationToken: cancellation));
                 return;
             }
             catch (RpcException)
             {
                 cluster?.RequireRunning();
-                await Task.Delay(_interval, time, cancellation).ConfigureAwait(false);
+                await Task.Delay(_interval, time, cancellation);
             }
         }
     }

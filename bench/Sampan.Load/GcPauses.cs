@@ -35,8 +35,8 @@ internal sealed class GcPauses : IDisposable
     /// <summary>Ends the recording and returns all pauses in milliseconds, the longest one last.</summary>
     public async Task<IReadOnlyList<double>> EndAsync(CancellationToken cancellation)
     {
-        await _session.StopAsync(cancellation).ConfigureAwait(false);
-        await _copying.ConfigureAwait(false);
+        await _session.StopAsync(cancellation);
+        await _copying;
         var pauses = new List<double>();
         using var events = new EventPipeEventSource(_path);
         double? begun = null;
@@ -67,9 +67,9 @@ internal sealed class GcPauses : IDisposable
     private async Task CopyAsync()
     {
         var file = File.Create(_path);
-        await using (file.ConfigureAwait(false))
+        await using (file)
         {
-            await _session.EventStream.CopyToAsync(file).ConfigureAwait(false);
+            await _session.EventStream.CopyToAsync(file);
         }
     }
 }

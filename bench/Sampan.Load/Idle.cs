@@ -54,7 +54,7 @@ internal sealed class Idle : IDisposable
         measure.SetAction(async (parsed, cancellation) =>
         {
             using var idle = new Idle(parsed.GetValue(groups));
-            await idle.RunAsync(cancellation).ConfigureAwait(false);
+            await idle.RunAsync(cancellation);
             return idle._isAboveBar ? 1 : 0;
         });
         var arguments = new Argument<string[]>("arguments") { Arity = ArgumentArity.OneOrMore };
@@ -65,7 +65,7 @@ internal sealed class Idle : IDisposable
             var given = parsed.GetValue(arguments) ?? [];
             var (id, count) = (given[0], int.Parse(given[3], CultureInfo.InvariantCulture));
             await new IdleStore(ulong.Parse(id, CultureInfo.InvariantCulture), given[1].Split(','), given[2], count)
-                .RunAsync(cancellation).ConfigureAwait(false);
+                .RunAsync(cancellation);
             return 0;
         });
         return [measure, store];
@@ -82,34 +82,34 @@ internal sealed class Idle : IDisposable
     {
         var begun = _time.GetTimestamp();
         StartAll();
-        var empty = await CountMemoryAsync(cancellation).ConfigureAwait(false);
-        await AskAllAsync("create", cancellation).ConfigureAwait(false);
-        await AskAllAsync("led 0", cancellation).ConfigureAwait(false);
+        var empty = await CountMemoryAsync(cancellation);
+        await AskAllAsync("create", cancellation);
+        await AskAllAsync("led 0", cancellation);
         ReportStart("first start", begun);
-        await MeasureRestAsync(cancellation).ConfigureAwait(false);
-        var used = await CountMemoryAsync(cancellation).ConfigureAwait(false) - empty;
+        await MeasureRestAsync(cancellation);
+        var used = await CountMemoryAsync(cancellation) - empty;
         Report("memory of a replica", (double)used / Stores / _groups, ReplicaBytesMax, "bytes");
-        await AskAllAsync("led 0", cancellation).ConfigureAwait(false);
-        await MeasureLoadAsync(cancellation).ConfigureAwait(false);
+        await AskAllAsync("led 0", cancellation);
+        await MeasureLoadAsync(cancellation);
 
         KillAll();
         begun = _time.GetTimestamp();
         StartAll();
-        await AskAllAsync("led 0", cancellation).ConfigureAwait(false);
+        await AskAllAsync("led 0", cancellation);
         ReportStart("restart", begun);
-        await MeasureRestAsync(cancellation).ConfigureAwait(false);
+        await MeasureRestAsync(cancellation);
 
         begun = _time.GetTimestamp();
         Kill(Stores - 1);
-        await AskAllAsync($"led {Stores}", cancellation).ConfigureAwait(false);
+        await AskAllAsync($"led {Stores}", cancellation);
         Report("a store is killed, until all groups have a leader", Seconds(begun), FailoverSecondsMax, "s");
     }
 
     private async Task MeasureRestAsync(CancellationToken cancellation)
     {
-        await Task.Delay(_settling, _time, cancellation).ConfigureAwait(false);
+        await Task.Delay(_settling, _time, cancellation);
         var (cpu, begun) = (CpuSeconds(), _time.GetTimestamp());
-        await Task.Delay(_resting, _time, cancellation).ConfigureAwait(false);
+        await Task.Delay(_resting, _time, cancellation);
         Report("processor time of all stores at rest", (CpuSeconds() - cpu) / Seconds(begun), CoresMax, "cores");
     }
 
@@ -119,8 +119,8 @@ internal sealed class Idle : IDisposable
         // The first run only compiles the code.
         for (var run = 0; run <= 2; run++)
         {
-            var ofOne = await LoadAsync(1, cancellation).ConfigureAwait(false);
-            var ofMany = await LoadAsync(Math.Min(SpreadGroups, _groups), cancellation).ConfigureAwait(false);
+            var ofOne = await LoadAsync(1, cancellation);
+            var ofMany = await LoadAsync(Math.Min(SpreadGroups, _groups), cancellation);
             (one, many) = run == 0 ? (0, 0) : (one + ofOne, many + ofMany);
         }
 
@@ -164,7 +164,7 @@ internal sealed class Idle : IDisposable
     }
 
     private async Task<long> SumAsync(string request, CancellationToken cancellation) =>
-        (await AskAllAsync(request, cancellation).ConfigureAwait(false)).Sum();
+        (await AskAllAsync(request, cancellation)).Sum();
 
     // One store after the other: a garbage collection in all of them could last longer than an election timeout.
     private async Task<long> CountMemoryAsync(CancellationToken cancellation)
@@ -172,7 +172,7 @@ internal sealed class Idle : IDisposable
         var bytes = 0L;
         foreach (var process in _processes.OfType<Process>())
         {
-            bytes += await AskAsync(process, "memory", cancellation).ConfigureAwait(false);
+            bytes += await AskAsync(process, "memory", cancellation);
         }
 
         return bytes;
@@ -183,9 +183,9 @@ internal sealed class Idle : IDisposable
 
     private static async Task<long> AskAsync(Process process, string request, CancellationToken cancellation)
     {
-        await process.StandardInput.WriteLineAsync(request.AsMemory(), cancellation).ConfigureAwait(false);
-        await process.StandardInput.FlushAsync(cancellation).ConfigureAwait(false);
-        var answer = await process.StandardOutput.ReadLineAsync(cancellation).ConfigureAwait(false);
+        await process.StandardInput.WriteLineAsync(request.AsMemory(), cancellation);
+        await process.StandardInput.FlushAsync(cancellation);
+        var answer = await process.StandardOutput.ReadLineAsync(cancellation);
         return long.Parse(
             answer ?? throw new InvalidOperationException("a store has stopped"), CultureInfo.InvariantCulture);
     }

@@ -40,25 +40,23 @@ internal sealed class IdleStore
             DataPath = _dataPath,
             GroupsMax = Math.Max(_groups, 1400),
         };
-        var store = await SampanStore.StartAsync(
+        await using var store = await SampanStore.StartAsync(
             options,
             groups => groups.AddGroups<Counter>(1, (ulong)_groups).Command<Counter.Add>("add"),
-            cancellation: cancellation).ConfigureAwait(false);
-        await using var ended = store.ConfigureAwait(false);
-        while (await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false) is { } line)
+            cancellation: cancellation);
+        while (await Console.In.ReadLineAsync(cancellation) is { } line)
         {
             var words = line.Split(' ');
             var number = words.Length > 1 ? int.Parse(words[1], CultureInfo.InvariantCulture) : 0;
             var answer = words[0] switch
             {
-                "create" => await CreateAsync(store, cancellation).ConfigureAwait(false),
-                "led" => await WaitForLeadersAsync(store, new ReplicaId((ulong)number), cancellation)
-                    .ConfigureAwait(false),
+                "create" => await CreateAsync(store, cancellation),
+                "led" => await WaitForLeadersAsync(store, new ReplicaId((ulong)number), cancellation),
                 "memory" => CountMemory(),
-                "load" => await LoadAsync(store, number, words[2], words[3]).ConfigureAwait(false),
+                "load" => await LoadAsync(store, number, words[2], words[3]),
                 _ => throw new InvalidOperationException($"unknown request: {line}"),
             };
-            await Console.Out.WriteLineAsync(answer.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
+            await Console.Out.WriteLineAsync(answer.ToString(CultureInfo.InvariantCulture));
         }
     }
 
@@ -74,8 +72,7 @@ internal sealed class IdleStore
         var groups = store.Groups<Counter>();
         foreach (var some in Enumerable.Range(1, _groups).Chunk(CreatesAtOnce))
         {
-            await Task.WhenAll(some.Select(group => groups.CreateAsync((ulong)group, [1, 2, 3], cancellation)))
-                .ConfigureAwait(false);
+            await Task.WhenAll(some.Select(group => groups.CreateAsync((ulong)group, [1, 2, 3], cancellation)));
         }
 
         return _groups;
@@ -91,7 +88,7 @@ internal sealed class IdleStore
                 : ReplicaId.None;
             if (leader == ReplicaId.None || leader == lost)
             {
-                await Task.Delay(_interval, _time, cancellation).ConfigureAwait(false);
+                await Task.Delay(_interval, _time, cancellation);
             }
             else
             {
@@ -114,10 +111,10 @@ internal sealed class IdleStore
             await Task.Yield();
             for (var i = caller * 31; _time.GetElapsedTime(begun) < length; i += 7)
             {
-                await states[i % groups].ProposeAsync(new Counter.Add(1)).ConfigureAwait(false);
+                await states[i % groups].ProposeAsync(new Counter.Add(1));
                 Interlocked.Increment(ref count);
             }
-        })).ConfigureAwait(false);
+        }));
         return count;
     }
 

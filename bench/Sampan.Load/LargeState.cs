@@ -33,7 +33,7 @@ internal sealed class LargeState
             var name = string.Equals(program, Programs.Sampan, StringComparison.Ordinal) ? "sampan" : "etcd";
             if (only is null || string.Equals(only, name, StringComparison.Ordinal))
             {
-                yield return await MeasureAsync(name, program, cancellation).ConfigureAwait(false);
+                yield return await MeasureAsync(name, program, cancellation);
             }
         }
     }
@@ -42,21 +42,17 @@ internal sealed class LargeState
     {
         var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-state-{Environment.ProcessId}");
         using var cluster = ServerCluster.Start(name is "etcd", program, dataPath, members: 1);
-        await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation)
-            .ConfigureAwait(false);
-        await FillAsync(cancellation).ConfigureAwait(false);
+        await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation);
+        await FillAsync(cancellation);
         var bytes = cluster.MemoryBytes / _keys;
 
         var usual = await MeasurePutsAsync(
-            cluster, name is "sampan", dataPath, stop => Task.Delay(_putsTime, _time, stop), cancellation)
-            .ConfigureAwait(false);
-        var whileFilling = await MeasurePutsAsync(cluster, name is "sampan", dataPath, FillAsync, cancellation)
-            .ConfigureAwait(false);
+            cluster, name is "sampan", dataPath, stop => Task.Delay(_putsTime, _time, stop), cancellation);
+        var whileFilling = await MeasurePutsAsync(cluster, name is "sampan", dataPath, FillAsync, cancellation);
 
         var begun = _time.GetTimestamp();
         cluster.Restart();
-        await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation)
-            .ConfigureAwait(false);
+        await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation);
         var restart = _time.GetElapsedTime(begun).TotalSeconds;
         return string.Create(
             CultureInfo.InvariantCulture,
@@ -79,12 +75,12 @@ internal sealed class LargeState
         using var load = new Cli.Bench.Load(Options(Callers, TimeSpan.FromDays(1)), _time);
         using var recording = isSampan ? GcPauses.Record(cluster.FirstProcessId, dataPath) : null;
         var puts = load.RunAsync(progress: null, writing.Token);
-        await until(cancellation).ConfigureAwait(false);
-        await writing.CancelAsync().ConfigureAwait(false);
-        var report = await puts.ConfigureAwait(false);
+        await until(cancellation);
+        await writing.CancelAsync();
+        var report = await puts;
         var pauses = recording is null
-            ? await EtcdPausesAsync(cancellation).ConfigureAwait(false)
-            : Describe(await recording.EndAsync(cancellation).ConfigureAwait(false));
+            ? await EtcdPausesAsync(cancellation)
+            : Describe(await recording.EndAsync(cancellation));
         var latencies = report.Latencies;
         return string.Create(
             CultureInfo.InvariantCulture,
@@ -111,8 +107,7 @@ internal sealed class LargeState
     {
         const string Name = "go_gc_duration_seconds";
         using var http = new HttpClient();
-        var text = await http.GetStringAsync(new Uri(ServerCluster.Endpoints[0], "/metrics"), cancellation)
-            .ConfigureAwait(false);
+        var text = await http.GetStringAsync(new Uri(ServerCluster.Endpoints[0], "/metrics"), cancellation);
         return string.Join(", ", text.Split('\n').Where(line => line.StartsWith(Name, StringComparison.Ordinal)));
     }
 
@@ -134,6 +129,6 @@ internal sealed class LargeState
     private async Task FillAsync(CancellationToken cancellation)
     {
         using var filling = new Cli.Bench.Load(Options(clients: 8, TimeSpan.FromSeconds(1)), _time);
-        await filling.FillAsync(progress: null, cancellation).ConfigureAwait(false);
+        await filling.FillAsync(progress: null, cancellation);
     }
 }

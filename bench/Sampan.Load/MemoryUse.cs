@@ -27,7 +27,7 @@ internal static class MemoryUse
         foreach (var program in new[] { Programs.Sampan, Programs.Etcd }.OfType<string>())
         {
             var isEtcd = !string.Equals(program, Programs.Sampan, StringComparison.Ordinal);
-            table.Add(await MeasureAsync(program, isEtcd, cancellation).ConfigureAwait(false));
+            table.Add(await MeasureAsync(program, isEtcd, cancellation));
         }
 
         return string.Join('\n', table);
@@ -38,14 +38,14 @@ internal static class MemoryUse
         var time = new BootTimeProvider();
         var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-memory-{Environment.ProcessId}");
         using var cluster = ServerCluster.Start(isEtcd, program, dataPath, members: 1);
-        await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], time, cancellation).ConfigureAwait(false);
+        await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], time, cancellation);
         using var load = new Cli.Bench.Load(Options, time);
-        await load.FillAsync(progress: null, cancellation).ConfigureAwait(false);
-        await Task.Delay(_rest, time, cancellation).ConfigureAwait(false);
+        await load.FillAsync(progress: null, cancellation);
+        await Task.Delay(_rest, time, cancellation);
         var filled = cluster.MemoryBytes;
-        await load.RunAsync(progress: null, cancellation).ConfigureAwait(false);
+        await load.RunAsync(progress: null, cancellation);
         var written = cluster.MemoryBytes;
-        await Task.Delay(_rest, time, cancellation).ConfigureAwait(false);
+        await Task.Delay(_rest, time, cancellation);
         var rested = cluster.MemoryBytes;
         return string.Create(
             CultureInfo.InvariantCulture,

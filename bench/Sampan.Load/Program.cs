@@ -15,7 +15,7 @@ if (args is ["node", var kind, var member, var ports, var path])
         kind,
         int.Parse(member, CultureInfo.InvariantCulture),
         [.. ports.Split(',').Select(port => int.Parse(port, CultureInfo.InvariantCulture))],
-        path).ConfigureAwait(false);
+        path);
     return 0;
 }
 
@@ -53,8 +53,8 @@ var restart = new Command(
 };
 restart.SetAction(async (parsed, cancellation) =>
 {
-    var text = await new Restart(parsed.GetValue(runs)).RunAsync(cancellation).ConfigureAwait(false);
-    await Console.Out.WriteLineAsync(text).ConfigureAwait(false);
+    var text = await new Restart(parsed.GetValue(runs)).RunAsync(cancellation);
+    await Console.Out.WriteLineAsync(text);
     return 0;
 });
 root.Add(restart);
@@ -62,10 +62,9 @@ var keys = new Option<int>("--keys") { Description = "Number of keys.", DefaultV
 var state = new Command("state", "Measures memory, puts and a restart of a member with many keys.") { keys, only };
 state.SetAction(async (parsed, cancellation) =>
 {
-    await foreach (var text in new LargeState(parsed.GetValue(keys)).RunAsync(parsed.GetValue(only), cancellation)
-        .ConfigureAwait(false))
+    await foreach (var text in new LargeState(parsed.GetValue(keys)).RunAsync(parsed.GetValue(only), cancellation))
     {
-        await Console.Out.WriteLineAsync(text).ConfigureAwait(false);
+        await Console.Out.WriteLineAsync(text);
     }
 
     return 0;
@@ -74,8 +73,8 @@ root.Add(state);
 var memory = new Command("memory", "Measures the memory of a member with 100,000 keys, after more puts, and at rest.");
 memory.SetAction(async (_, cancellation) =>
 {
-    var text = await MemoryUse.RunAsync(cancellation).ConfigureAwait(false);
-    await Console.Out.WriteLineAsync(text).ConfigureAwait(false);
+    var text = await MemoryUse.RunAsync(cancellation);
+    await Console.Out.WriteLineAsync(text);
     return 0;
 });
 root.Add(memory);
@@ -90,8 +89,8 @@ var embedded = new Command("embedded", "Measures typed commands of an embedded s
 };
 embedded.SetAction(async (parsed, _) =>
 {
-    var text = await new Embedded(parsed.GetValue(runs), parsed.GetValue(commands)).RunAsync().ConfigureAwait(false);
-    await Console.Out.WriteLineAsync(text).ConfigureAwait(false);
+    var text = await new Embedded(parsed.GetValue(runs), parsed.GetValue(commands)).RunAsync();
+    await Console.Out.WriteLineAsync(text);
     return 0;
 });
 root.Add(embedded);
@@ -119,10 +118,10 @@ root.SetAction(async (parsed, cancellation) =>
                 .Select(number => int.Parse(number, CultureInfo.InvariantCulture)),
         ]);
     await Console.Out.WriteLineAsync(
-        await comparison.RunAsync(parsed.GetValue(only), cancellation).ConfigureAwait(false)).ConfigureAwait(false);
+        await comparison.RunAsync(parsed.GetValue(only), cancellation));
     return 0;
 });
 var parsedArguments = root.Parse(args);
 Programs.Sampan = parsedArguments.GetValue(program)!;
 Programs.FirstPort = parsedArguments.GetValue(port);
-return await parsedArguments.InvokeAsync().ConfigureAwait(false);
+return await parsedArguments.InvokeAsync();

@@ -51,9 +51,8 @@ internal sealed class Quotas
         };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var counts = await new Quotas().RunAsync(TimeSpan.FromSeconds(parsed.GetValue(seconds)), cancellation)
-                .ConfigureAwait(false);
-            await Console.Out.WriteLineAsync(Describe(counts)).ConfigureAwait(false);
+            var counts = await new Quotas().RunAsync(TimeSpan.FromSeconds(parsed.GetValue(seconds)), cancellation);
+            await Console.Out.WriteLineAsync(Describe(counts));
             return 0;
         });
 
@@ -70,8 +69,8 @@ internal sealed class Quotas
     /// <summary>Measures the average of a minute, and its highest second.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation)
     {
-        var counts = await new Quotas().RunAsync(TimeSpan.FromMinutes(1), cancellation).ConfigureAwait(false);
-        await Console.Error.WriteLineAsync(Describe(counts)).ConfigureAwait(false);
+        var counts = await new Quotas().RunAsync(TimeSpan.FromMinutes(1), cancellation);
+        await Console.Error.WriteLineAsync(Describe(counts));
         return
         [
             new Figure("quota of 1,000/s, allocator killed: average", counts.Average(), 950, "/s") { IsMinimum = true },
@@ -97,30 +96,30 @@ internal sealed class Quotas
         };
         try
         {
-            await FirstRead.WaitAsync(cluster: null, new Uri(endpoint), _time, cancellation).ConfigureAwait(false);
+            await FirstRead.WaitAsync(cluster: null, new Uri(endpoint), _time, cancellation);
             using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [endpoint] });
             for (var number = 0; number < Instances; number++)
             {
                 processes.Add(StartInstance(endpoint, number));
-                await JoinAsync(processes[^1]).ConfigureAwait(false);
+                await JoinAsync(processes[^1]);
             }
 
             do
             {
-                await Task.Delay(_second, _time, cancellation).ConfigureAwait(false);
+                await Task.Delay(_second, _time, cancellation);
             }
             while (Count(Milliseconds() - 1_000, seconds: 1)[0] < WarmPermits);
 
             var begin = Milliseconds();
-            await Task.Delay(duration / 3, _time, cancellation).ConfigureAwait(false);
-            var killed = await FindAllocatorAsync(connection, processes, cancellation).ConfigureAwait(false);
+            await Task.Delay(duration / 3, _time, cancellation);
+            var killed = await FindAllocatorAsync(connection, processes, cancellation);
 
             // The next instance has the load of the killed one. Otherwise there would be too little for the quota.
             processes.Add(StartInstance(endpoint, killed - 1));
-            await Task.Delay(_startTime, _time, cancellation).ConfigureAwait(false);
+            await Task.Delay(_startTime, _time, cancellation);
             processes[killed].Kill();
-            await JoinAsync(processes[^1]).ConfigureAwait(false);
-            await Task.Delay((duration * 2 / 3) - _startTime, _time, cancellation).ConfigureAwait(false);
+            await JoinAsync(processes[^1]);
+            await Task.Delay((duration * 2 / 3) - _startTime, _time, cancellation);
             return Count(begin, (int)duration.TotalSeconds);
         }
         finally
@@ -129,7 +128,7 @@ internal sealed class Quotas
             foreach (var process in processes)
             {
                 process.Kill();
-                await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+                await process.WaitForExitAsync(CancellationToken.None);
                 process.Dispose();
             }
 
@@ -182,8 +181,8 @@ internal sealed class Quotas
     // An instance waits for a line before it joins the quota.
     private static async Task JoinAsync(Process instance)
     {
-        await instance.StandardInput.WriteLineAsync().ConfigureAwait(false);
-        await instance.StandardInput.FlushAsync().ConfigureAwait(false);
+        await instance.StandardInput.WriteLineAsync();
+        await instance.StandardInput.FlushAsync();
     }
 
     private void Count(string? line)
@@ -204,7 +203,7 @@ internal sealed class Quotas
         EtcdConnection connection, List<Process> processes, CancellationToken cancellation)
     {
         var keys = await connection.ReadAsync(
-            EtcdRange.Prefix($"{connection.Root}/locks/quota:{Name}/"), cancellation).ConfigureAwait(false);
+            EtcdRange.Prefix($"{connection.Root}/locks/quota:{Name}/"), cancellation);
         var holder = keys.All.Values.MinBy(key => key.CreateRevision)?.Text ?? string.Empty;
         return processes.FindIndex(process => holder.EndsWith(
             string.Create(CultureInfo.InvariantCulture, $":{process.Id}}}"), StringComparison.Ordinal));
@@ -216,12 +215,12 @@ internal sealed class Quotas
         builder.Configuration[$"Quotas:{Name}:PerSecond"] = PerSecond.ToString(CultureInfo.InvariantCulture);
         builder.Services.AddEtcdClient(endpoint).AddSampanQuotas(builder.Configuration.GetSection("Quotas"));
         using var host = builder.Build();
-        await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false);
-        await host.StartAsync(cancellation).ConfigureAwait(false);
+        await Console.In.ReadLineAsync(cancellation);
+        await host.StartAsync(cancellation);
         var limiter = host.Services.GetRequiredKeyedService<QuotaRateLimiter>(Name);
         using var timer = new PeriodicTimer(_interval, _time);
         var (last, due) = (_time.GetTimestamp(), 0.0);
-        while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
+        while (await timer.WaitForNextTickAsync(cancellation))
         {
             var phase = (_time.GetElapsedTime(0).TotalSeconds / PeriodSeconds) + ((double)number / Instances);
             var rate = PerSecond * (0.5 + (0.45 * Math.Sin(2 * Math.PI * phase)));
@@ -236,7 +235,7 @@ internal sealed class Quotas
             if (given > 0)
             {
                 await Console.Out.WriteLineAsync(
-                    string.Create(CultureInfo.InvariantCulture, $"{Milliseconds()} {given} .")).ConfigureAwait(false);
+                    string.Create(CultureInfo.InvariantCulture, $"{Milliseconds()} {given} ."));
             }
         }
 

@@ -29,11 +29,10 @@ internal sealed class Restart
             var isEtcd = !string.Equals(program, Programs.Sampan, StringComparison.Ordinal);
             var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-restart-{Environment.ProcessId}");
             using var cluster = ServerCluster.Start(isEtcd, program, dataPath, members: 1);
-            await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation)
-                .ConfigureAwait(false);
+            await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation);
             using (var filling = new Cli.Bench.Load(Options, _time))
             {
-                await filling.FillAsync(progress: null, cancellation).ConfigureAwait(false);
+                await filling.FillAsync(progress: null, cancellation);
             }
 
             var seconds = new List<double>();
@@ -41,8 +40,7 @@ internal sealed class Restart
             {
                 var begun = _time.GetTimestamp();
                 cluster.Restart();
-                await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation)
-                    .ConfigureAwait(false);
+                await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation);
                 seconds.Add(_time.GetElapsedTime(begun).TotalSeconds);
             }
 

@@ -45,8 +45,8 @@ internal sealed class Services
         command.SetAction(async (parsed, cancellation) =>
         {
             var services = new Services(parsed.GetValue(runs), parsed.GetValue(instances));
-            var text = await services.RunAsync(cancellation).ConfigureAwait(false);
-            await Console.Out.WriteLineAsync(text).ConfigureAwait(false);
+            var text = await services.RunAsync(cancellation);
+            await Console.Out.WriteLineAsync(text);
             return 0;
         });
         return command;
@@ -56,13 +56,12 @@ internal sealed class Services
     public static async Task<IReadOnlyList<Figure>> MeasureChangesAsync(CancellationToken cancellation)
     {
         const int Programs = 1_000;
-        using var cluster = await KitCluster.StartAsync(cancellation).ConfigureAwait(false);
+        using var cluster = await KitCluster.StartAsync(cancellation);
         var folder = Directory.CreateTempSubdirectory("sampan-load-");
-        var latencies = await new Services(runs: 1, Programs).ChangeAsync(folder.FullName, cancellation)
-            .ConfigureAwait(false);
+        var latencies = await new Services(runs: 1, Programs).ChangeAsync(folder.FullName, cancellation);
         folder.Delete(recursive: true);
         await Console.Error.WriteLineAsync(string.Create(
-            CultureInfo.InvariantCulture, $"configuration: p50 {latencies.Quantile(0.5):F0} ms")).ConfigureAwait(false);
+            CultureInfo.InvariantCulture, $"configuration: p50 {latencies.Quantile(0.5):F0} ms"));
         return
         [
             new Figure("a change of the configuration, until 1,000 instances use it, p99",
@@ -86,7 +85,7 @@ internal sealed class Services
         {
             var cpu = cluster.CpuSeconds;
             var begun = _time.GetTimestamp();
-            var latencies = await run(dataPath, cancellation).ConfigureAwait(false);
+            var latencies = await run(dataPath, cancellation);
             var one = new Measurement
             {
                 Workload = name,
@@ -100,7 +99,7 @@ internal sealed class Services
             results.Add(one);
             await Console.Error.WriteLineAsync(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{(isPeer ? "etcd" : "sampan")} {name}: p50 {one.P50:F1} p99 {one.P99:F1} ms")).ConfigureAwait(false);
+                $"{(isPeer ? "etcd" : "sampan")} {name}: p50 {one.P50:F1} p99 {one.P99:F1} ms"));
         }
     }
 
@@ -125,8 +124,8 @@ internal sealed class Services
                 var begun = _time.GetTimestamp().ToString(CultureInfo.InvariantCulture);
                 var seen = Task.WhenAll(programs.Select(program => SeeAsync(program, begun)));
                 var release = await publisher.PublishAsync(
-                    values => values[Name] = begun, rollout: null, note: null, cancellation).ConfigureAwait(false);
-                foreach (var took in await seen.WaitAsync(cancellation).ConfigureAwait(false))
+                    values => values[Name] = begun, rollout: null, note: null, cancellation);
+                foreach (var took in await seen.WaitAsync(cancellation))
                 {
                     if (change > 0)
                     {
@@ -135,7 +134,7 @@ internal sealed class Services
                 }
 
                 // As the command does, this waits until all instances have written that they use the release.
-                await reader.WaitForAsync(release!.Value, CancellationToken.None, cancellation).ConfigureAwait(false);
+                await reader.WaitForAsync(release!.Value, CancellationToken.None, cancellation);
             }
         }
         finally
@@ -165,7 +164,7 @@ internal sealed class Services
                 seen.TrySetResult(_time.GetElapsedTime(begun));
             }
         });
-        return await seen.Task.ConfigureAwait(false);
+        return await seen.Task;
     }
 
     // Two processes take the lock in turns, each with its own session.
@@ -177,26 +176,26 @@ internal sealed class Services
         var queue = EtcdRange.Prefix($"{one.Root}/locks/{Lock}/");
         var firstSession = new EtcdSharedSession(one);
         var secondSession = new EtcdSharedSession(two);
-        await using var first = firstSession.ConfigureAwait(false);
-        await using var second = secondSession.ConfigureAwait(false);
+        await using var first = firstSession;
+        await using var second = secondSession;
         EtcdLockProvider[] processes = [new(one, firstSession), new(two, secondSession)];
         var latencies = new LatencyHistogram();
-        var handle = await processes[0].AcquireLockAsync(Lock, timeout: null, cancellation).ConfigureAwait(false);
+        var handle = await processes[0].AcquireLockAsync(Lock, timeout: null, cancellation);
         for (var number = 1; number <= HandOvers; number++)
         {
             var next = processes[number % 2].AcquireLockAsync(Lock, timeout: null, cancellation);
-            while ((await one.ReadAsync(queue, cancellation).ConfigureAwait(false)).All.Count < 2)
+            while ((await one.ReadAsync(queue, cancellation)).All.Count < 2)
             {
                 // The other process has not created its key yet.
             }
 
             var begun = _time.GetTimestamp();
-            await handle.DisposeAsync().ConfigureAwait(false);
-            handle = await next.ConfigureAwait(false);
+            await handle.DisposeAsync();
+            handle = await next;
             latencies.Add((long)_time.GetElapsedTime(begun).TotalMicroseconds);
         }
 
-        await handle.DisposeAsync().ConfigureAwait(false);
+        await handle.DisposeAsync();
         return latencies;
     }
 

@@ -73,8 +73,8 @@ internal sealed class Streams
                 parsed.GetValue(runs),
                 TimeSpan.FromSeconds(parsed.GetValue(seconds)),
                 parsed.GetValue(workload) ?? string.Empty);
-            var text = await streams.RunAsync(cancellation).ConfigureAwait(false);
-            await Console.Out.WriteLineAsync(text).ConfigureAwait(false);
+            var text = await streams.RunAsync(cancellation);
+            await Console.Out.WriteLineAsync(text);
             return 0;
         });
         return command;
@@ -108,11 +108,11 @@ internal sealed class Streams
             ];
             foreach (var (name, run) in workloads.Where(one => one.Name.Contains(_workload, StringComparison.Ordinal)))
             {
-                await RunAsync(channels, run, new Counts(), _warming, cancellation).ConfigureAwait(false);
+                await RunAsync(channels, run, new Counts(), _warming, cancellation);
                 var counts = new Counts();
                 var cpu = cluster.CpuSeconds;
                 var load = Environment.CpuUsage.TotalTime;
-                var seconds = await RunAsync(channels, run, counts, _duration, cancellation).ConfigureAwait(false);
+                var seconds = await RunAsync(channels, run, counts, _duration, cancellation);
                 var done = Math.Max(1, counts.Latencies.Count);
                 var one = new Measurement
                 {
@@ -129,8 +129,7 @@ internal sealed class Streams
                     CultureInfo.InvariantCulture,
                     $"{(isPeer ? "etcd" : "sampan")} {name}: {one.Rate:F0}/s p50 {one.P50:F2} p99 {one.P99:F1} ms, "
                     + $"CPU {one.CpuMicroseconds:F1} us, and "
-                    + $"{(Environment.CpuUsage.TotalTime - load).TotalMicroseconds / done:F1} us of the load"))
-                    .ConfigureAwait(false);
+                    + $"{(Environment.CpuUsage.TotalTime - load).TotalMicroseconds / done:F1} us of the load"));
             }
         }
         finally
@@ -150,7 +149,7 @@ internal sealed class Streams
         using var limit = new CancellationTokenSource(duration, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         var begun = _time.GetTimestamp();
-        await run(channels, counts, ended.Token).ConfigureAwait(false);
+        await run(channels, counts, ended.Token);
         return _time.GetElapsedTime(begun).TotalSeconds;
     }
 
@@ -167,11 +166,10 @@ internal sealed class Streams
             for (var i = 0; i < WatchersPerStream; i++)
             {
                 await call.RequestStream.WriteAsync(
-                    new WatchRequest { CreateRequest = new WatchCreateRequest { Key = _key } }, ended)
-                    .ConfigureAwait(false);
+                    new WatchRequest { CreateRequest = new WatchCreateRequest { Key = _key } }, ended);
             }
 
-            await foreach (var response in call.ResponseStream.ReadAllAsync(ended).ConfigureAwait(false))
+            await foreach (var response in call.ResponseStream.ReadAllAsync(ended))
             {
                 if (response.Created && created.Signal())
                 {
@@ -186,17 +184,17 @@ internal sealed class Streams
         }, ended)).ToArray();
         var writing = Enumerable.Range(0, writers).Select(number => GuardAsync(counts, async () =>
         {
-            await isReady.Task.ConfigureAwait(false);
+            await isReady.Task;
             var value = new byte[sizeof(long)];
             while (!ended.IsCancellationRequested)
             {
                 BinaryPrimitives.WriteInt64LittleEndian(value, _time.GetTimestamp());
                 await channels[number % Connections].CallAsync<PutRequest, PutResponse>(
                     new PutRequest { Key = _key, Value = ByteString.CopyFrom(value) },
-                    new CallOptions(cancellationToken: ended)).ConfigureAwait(false);
+                    new CallOptions(cancellationToken: ended));
             }
         }, ended)).ToArray();
-        await Task.WhenAll([.. writing, .. watching]).ConfigureAwait(false);
+        await Task.WhenAll([.. writing, .. watching]);
         created.Dispose();
     }
 
@@ -207,8 +205,7 @@ internal sealed class Streams
             {
                 var begun = _time.GetTimestamp();
                 await channels[number % Connections].CallAsync<LeaseGrantRequest, LeaseGrantResponse>(
-                    new LeaseGrantRequest { TTL = LeaseSeconds }, new CallOptions(cancellationToken: ended))
-                    .ConfigureAwait(false);
+                    new LeaseGrantRequest { TTL = LeaseSeconds }, new CallOptions(cancellationToken: ended));
                 counts.Add(_time, begun);
             }
         }, ended)));
@@ -222,8 +219,7 @@ internal sealed class Streams
             for (var i = 0; i < requests.Length; i++)
             {
                 var lease = await channel.CallAsync<LeaseGrantRequest, LeaseGrantResponse>(
-                    new LeaseGrantRequest { TTL = LeaseSeconds }, new CallOptions(cancellationToken: ended))
-                    .ConfigureAwait(false);
+                    new LeaseGrantRequest { TTL = LeaseSeconds }, new CallOptions(cancellationToken: ended));
                 requests[i] = new LeaseKeepAliveRequest { ID = lease.ID };
             }
 
@@ -234,12 +230,12 @@ internal sealed class Streams
                 var begun = _time.GetTimestamp();
                 foreach (var request in requests)
                 {
-                    await call.RequestStream.WriteAsync(request, ended).ConfigureAwait(false);
+                    await call.RequestStream.WriteAsync(request, ended);
                 }
 
                 foreach (var _ in requests)
                 {
-                    await call.ResponseStream.MoveNext(ended).ConfigureAwait(false);
+                    await call.ResponseStream.MoveNext(ended);
                     counts.Add(_time, begun);
                 }
             }
@@ -251,21 +247,19 @@ internal sealed class Streams
         {
             var channel = channels[number % Connections];
             var lease = await channel.CallAsync<LeaseGrantRequest, LeaseGrantResponse>(
-                new LeaseGrantRequest { TTL = LeaseSeconds }, new CallOptions(cancellationToken: ended))
-                .ConfigureAwait(false);
+                new LeaseGrantRequest { TTL = LeaseSeconds }, new CallOptions(cancellationToken: ended));
             using var call = channel.CreateCallInvoker()
                 .AsyncDuplexStreamingCall(_keepAlive, host: null, new CallOptions(cancellationToken: ended));
-            await Task.Delay(_interval * number / Leases, _time, ended).ConfigureAwait(false);
+            await Task.Delay(_interval * number / Leases, _time, ended);
             using var timer = new PeriodicTimer(_interval, _time);
             do
             {
                 var begun = _time.GetTimestamp();
-                await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease.ID }, ended)
-                    .ConfigureAwait(false);
-                await call.ResponseStream.MoveNext(ended).ConfigureAwait(false);
+                await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease.ID }, ended);
+                await call.ResponseStream.MoveNext(ended);
                 counts.Add(_time, begun);
             }
-            while (await timer.WaitForNextTickAsync(ended).ConfigureAwait(false));
+            while (await timer.WaitForNextTickAsync(ended));
         }, ended)));
 
     // The end of the measurement cancels the calls.
@@ -273,7 +267,7 @@ internal sealed class Streams
     {
         try
         {
-            await run().ConfigureAwait(false);
+            await run();
         }
         catch (Exception exception)
             when (ended.IsCancellationRequested && exception is (OperationCanceledException or RpcException))

@@ -10,4 +10,4 @@ var configuration = new InvocationConfiguration
     // longer.
     ProcessTerminationTimeout = null,
 };
-return await SampanCommand.RunAsync(args, configuration, signals.Token).ConfigureAwait(false);
+return await SampanCommand.RunAsync(args, configuration, signals.Token);

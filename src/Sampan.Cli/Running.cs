@@ -68,21 +68,20 @@ internal static class Running
             Environment.GetEnvironmentVariable(ServiceNotifier.Variable), console.Error);
         var ended = EndAsync(server, end.Token, CancellationToken.None);
         using var waiting = new CancellationTokenSource();
-        await Task.WhenAny(server.Published, ended, Task.Delay(_leaderTimeout, time, waiting.Token))
-            .ConfigureAwait(false);
-        await waiting.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAny(server.Published, ended, Task.Delay(_leaderTimeout, time, waiting.Token));
+        await waiting.CancelAsync();
         if (!ended.IsCompleted)
         {
-            await notifier.SendAsync(ServiceNotifier.Ready).ConfigureAwait(false);
-            await ended.ConfigureAwait(false);
+            await notifier.SendAsync(ServiceNotifier.Ready);
+            await ended;
         }
 
         if (!restart.IsCancellationRequested)
         {
-            await notifier.SendAsync(ServiceNotifier.Stopping).ConfigureAwait(false);
+            await notifier.SendAsync(ServiceNotifier.Stopping);
         }
 
-        return await UntilEndAsync(server, console, end.Token, CancellationToken.None).ConfigureAwait(false);
+        return await UntilEndAsync(server, console, end.Token, CancellationToken.None);
     }
 
     /// <summary>
@@ -95,29 +94,28 @@ internal static class Running
     public static async Task<int> UntilEndAsync(
         StoreServer server, InvocationConfiguration console, CancellationToken stop, CancellationToken stopAll)
     {
-        await EndAsync(server, stop, stopAll).ConfigureAwait(false);
+        await EndAsync(server, stop, stopAll);
         var hasFailed = server.Failure.IsCompleted;
         if (!hasFailed && !stopAll.IsCancellationRequested)
         {
             // The other members continue. After the transfer they need no election.
-            await server.HandOverAsync().ConfigureAwait(false);
+            await server.HandOverAsync();
         }
 
-        await server.StopAsync().ConfigureAwait(false);
+        await server.StopAsync();
         if (!hasFailed)
         {
             return 0;
         }
 
-        var code = await FailAsync(console, await server.Failure.ConfigureAwait(false)).ConfigureAwait(false);
+        var code = await FailAsync(console, await server.Failure);
         return server.IsRemoved ? Removed : code;
     }
 
     /// <summary>Writes the reason of a failure. Returns the exit code.</summary>
     public static async Task<int> FailAsync(InvocationConfiguration console, string sentence)
     {
-        await WriteLineAsync(console.Error, $"{Prefix}{PlainText.Lines(sentence, FailureLengthMax)}")
-            .ConfigureAwait(false);
+        await WriteLineAsync(console.Error, $"{Prefix}{PlainText.Lines(sentence, FailureLengthMax)}");
         return Failed;
     }
 
@@ -136,7 +134,7 @@ internal static class Running
     {
         try
         {
-            await writer.WriteLineAsync(line).ConfigureAwait(false);
+            await writer.WriteLineAsync(line);
         }
         catch (IOException)
         {
@@ -151,6 +149,6 @@ internal static class Running
         using var end = stop.UnsafeRegister(static state => (state as TaskCompletionSource)?.TrySetResult(), ended);
         using var endOfAll = stopAll.UnsafeRegister(
             static state => (state as TaskCompletionSource)?.TrySetResult(), ended);
-        await Task.WhenAny(ended.Task, server.Failure).ConfigureAwait(false);
+        await Task.WhenAny(ended.Task, server.Failure);
     }
 }

@@ -28,11 +28,10 @@ internal static class ChurnCommand
                 .Select(program => new ChurnRun(program, parsed.GetValue(rate), parsed.GetValue(history))).ToList();
             try
             {
-                await Task.WhenAll(runs.Select(run => run.ReadyAsync(cancellation))).ConfigureAwait(false);
-                await LoadAsync(runs, parsed.GetValue(seconds), parsed.GetValue(busy), cancellation)
-                    .ConfigureAwait(false);
-                var rows = await Task.WhenAll(runs.Select(run => run.RowAsync(cancellation))).ConfigureAwait(false);
-                await Console.Out.WriteLineAsync(string.Join('\n', [ChurnRun.Head, .. rows])).ConfigureAwait(false);
+                await Task.WhenAll(runs.Select(run => run.ReadyAsync(cancellation)));
+                await LoadAsync(runs, parsed.GetValue(seconds), parsed.GetValue(busy), cancellation);
+                var rows = await Task.WhenAll(runs.Select(run => run.RowAsync(cancellation)));
+                await Console.Out.WriteLineAsync(string.Join('\n', [ChurnRun.Head, .. rows]));
             }
             finally
             {
@@ -53,7 +52,7 @@ internal static class ChurnCommand
                 RedirectStandardOutput = true,
                 UseShellExecute = false,
             });
-            await (renice?.StandardOutput.ReadToEndAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
+            await (renice?.StandardOutput.ReadToEndAsync(cancellation) ?? Task.CompletedTask);
         }
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -71,7 +70,7 @@ internal static class ChurnCommand
             { IsBackground = true }.Start();
         }
 
-        await Task.WhenAll(runs.Select(run => run.LoadAsync(ended))).ConfigureAwait(false);
+        await Task.WhenAll(runs.Select(run => run.LoadAsync(ended)));
     }
 
     private static Option<int> Number(string name, int value, string description) =>

@@ -56,10 +56,10 @@ internal sealed class ChurnRun : IDisposable
     {
         foreach (var endpoint in _cluster.Endpoints)
         {
-            await FirstRead.WaitAsync(null, endpoint, _time, cancellation).ConfigureAwait(false);
+            await FirstRead.WaitAsync(null, endpoint, _time, cancellation);
         }
 
-        _firstLeaders = await HighestAsync([Changes], cancellation).ConfigureAwait(false);
+        _firstLeaders = await HighestAsync([Changes], cancellation);
     }
 
     /// <summary>Writes to all members and watches each of them, until the end.</summary>
@@ -71,7 +71,7 @@ internal sealed class ChurnRun : IDisposable
             [
                 .. _channels.Select(channel => WatchAsync(channel, ended)),
                 .. Enumerable.Range(0, Writers).Select(writer => WriteAsync(_channels[writer % 3], ended)),
-            ]).ConfigureAwait(false);
+            ]);
         }
         catch (Exception exception) when (
             exception is OperationCanceledException or RpcException && ended.IsCancellationRequested)
@@ -87,10 +87,9 @@ internal sealed class ChurnRun : IDisposable
         members.ForEach(member => member.Refresh());
         var peaks = string.Join(", ", members.Select(member => member.PeakWorkingSet64 >> 20).Order());
         var cpu = members.Sum(member => member.TotalProcessorTime.TotalSeconds);
-        var changes = await HighestAsync([Changes], cancellation).ConfigureAwait(false) - _firstLeaders;
-        var pauses = await HighestAsync(["sampan_gc_pause_seconds_total", "go_gc_duration_seconds_sum"], cancellation)
-            .ConfigureAwait(false);
-        await MeasureDataAsync(cancellation).ConfigureAwait(false);
+        var changes = await HighestAsync([Changes], cancellation) - _firstLeaders;
+        var pauses = await HighestAsync(["sampan_gc_pause_seconds_total", "go_gc_duration_seconds_sum"], cancellation);
+        await MeasureDataAsync(cancellation);
         return string.Create(
             CultureInfo.InvariantCulture,
             $"| {_program} | {_written} | {_failed} | {_dataBytes >> 20} | {peaks} | {cpu:F1} | {pauses:F1} "
@@ -118,16 +117,15 @@ internal sealed class ChurnRun : IDisposable
             {
                 using var call = channel.CreateCallInvoker()
                     .AsyncDuplexStreamingCall(Streams.Watch, host: null, new CallOptions(cancellationToken: ended));
-                await call.RequestStream.WriteAsync(new WatchRequest { CreateRequest = all }, ended)
-                    .ConfigureAwait(false);
-                while (await call.ResponseStream.MoveNext(ended).ConfigureAwait(false))
+                await call.RequestStream.WriteAsync(new WatchRequest { CreateRequest = all }, ended);
+                while (await call.ResponseStream.MoveNext(ended))
                 {
                     // Only the work of the server matters.
                 }
             }
             catch (RpcException) when (!ended.IsCancellationRequested)
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), _time, ended).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromSeconds(1), _time, ended);
             }
         }
     }
@@ -136,7 +134,7 @@ internal sealed class ChurnRun : IDisposable
     {
         var options = new CallOptions(cancellationToken: ended);
         using var pace = new PeriodicTimer(TimeSpan.FromSeconds((double)Writers / _rate), _time);
-        while (await pace.WaitForNextTickAsync(ended).ConfigureAwait(false))
+        while (await pace.WaitForNextTickAsync(ended))
         {
             var number = Interlocked.Increment(ref _sent) % Objects;
             var put = new PutRequest
@@ -147,13 +145,12 @@ internal sealed class ChurnRun : IDisposable
             try
             {
                 var answer = await channel.CallAsync<TxnRequest, TxnResponse>(
-                    new TxnRequest { Success = { new RequestOp { RequestPut = put } } }, options).ConfigureAwait(false);
+                    new TxnRequest { Success = { new RequestOp { RequestPut = put } } }, options);
                 if (Interlocked.Increment(ref _written) % _history == 0)
                 {
-                    await MeasureDataAsync(ended).ConfigureAwait(false);
+                    await MeasureDataAsync(ended);
                     await channel.CallAsync<CompactionRequest, CompactionResponse>(
-                        new CompactionRequest { Revision = Math.Max(1, answer.Header.Revision - _history) }, options)
-                        .ConfigureAwait(false);
+                        new CompactionRequest { Revision = Math.Max(1, answer.Header.Revision - _history) }, options);
                 }
             }
             catch (RpcException) when (!ended.IsCancellationRequested)
@@ -165,7 +162,7 @@ internal sealed class ChurnRun : IDisposable
 
     private async Task MeasureDataAsync(CancellationToken cancellation)
     {
-        var bytes = await HighestAsync(["etcd_mvcc_db_total_size_in_bytes"], cancellation).ConfigureAwait(false);
+        var bytes = await HighestAsync(["etcd_mvcc_db_total_size_in_bytes"], cancellation);
         _dataBytes = Math.Max(_dataBytes, (long)bytes);
     }
 
@@ -174,7 +171,7 @@ internal sealed class ChurnRun : IDisposable
     {
         using var http = new HttpClient();
         var texts = await Task.WhenAll(_cluster.Endpoints.Select(
-            endpoint => http.GetStringAsync(new Uri(endpoint, "/metrics"), cancellation))).ConfigureAwait(false);
+            endpoint => http.GetStringAsync(new Uri(endpoint, "/metrics"), cancellation)));
         return texts.SelectMany(text => text.Split('\n')).Select(line => line.Split(' '))
             .Where(words => names.Contains(words[0], StringComparer.Ordinal))
             .Max(words => double.Parse(words[1], CultureInfo.InvariantCulture));

@@ -44,18 +44,17 @@ internal sealed class Discovery
     /// <summary>The time until callers use a change, for many services and for a large one.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation) =>
     [
-        await new Discovery(services: 100, callers: 1_000).RunAsync(cancellation).ConfigureAwait(false),
-        await new Discovery(services: 1, callers: 10).RunAsync(cancellation).ConfigureAwait(false),
+        await new Discovery(services: 100, callers: 1_000).RunAsync(cancellation),
+        await new Discovery(services: 1, callers: 10).RunAsync(cancellation),
     ];
 
     private async Task<Figure> RunAsync(CancellationToken cancellation)
     {
-        using var cluster = await KitCluster.StartAsync(cancellation).ConfigureAwait(false);
+        using var cluster = await KitCluster.StartAsync(cancellation);
         using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [KitCluster.EndpointOf(0)] });
         for (var first = 0; first < Instances; first += BatchSize)
         {
-            await WriteAsync(connection, [.. Enumerable.Range(first, BatchSize)], port: 1, cancellation)
-                .ConfigureAwait(false);
+            await WriteAsync(connection, [.. Enumerable.Range(first, BatchSize)], port: 1, cancellation);
         }
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -63,22 +62,21 @@ internal sealed class Discovery
         using var starting = new SemaphoreSlim(StartingMax);
         for (var caller = 0; caller < _callers; caller++)
         {
-            await starting.WaitAsync(cancellation).ConfigureAwait(false);
+            await starting.WaitAsync(cancellation);
             callers.Add(FollowAsync(caller, starting, end.Token));
         }
 
         for (var caller = 0; caller < StartingMax; caller++)
         {
-            await starting.WaitAsync(cancellation).ConfigureAwait(false);
+            await starting.WaitAsync(cancellation);
         }
 
-        await ChangeAsync(connection, cancellation).ConfigureAwait(false);
-        await end.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(callers).ConfigureAwait(false);
+        await ChangeAsync(connection, cancellation);
+        await end.CancelAsync();
+        await Task.WhenAll(callers);
         await Console.Error.WriteLineAsync(string.Create(
             CultureInfo.InvariantCulture,
-            $"discovery, {_services} services: {_latencies.Count} changes seen, p50 {_latencies.Quantile(0.5):F1} ms"))
-            .ConfigureAwait(false);
+            $"discovery, {_services} services: {_latencies.Count} changes seen, p50 {_latencies.Quantile(0.5):F1} ms"));
         return new Figure(
             string.Create(
                 CultureInfo.InvariantCulture,
@@ -106,11 +104,11 @@ internal sealed class Discovery
 
             _begun[port] = now;
             writes.Add(WriteAsync(connection, [port], port, cancellation));
-            await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false);
+            await timer.WaitForNextTickAsync(cancellation);
         }
 
-        await Task.WhenAll(writes).ConfigureAwait(false);
-        await Task.Delay(TimeSpan.FromSeconds(1), _time, cancellation).ConfigureAwait(false);
+        await Task.WhenAll(writes);
+        await Task.Delay(TimeSpan.FromSeconds(1), _time, cancellation);
     }
 
     private async Task WriteAsync(EtcdConnection connection, int[] instances, int port, CancellationToken cancellation)
@@ -125,16 +123,15 @@ internal sealed class Discovery
                 _revisions[instance]);
         }
 
-        var result = await connection.WriteAsync(transaction, cancellation).ConfigureAwait(false);
+        var result = await connection.WriteAsync(transaction, cancellation);
         Array.ForEach(instances, instance => _revisions[instance] = result.Revision);
     }
 
     private async Task FollowAsync(int caller, SemaphoreSlim starting, CancellationToken stop)
     {
-        var services = new ServiceCollection().AddLogging()
+        await using var services = new ServiceCollection().AddLogging()
             .AddSingleton<IConfiguration>(new ConfigurationBuilder().Build())
             .AddEtcdClient(KitCluster.EndpointOf(caller)).AddSampanDiscovery().BuildServiceProvider();
-        await using var program = services.ConfigureAwait(false);
         var resolver = services.GetRequiredService<ServiceEndpointResolver>();
         var url = string.Create(CultureInfo.InvariantCulture, $"http://s{caller % _services}");
         var seen = Array.Empty<int>();
@@ -142,7 +139,7 @@ internal sealed class Discovery
         {
             while (true)
             {
-                var found = await FindAsync(resolver, url, stop).ConfigureAwait(false);
+                var found = await FindAsync(resolver, url, stop);
                 var ports = found.Endpoints.Select(endpoint => ((UriEndPoint)endpoint.EndPoint).Uri.Port).ToArray();
                 if (seen.Length == 0)
                 {
@@ -156,7 +153,7 @@ internal sealed class Discovery
                 seen = ports;
                 var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 using var registration = found.ChangeToken.RegisterChangeCallback(_ => changed.TrySetResult(), null);
-                await changed.Task.WaitAsync(stop).ConfigureAwait(false);
+                await changed.Task.WaitAsync(stop);
             }
         }
         catch (OperationCanceledException)
@@ -172,7 +169,7 @@ internal sealed class Discovery
         {
             try
             {
-                return await resolver.GetEndpointsAsync(url, stop).ConfigureAwait(false);
+                return await resolver.GetEndpointsAsync(url, stop);
             }
             catch (EtcdException)
             {

@@ -25,7 +25,7 @@ internal static class Figures
         CancellationToken cancellation)
     {
         var isMet = true;
-        await Console.Out.WriteLineAsync("| figure | result | required | |\n|---|--:|--:|---|").ConfigureAwait(false);
+        await Console.Out.WriteLineAsync("| figure | result | required | |\n|---|--:|--:|---|");
         foreach (var (name, measureAsync) in parts)
         {
             if (only.Length > 0 && !only.Contains(name, StringComparer.Ordinal))
@@ -33,9 +33,9 @@ internal static class Figures
                 continue;
             }
 
-            foreach (var figure in await measureAsync(cancellation).ConfigureAwait(false))
+            foreach (var figure in await measureAsync(cancellation))
             {
-                await Console.Out.WriteLineAsync(figure.ToString()).ConfigureAwait(false);
+                await Console.Out.WriteLineAsync(figure.ToString());
                 isMet &= figure.IsMet;
             }
         }

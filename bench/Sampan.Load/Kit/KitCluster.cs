@@ -16,7 +16,7 @@ internal static class KitCluster
         var cluster = ServerCluster.Start(isEtcd: false, Programs.Sampan, path, Members);
         foreach (var endpoint in ServerCluster.Endpoints)
         {
-            await FirstRead.WaitAsync(cluster, endpoint, time, cancellation).ConfigureAwait(false);
+            await FirstRead.WaitAsync(cluster, endpoint, time, cancellation);
         }
 
         return cluster;

@@ -20,17 +20,17 @@ internal static class Leaders
     /// <summary>The longest times after a kill and after an orderly stop.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation)
     {
-        using var cluster = await KitCluster.StartAsync(cancellation).ConfigureAwait(false);
+        using var cluster = await KitCluster.StartAsync(cancellation);
         var (killed, stopped) = (TimeSpan.Zero, TimeSpan.Zero);
         var leader = Start();
-        await leader.ReadAsync(cancellation).ConfigureAwait(false);
+        await leader.ReadAsync(cancellation);
         var next = Start();
         try
         {
             for (var run = 0; run < Kills + Stops; run++)
             {
                 // The other instance waits for the lock now.
-                await WaitForQueueAsync(cancellation).ConfigureAwait(false);
+                await WaitForQueueAsync(cancellation);
                 var begun = _time.GetTimestamp();
                 if (run < Kills)
                 {
@@ -38,10 +38,10 @@ internal static class Leaders
                 }
                 else
                 {
-                    await leader.WriteAsync(Stop).ConfigureAwait(false);
+                    await leader.WriteAsync(Stop);
                 }
 
-                await next.ReadAsync(cancellation).ConfigureAwait(false);
+                await next.ReadAsync(cancellation);
                 var took = _time.GetElapsedTime(begun);
                 (killed, stopped) = run < Kills ? (Max(killed, took), stopped) : (killed, Max(stopped, took));
                 leader.Dispose();
@@ -74,9 +74,9 @@ internal static class Leaders
                 parsed.GetValue(endpoint) ?? string.Empty, options => options.SessionTtl = _ttl)
                 .AddLeaderService<Service>("bench");
             using var host = builder.Build();
-            await host.StartAsync(cancellation).ConfigureAwait(false);
-            await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false);
-            await host.StopAsync(cancellation).ConfigureAwait(false);
+            await host.StartAsync(cancellation);
+            await Console.In.ReadLineAsync(cancellation);
+            await host.StopAsync(cancellation);
             return 0;
         });
         return command;
@@ -88,16 +88,16 @@ internal static class Leaders
     {
         using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [KitCluster.EndpointOf(0)] });
         var cache = new KeyRangeCache(connection, EtcdRange.Prefix($"{connection.Root}/locks/bench/"));
-        await using (cache.ConfigureAwait(false))
+        await using (cache)
         {
-            while ((await cache.ReadNextAsync(cancellation).ConfigureAwait(false)).Keys.All.Count < 2)
+            while ((await cache.ReadNextAsync(cancellation)).Keys.All.Count < 2)
             {
                 // The program starts.
             }
         }
 
         // It reads the queue after it has created its key.
-        await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancellation).ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancellation);
     }
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
@@ -106,8 +106,8 @@ internal static class Leaders
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            await Console.Out.WriteLineAsync($"{leadership.FencingToken}").ConfigureAwait(false);
-            await Task.Delay(Timeout.InfiniteTimeSpan, _time, stoppingToken).ConfigureAwait(false);
+            await Console.Out.WriteLineAsync($"{leadership.FencingToken}");
+            await Task.Delay(Timeout.InfiniteTimeSpan, _time, stoppingToken);
         }
     }
 }

@@ -57,15 +57,15 @@ internal sealed class LoadProcess : IDisposable
 
     /// <summary>Returns the next line that it writes; null after the last one.</summary>
     public async Task<string?> ReadAsync(CancellationToken cancellation) =>
-        await _process.StandardOutput.ReadLineAsync(cancellation).ConfigureAwait(false);
+        await _process.StandardOutput.ReadLineAsync(cancellation);
 
     /// <summary>Writes a line to its standard input. Nothing happens if it has ended.</summary>
     public async Task WriteAsync(string line)
     {
         try
         {
-            await _process.StandardInput.WriteLineAsync(line).ConfigureAwait(false);
-            await _process.StandardInput.FlushAsync().ConfigureAwait(false);
+            await _process.StandardInput.WriteLineAsync(line);
+            await _process.StandardInput.FlushAsync();
         }
         catch (IOException)
         {
@@ -79,7 +79,7 @@ internal sealed class LoadProcess : IDisposable
         var commands = string.Create(
             CultureInfo.InvariantCulture, $"kill -STOP {Id}; sleep {duration.TotalSeconds:0.000}; kill -CONT {Id}");
         using var shell = Process.Start("sh", ["-c", commands]);
-        await shell.WaitForExitAsync(cancellation).ConfigureAwait(false);
+        await shell.WaitForExitAsync(cancellation);
     }
 
     /// <summary>Kills the process, and waits until it has ended.</summary>

@@ -77,7 +77,7 @@ internal sealed class LockFaults
     {
         // While the runtime waits for the output of a process, it blocks a thread.
         ThreadPool.SetMinThreads(2 * processes, Environment.ProcessorCount);
-        using var cluster = await KitCluster.StartAsync(cancellation).ConfigureAwait(false);
+        using var cluster = await KitCluster.StartAsync(cancellation);
         lock (_gate)
         {
             _begun = _time.GetTimestamp();
@@ -88,7 +88,7 @@ internal sealed class LockFaults
             number => ReplaceKilledAsync(number, starts, random.Fork(), cancellation)).ToList());
         do
         {
-            await Task.WhenAny(work, Task.Delay(_reportInterval, _time, CancellationToken.None)).ConfigureAwait(false);
+            await Task.WhenAny(work, Task.Delay(_reportInterval, _time, CancellationToken.None));
             lock (_gate)
             {
                 Console.Out.WriteLine(
@@ -97,7 +97,7 @@ internal sealed class LockFaults
             }
         }
         while (!work.IsCompleted);
-        await work.ConfigureAwait(false);
+        await work;
         return _receiver.IsCorrect ? 0 : 1;
     }
 
@@ -107,17 +107,17 @@ internal sealed class LockFaults
         bool isKilled;
         do
         {
-            using var process = await StartAsync(number, starts, cancellation).ConfigureAwait(false);
+            using var process = await StartAsync(number, starts, cancellation);
             var answers = _receiver.AnswerAsync(process);
             try
             {
-                isKilled = await PauseUntilKilledAsync(process, random, cancellation).ConfigureAwait(false);
+                isKilled = await PauseUntilKilledAsync(process, random, cancellation);
             }
             finally
             {
                 _receiver.Excuse(process);
                 process.Kill();
-                await answers.ConfigureAwait(false);
+                await answers;
             }
         }
         while (isKilled);
@@ -126,12 +126,12 @@ internal sealed class LockFaults
     private static async Task<LoadProcess> StartAsync(
         int number, SemaphoreSlim starts, CancellationToken cancellation)
     {
-        await starts.WaitAsync(cancellation).ConfigureAwait(false);
+        await starts.WaitAsync(cancellation);
         try
         {
             var process = LoadProcess.Start(
                 "locks-faults", "instance", KitCluster.EndpointOf(number), $"{number / GroupSize}");
-            await process.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+            await process.ReadAsync(CancellationToken.None);
             return process;
         }
         finally
@@ -145,7 +145,7 @@ internal sealed class LockFaults
     {
         while (true)
         {
-            await Task.Delay(random.NextBelow(_restMax), _time, cancellation).ConfigureAwait(false);
+            await Task.Delay(random.NextBelow(_restMax), _time, cancellation);
             var isKill = random.NextBelow(KillPart) == 0;
             if (!TryCount(process, isKill))
             {
@@ -159,8 +159,8 @@ internal sealed class LockFaults
 
             // Most pauses are short. Every eighth is longer than the TTL of the locks.
             var pause = random.NextBelow(random.NextBelow(_pauseMax));
-            await process.PauseAsync(pause, cancellation).ConfigureAwait(false);
-            await Task.Delay(LockReceiver.Recovery, _time, cancellation).ConfigureAwait(false);
+            await process.PauseAsync(pause, cancellation);
+            await Task.Delay(LockReceiver.Recovery, _time, cancellation);
             _receiver.EndExcuse(process);
         }
     }

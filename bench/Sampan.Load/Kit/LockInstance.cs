@@ -38,16 +38,15 @@ internal static class LockInstance
 
     private static async Task<int> RunAsync(string endpoint, string group, CancellationToken cancellation)
     {
-        await Console.Out.WriteLineAsync("started").ConfigureAwait(false);
-        var services = new ServiceCollection()
+        await Console.Out.WriteLineAsync("started");
+        await using var services = new ServiceCollection()
             .AddEtcdClient(endpoint, options => options.SessionTtl = _ttl).AddSampanLocks().BuildServiceProvider();
-        await using var program = services.ConfigureAwait(false);
         var locks = services.GetRequiredService<IDistributedLockProvider>();
         var answers = Enumerable.Range(0, Locks).ToDictionary(
             number => $"bench-{group}-{number}", _ => new SemaphoreSlim(0), StringComparer.Ordinal);
         var work = answers.Select(one => TakeAsync(locks, one.Key, one.Value, cancellation))
             .Append(ReportLateAsync(cancellation)).ToList();
-        while (await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false) is { } name)
+        while (await Console.In.ReadLineAsync(cancellation) is { } name)
         {
             answers[name].Release();
         }
@@ -62,21 +61,20 @@ internal static class LockInstance
         {
             try
             {
-                var handle = await locks.AcquireLockAsync(name, timeout: null, cancellation).ConfigureAwait(false);
-                await using (handle.ConfigureAwait(false))
+                var handle = await locks.AcquireLockAsync(name, timeout: null, cancellation);
+                await using (handle)
                 {
-                    await SendAsync("take").ConfigureAwait(false);
+                    await SendAsync("take");
                     var hold = new Prng((ulong)handle.GetFencingToken()).NextBelow(_holdMax);
                     await Task.Delay(hold, _time, handle.HandleLostToken)
                         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                    await SendAsync("give").ConfigureAwait(false);
+                    await SendAsync("give");
                 }
 
                 async Task SendAsync(string verb)
                 {
-                    await Console.Out.WriteLineAsync($"{verb} {name} {handle.GetFencingToken()} .")
-                        .ConfigureAwait(false);
-                    await answers.WaitAsync(cancellation).ConfigureAwait(false);
+                    await Console.Out.WriteLineAsync($"{verb} {name} {handle.GetFencingToken()} .");
+                    await answers.WaitAsync(cancellation);
                 }
             }
             catch (EtcdException)
@@ -92,14 +90,13 @@ internal static class LockInstance
         var last = _time.GetTimestamp();
         while (true)
         {
-            await Task.Delay(_tick, _time, cancellation).ConfigureAwait(false);
+            await Task.Delay(_tick, _time, cancellation);
             var elapsed = _time.GetElapsedTime(last);
             last = _time.GetTimestamp();
             if (elapsed > _tick + _lateMin)
             {
                 await Console.Out.WriteLineAsync(
-                    string.Create(CultureInfo.InvariantCulture, $"late {(long)elapsed.TotalMilliseconds} ."))
-                    .ConfigureAwait(false);
+                    string.Create(CultureInfo.InvariantCulture, $"late {(long)elapsed.TotalMilliseconds} ."));
             }
         }
     }

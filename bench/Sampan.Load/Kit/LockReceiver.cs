@@ -49,7 +49,7 @@ internal sealed class LockReceiver
     /// <summary>Answers the requests of a process until it ends.</summary>
     public async Task AnswerAsync(LoadProcess process)
     {
-        while (await process.ReadAsync(CancellationToken.None).ConfigureAwait(false) is { } line)
+        while (await process.ReadAsync(CancellationToken.None) is { } line)
         {
             // The point shows that a killed process has sent the whole line.
             switch (line.Split(' '))
@@ -59,7 +59,7 @@ internal sealed class LockReceiver
                     break;
                 case [var verb, var name, var token, "."]:
                     Receive(process, verb, name, Parse(token));
-                    await process.WriteAsync(name).ConfigureAwait(false);
+                    await process.WriteAsync(name);
                     break;
             }
         }

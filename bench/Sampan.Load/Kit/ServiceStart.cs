@@ -27,27 +27,26 @@ internal static class ServiceStart
     /// <summary>The median time until the first answer, and memory and processor time at rest.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation)
     {
-        using var cluster = await KitCluster.StartAsync(cancellation).ConfigureAwait(false);
+        using var cluster = await KitCluster.StartAsync(cancellation);
         var times = new List<double>();
         for (var start = 0; start < Starts; start++)
         {
             var begun = _time.GetTimestamp();
-            using var program = await StartAsync(hasKit: true, isOptimized: false, cancellation)
-                .ConfigureAwait(false);
+            using var program = await StartAsync(hasKit: true, isOptimized: false, cancellation);
             times.Add(_time.GetElapsedTime(begun).TotalMilliseconds);
         }
 
-        using var with = await StartAsync(hasKit: true, isOptimized: true, cancellation).ConfigureAwait(false);
-        using var without = await StartAsync(hasKit: false, isOptimized: true, cancellation).ConfigureAwait(false);
-        await Task.Delay(_warmUp, _time, cancellation).ConfigureAwait(false);
+        using var with = await StartAsync(hasKit: true, isOptimized: true, cancellation);
+        using var without = await StartAsync(hasKit: false, isOptimized: true, cancellation);
+        await Task.Delay(_warmUp, _time, cancellation);
         foreach (var program in new[] { with, without })
         {
-            await program.WriteAsync(Collect).ConfigureAwait(false);
-            await program.ReadAsync(cancellation).ConfigureAwait(false);
+            await program.WriteAsync(Collect);
+            await program.ReadAsync(cancellation);
         }
 
         var before = with.ProcessorTime - without.ProcessorTime;
-        await Task.Delay(_rest, _time, cancellation).ConfigureAwait(false);
+        await Task.Delay(_rest, _time, cancellation);
         var used = with.ProcessorTime - without.ProcessorTime - before;
         return
         [
@@ -85,14 +84,14 @@ internal static class ServiceStart
         }
 
         var application = builder.Build();
-        await using (application.ConfigureAwait(false))
+        await using (application)
         {
             application.MapGet("/", (IConfiguration configuration) => configuration["Greeting"] ?? "no greeting yet");
-            await application.StartAsync(cancellation).ConfigureAwait(false);
-            while (await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false) is not null)
+            await application.StartAsync(cancellation);
+            while (await Console.In.ReadLineAsync(cancellation) is not null)
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                await Console.Out.WriteLineAsync(Collect).ConfigureAwait(false);
+                await Console.Out.WriteLineAsync(Collect);
             }
         }
 
@@ -111,12 +110,12 @@ internal static class ServiceStart
         {
             try
             {
-                await http.GetStringAsync(new Uri($"http://127.0.0.1:{port}"), cancellation).ConfigureAwait(false);
+                await http.GetStringAsync(new Uri($"http://127.0.0.1:{port}"), cancellation);
                 return program;
             }
             catch (HttpRequestException)
             {
-                await Task.Delay(_retry, _time, cancellation).ConfigureAwait(false);
+                await Task.Delay(_retry, _time, cancellation);
             }
         }
     }

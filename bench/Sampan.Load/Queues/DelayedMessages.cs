@@ -20,8 +20,8 @@ internal static class DelayedMessages
     /// <summary>Returns how early and how late the messages reach a consumer.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartWithQueueAsync(run).ConfigureAwait(false);
-        await KafkaClients.CreateTopicAsync(Topic, partitions: 12, run.Cancellation).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartWithQueueAsync(run);
+        await KafkaClients.CreateTopicAsync(Topic, partitions: 12, run.Cancellation);
 
         // The members use the wall clock too.
         var first = (run.Time.GetUtcNow() + _firstDelay).ToUnixTimeMilliseconds();
@@ -36,14 +36,13 @@ internal static class DelayedMessages
                 _ = late.Count == Received && all.TrySetResult();
             }
         });
-        await using (consumer.ConfigureAwait(false))
+        await using (consumer)
         {
             await KafkaClients.SendAsync(Count, (producer, number) =>
-                producer.ProduceAsync("sampan.delayed", CreateMessage(first + number), run.Cancellation))
-                .ConfigureAwait(false);
+                producer.ProduceAsync("sampan.delayed", CreateMessage(first + number), run.Cancellation));
             var spare = first - run.Time.GetUtcNow().ToUnixTimeMilliseconds();
             run.Note($"delays: all were sent {spare / 1e3:F0} s before the first was due");
-            await cluster.WaitAsync(() => Task.FromResult(all.Task.IsCompleted)).ConfigureAwait(false);
+            await cluster.WaitAsync(() => Task.FromResult(all.Task.IsCompleted));
         }
 
         late.Sort();

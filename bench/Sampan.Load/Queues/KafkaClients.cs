@@ -35,7 +35,7 @@ internal static class KafkaClients
     {
         using var admin = CreateAdmin();
         await admin.CreateTopicsAsync([new TopicSpecification { Name = name, NumPartitions = partitions }])
-            .WaitAsync(cancellation).ConfigureAwait(false);
+            .WaitAsync(cancellation);
     }
 
     /// <summary>Sends so many messages as fast as possible. The function sends the message with a number.</summary>
@@ -47,9 +47,9 @@ internal static class KafkaClients
         {
             while (Interlocked.Increment(ref next) is var number && number < count)
             {
-                await sendAsync(producer, number).ConfigureAwait(false);
+                await sendAsync(producer, number);
             }
-        })).ConfigureAwait(false);
+        }));
     }
 
     /// <summary>Sends so many random messages of 1 KB, to one partition after the other.</summary>

@@ -17,28 +17,28 @@ internal static class LargeQueue
     /// <summary>Returns the growth of the memory, and the cost of a return and of a repair.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run, int megabytes)
     {
-        var keysRate = await RepairKeysAsync(run).ConfigureAwait(false);
-        using var cluster = await RegionCluster.StartWithQueueAsync(run).ConfigureAwait(false);
-        await KafkaClients.CreateTopicAsync(Topic, Partitions, run.Cancellation).ConfigureAwait(false);
+        var keysRate = await RepairKeysAsync(run);
+        using var cluster = await RegionCluster.StartWithQueueAsync(run);
+        await KafkaClients.CreateTopicAsync(Topic, Partitions, run.Cancellation);
         var tenth = megabytes / 10;
-        await FillAsync(tenth).ConfigureAwait(false);
+        await FillAsync(tenth);
         var early = cluster.PeakBytes;
-        await FillAsync(megabytes - tenth).ConfigureAwait(false);
+        await FillAsync(megabytes - tenth);
         var late = cluster.PeakBytes;
         run.Note($"large: at most {early >> 20} MiB resident with {tenth} MB, and {late >> 20} with {megabytes} MB");
 
         cluster.Kill(Lost);
-        await FillAsync(tenth).ConfigureAwait(false);
+        await FillAsync(tenth);
         var begin = run.Time.GetTimestamp();
-        var sentBefore = await ReadSentBytesAsync(run).ConfigureAwait(false);
+        var sentBefore = await ReadSentBytesAsync(run);
         cluster.Start(Lost, isJoining: false);
-        await cluster.AwaitAnswerAsync(Lost).ConfigureAwait(false);
+        await cluster.AwaitAnswerAsync(Lost);
         var restart = run.Time.GetElapsedTime(begin).TotalSeconds;
-        await CatchUpAsync(cluster).ConfigureAwait(false);
-        var sent = await ReadSentBytesAsync(run).ConfigureAwait(false) - sentBefore;
+        await CatchUpAsync(cluster);
+        var sent = await ReadSentBytesAsync(run) - sentBefore;
         run.Note($"large: the returned member caught up in {run.Time.GetElapsedTime(begin).TotalSeconds:F1} s");
 
-        var seconds = await ReplaceAsync(run, cluster, () => CatchUpAsync(cluster)).ConfigureAwait(false);
+        var seconds = await ReplaceAsync(run, cluster, () => CatchUpAsync(cluster));
         var rate = (megabytes + tenth) / seconds;
         run.Note($"large: a new member gets messages at {rate:F0} MB/s, and keys at {keysRate:F0} MB/s");
         return
@@ -67,25 +67,24 @@ internal static class LargeQueue
     // Returns MB per second.
     private static async Task<double> RepairKeysAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartAsync(run, isPaused: false).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: false);
         var keys = KeySet.OfSize(cluster.Store, run.LostMebibytes);
-        await keys.FillAsync(run.Cancellation).ConfigureAwait(false);
-        await cluster.SettleAsync().ConfigureAwait(false);
+        await keys.FillAsync(run.Cancellation);
+        await cluster.SettleAsync();
         var seconds = await ReplaceAsync(run, cluster, async () =>
-            await cluster.CatchUpAsync(Lost, await cluster.ReadRegionsAsync().ConfigureAwait(false))
-                .ConfigureAwait(false)).ConfigureAwait(false);
+            await cluster.CatchUpAsync(Lost, await cluster.ReadRegionsAsync()));
         return keys.SizeBytes / Megabyte / seconds;
     }
 
     // Returns the seconds from the kill until the new member is a voter of all regions and has their contents.
     private static async Task<double> ReplaceAsync(RegionRun run, RegionCluster cluster, Func<Task> catchUpAsync)
     {
-        var before = await cluster.ReadStoresAsync().ConfigureAwait(false);
+        var before = await cluster.ReadStoresAsync();
         var begin = run.Time.GetTimestamp();
         cluster.Kill(Lost);
-        await cluster.ReplaceAsync(Lost).ConfigureAwait(false);
-        await cluster.AwaitRepairAsync(before).ConfigureAwait(false);
-        await catchUpAsync().ConfigureAwait(false);
+        await cluster.ReplaceAsync(Lost);
+        await cluster.AwaitRepairAsync(before);
+        await catchUpAsync();
         return run.Time.GetElapsedTime(begin).TotalSeconds;
     }
 }

@@ -13,11 +13,11 @@ internal static class LocalStart
     /// <summary>Returns the median of the time that this takes, without the first start in this process.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        run.Note($"start: the first one takes {await MeasureOnceAsync(run).ConfigureAwait(false):F1} s");
+        run.Note($"start: the first one takes {await MeasureOnceAsync(run):F1} s");
         var times = new List<double>();
         while (times.Count < Math.Max(run.Runs, 1))
         {
-            times.Add(await MeasureOnceAsync(run).ConfigureAwait(false));
+            times.Add(await MeasureOnceAsync(run));
         }
 
         return [new("from the start of a LocalServer until a consumer has a message", RegionRun.Median(times), 1, "s")];
@@ -26,18 +26,17 @@ internal static class LocalStart
     private static async Task<double> MeasureOnceAsync(RegionRun run)
     {
         var begin = run.Time.GetTimestamp();
-        var server = await LocalServer.StartAsync(run.Cancellation).ConfigureAwait(false);
-        await using (server.ConfigureAwait(false))
+        var server = await LocalServer.StartAsync(run.Cancellation);
+        await using (server)
         {
             using var producer = new ProducerBuilder<Null, string>(
                 new ClientConfig { BootstrapServers = server.KafkaAddress }).Build();
-            await producer.ProduceAsync(Topic, new() { Value = "2 apples" }, run.Cancellation).ConfigureAwait(false);
+            await producer.ProduceAsync(Topic, new() { Value = "2 apples" }, run.Cancellation);
             var received = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var consumer = new ConsumerThread(server.KafkaAddress, Topic, _ => received.TrySetResult());
-            await using (consumer.ConfigureAwait(false))
+            await using (consumer)
             {
-                await (await Task.WhenAny(received.Task, consumer.Ended).WaitAsync(run.Cancellation)
-                    .ConfigureAwait(false)).ConfigureAwait(false);
+                await (await Task.WhenAny(received.Task, consumer.Ended).WaitAsync(run.Cancellation));
                 return run.Time.GetElapsedTime(begin).TotalSeconds;
             }
         }

@@ -20,7 +20,7 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
     /// <summary>Returns the median times of puts, as multiples of those beside two CPU loops.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartWithQueueAsync(run).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartWithQueueAsync(run);
         using var etcd = new EtcdConnection(new EtcdClientOptions { Endpoints = [RegionCluster.AddressOf(0)] });
         var file = Path.GetTempFileName();
         try
@@ -31,8 +31,8 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
                 random.Fill(value);
                 return FormattableString.Invariant($"k{number:D9}\t{Convert.ToBase64String(value)}");
             });
-            await File.WriteAllLinesAsync(file, lines, run.Cancellation).ConfigureAwait(false);
-            return await new Neighbors(run, cluster, etcd).MeasureAsync(file).ConfigureAwait(false);
+            await File.WriteAllLinesAsync(file, lines, run.Cancellation);
+            return await new Neighbors(run, cluster, etcd).MeasureAsync(file);
         }
         finally
         {
@@ -42,28 +42,28 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
 
     private async Task<IReadOnlyList<Figure>> MeasureAsync(string file)
     {
-        await KafkaClients.CreateTopicAsync(Topic, Partitions, run.Cancellation).ConfigureAwait(false);
-        await cluster.Store.PutAsync("a", "1").ConfigureAwait(false);
-        await etcd.WriteAsync(new EtcdTransaction().Put("a", "1", 0), run.Cancellation).ConfigureAwait(false);
-        await ProduceAsync().ConfigureAwait(false);
+        await KafkaClients.CreateTopicAsync(Topic, Partitions, run.Cancellation);
+        await cluster.Store.PutAsync("a", "1");
+        await etcd.WriteAsync(new EtcdTransaction().Put("a", "1", 0), run.Cancellation);
+        await ProduceAsync();
         var alone = new List<double>();
         for (var round = 0; round < run.Runs; round++)
         {
             // Members hold large batches back for five seconds after the last write of a key.
-            await Task.Delay(TimeSpan.FromSeconds(6), run.Time, run.Cancellation).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromSeconds(6), run.Time, run.Cancellation);
             var begun = run.Time.GetTimestamp();
-            await ProduceAsync().ConfigureAwait(false);
+            await ProduceAsync();
             alone.Add(run.Time.GetElapsedTime(begun).TotalSeconds);
             run.Note($"the producer alone: {Messages / alone[^1]:N0} messages a second");
-            await ProbeAsync(Loops, Task.WhenAll(SpinAsync(), SpinAsync())).ConfigureAwait(false);
-            await ProbeAsync(Producer, ProduceAsync()).ConfigureAwait(false);
-            await ProbeAsync("an import", ImportAsync(file)).ConfigureAwait(false);
+            await ProbeAsync(Loops, Task.WhenAll(SpinAsync(), SpinAsync()));
+            await ProbeAsync(Producer, ProduceAsync());
+            await ProbeAsync("an import", ImportAsync(file));
         }
 
-        var before = await cluster.ReadStoresAsync().ConfigureAwait(false);
+        var before = await cluster.ReadStoresAsync();
         cluster.Kill(Replaced);
-        await cluster.ReplaceAsync(Replaced).ConfigureAwait(false);
-        await ProbeAsync("the copying of regions", cluster.AwaitRepairAsync(before)).ConfigureAwait(false);
+        await cluster.ReplaceAsync(Replaced);
+        await ProbeAsync("the copying of regions", cluster.AwaitRepairAsync(before));
         var medians = _results.GroupBy(one => one.Work, StringComparer.Ordinal).Select(all => (
             Work: all.Key,
             Etcd: RegionRun.Median(all.Select(one => one.Etcd)),
@@ -99,7 +99,7 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
             RedirectStandardOutput = true,
             UseShellExecute = false,
         });
-        await process.WaitForExitAsync(run.Cancellation).ConfigureAwait(false);
+        await process.WaitForExitAsync(run.Cancellation);
         if (process.ExitCode != exitCode)
         {
             throw new InvalidOperationException($"{program} has failed.");
@@ -114,15 +114,15 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
         {
             var key = FormattableString.Invariant($"a{_puts++}");
             ofEtcd.Add(TimeAsync(() => etcd.WriteAsync(new EtcdTransaction().Put(key, "1", 0), run.Cancellation)));
-            await timer.WaitForNextTickAsync(run.Cancellation).ConfigureAwait(false);
+            await timer.WaitForNextTickAsync(run.Cancellation);
             ofKeys.Add(TimeAsync(() => cluster.Store.PutAsync(key, "1").AsTask()));
         }
-        while (await timer.WaitForNextTickAsync(run.Cancellation).ConfigureAwait(false) && !work.IsCompleted);
+        while (await timer.WaitForNextTickAsync(run.Cancellation) && !work.IsCompleted);
 
         var seconds = run.Time.GetElapsedTime(begun).TotalSeconds;
-        await work.ConfigureAwait(false);
-        var etcdPut = RegionRun.Median(await Task.WhenAll(ofEtcd).ConfigureAwait(false));
-        var keyPut = RegionRun.Median(await Task.WhenAll(ofKeys).ConfigureAwait(false));
+        await work;
+        var etcdPut = RegionRun.Median(await Task.WhenAll(ofEtcd));
+        var keyPut = RegionRun.Median(await Task.WhenAll(ofKeys));
         _results.Add((name, etcdPut, keyPut, seconds));
         run.Note($"beside {name} ({seconds:F1} s): etcd put {etcdPut:F1} ms, key-value put {keyPut:F1} ms");
     }
@@ -130,7 +130,7 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
     private async Task<double> TimeAsync(Func<Task> put)
     {
         var begun = run.Time.GetTimestamp();
-        await put().ConfigureAwait(false);
+        await put();
         return run.Time.GetElapsedTime(begun).TotalMilliseconds;
     }
 }

@@ -13,22 +13,22 @@ internal static class QueueFailover
     /// <summary>Returns the median of the time from the kill until the message is acknowledged.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartWithQueueAsync(run).ConfigureAwait(false);
-        await KafkaClients.CreateTopicAsync(Topic, partitions: 1, run.Cancellation).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartWithQueueAsync(run);
+        await KafkaClients.CreateTopicAsync(Topic, partitions: 1, run.Cancellation);
         using var producer = KafkaClients.CreateProducer(isBatched: false);
         var times = new List<double>();
         for (var kill = 0; kill < run.Runs * KillsPerRun; kill++)
         {
             // The client forgets its failed connections, and the member that was killed last catches up.
-            await run.WaitAsync(run.Duration).ConfigureAwait(false);
-            await SendAsync().ConfigureAwait(false);
+            await run.WaitAsync(run.Duration);
+            await SendAsync();
             var leader = FindLeader();
             var begin = run.Time.GetTimestamp();
             cluster.Kill(leader);
-            await SendAsync().ConfigureAwait(false);
+            await SendAsync();
             times.Add(run.Time.GetElapsedTime(begin).TotalSeconds);
             cluster.Start(leader, isJoining: false);
-            await cluster.AwaitAnswerAsync(leader).ConfigureAwait(false);
+            await cluster.AwaitAnswerAsync(leader);
         }
 
         run.Note($"failover: {times.Count} kills, from {times.Min():F2} to {times.Max():F2} s");

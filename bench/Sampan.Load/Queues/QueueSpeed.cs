@@ -27,20 +27,20 @@ internal sealed class QueueSpeed(RegionRun run, long warmUpBytes)
 
         for (var number = 0; number < Math.Max(run.Runs, 1); number++)
         {
-            using (var cluster = await RegionCluster.StartWithQueueAsync(run).ConfigureAwait(false))
+            using (var cluster = await RegionCluster.StartWithQueueAsync(run))
             {
-                await MeasureAsync(Own, new SampanBroker(cluster), [.. _compared, Workload.Wide]).ConfigureAwait(false);
+                await MeasureAsync(Own, new SampanBroker(cluster), [.. _compared, Workload.Wide]);
             }
 
             if (rabbit is not null)
             {
                 using var peer = new RabbitBroker(rabbit, run.Time);
-                await peer.StartAsync(run.Cancellation).WaitAsync(_startLimit, run.Time).ConfigureAwait(false);
-                await MeasureAsync(Peer, peer, _compared).ConfigureAwait(false);
+                await peer.StartAsync(run.Cancellation).WaitAsync(_startLimit, run.Time);
+                await MeasureAsync(Peer, peer, _compared);
             }
         }
 
-        await Console.Error.WriteLineAsync(Describe()).ConfigureAwait(false);
+        await Console.Error.WriteLineAsync(Describe());
         return FindFigures(isCompared: rabbit is not null);
     }
 
@@ -50,20 +50,19 @@ internal sealed class QueueSpeed(RegionRun run, long warmUpBytes)
         foreach (var workload in workloads)
         {
             var traffic = new Traffic(workload, broker, run.Time);
-            var topic = await broker.OpenAsync(workload, traffic.Receive, run.Cancellation).ConfigureAwait(false);
-            await using (topic.ConfigureAwait(false))
+            var topic = await broker.OpenAsync(workload, traffic.Receive, run.Cancellation);
+            await using (topic)
             {
                 do
                 {
-                    var warmUp = await traffic.MeasureAsync(topic, run.Duration, run.Cancellation)
-                        .ConfigureAwait(false);
+                    var warmUp = await traffic.MeasureAsync(topic, run.Duration, run.Cancellation);
                     missingBytes -= warmUp.Messages * Traffic.MessageBytes;
                 }
                 while (missingBytes > 0 && workload.IsBatched);
 
-                var result = await traffic.MeasureAsync(topic, run.Duration, run.Cancellation).ConfigureAwait(false);
+                var result = await traffic.MeasureAsync(topic, run.Duration, run.Cancellation);
                 _results.Add((system, workload, result));
-                await Console.Error.WriteLineAsync(RowOf(workload, system, result)).ConfigureAwait(false);
+                await Console.Error.WriteLineAsync(RowOf(workload, system, result));
             }
         }
     }

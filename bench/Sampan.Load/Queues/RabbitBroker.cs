@@ -34,8 +34,7 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
         Array.ForEach(["-address", "127.0.0.1", "-port", PortOf(MapperPort)], mapper.ArgumentList.Add);
         _processes.Start(mapper);
         var cookie = Path.Combine(_processes.DataPath, ".erlang.cookie");
-        await File.WriteAllTextAsync(cookie, RandomNumberGenerator.GetHexString(32), cancellation)
-            .ConfigureAwait(false);
+        await File.WriteAllTextAsync(cookie, RandomNumberGenerator.GetHexString(32), cancellation);
         if (!OperatingSystem.IsWindows())
         {
             File.SetUnixFileMode(cookie, UnixFileMode.UserRead);
@@ -43,15 +42,15 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
 
         for (var node = 0; node < Traffic.Copies; node++)
         {
-            _processes.Start(await PrepareAsync(node, cancellation).ConfigureAwait(false));
+            _processes.Start(await PrepareAsync(node, cancellation));
         }
 
         for (var node = 0; node < Traffic.Copies; node++)
         {
-            await (await ConnectAsync(node, cancellation).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+            await (await ConnectAsync(node, cancellation)).DisposeAsync();
 
             // The started process is a script, and Erlang's process is its child.
-            var id = await File.ReadAllTextAsync(PathOf(node, "pid"), cancellation).ConfigureAwait(false);
+            var id = await File.ReadAllTextAsync(PathOf(node, "pid"), cancellation);
             _ids.Add(int.Parse(id, CultureInfo.InvariantCulture));
         }
     }
@@ -62,7 +61,7 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
     {
         // The first connections publish, and the others consume. RabbitMQ slows down a publisher's whole connection.
         var connections = await Task.WhenAll(Enumerable.Range(0, 2 * Traffic.Copies)
-            .Select(number => ConnectAsync(number % Traffic.Copies, cancellation))).ConfigureAwait(false);
+            .Select(number => ConnectAsync(number % Traffic.Copies, cancellation)));
         var queues = new List<(string, IChannel)>();
         var confirmed = new CreateChannelOptions(
             publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
@@ -71,18 +70,17 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
         {
             // The node that declares a queue leads it. So both clients use the leader, as those of Kafka do.
             var (name, node) = ($"{workload.Topic}-{number}", number % Traffic.Copies);
-            var channel = await connections[node].CreateChannelAsync(confirmed, cancellation).ConfigureAwait(false);
+            var channel = await connections[node].CreateChannelAsync(confirmed, cancellation);
             await channel.QueueDeclareAsync(
-                name, durable: true, exclusive: false, autoDelete: false, quorum, cancellationToken: cancellation)
-                .ConfigureAwait(false);
+                name, durable: true, exclusive: false, autoDelete: false, quorum, cancellationToken: cancellation);
             queues.Add((name, channel));
-            await ConsumeAsync(connections[Traffic.Copies + node], name, handler, cancellation).ConfigureAwait(false);
+            await ConsumeAsync(connections[Traffic.Copies + node], name, handler, cancellation);
         }
 
         // This fails if a node has formed a cluster of its own, which would confirm messages with one copy.
         foreach (var (_, channel) in queues)
         {
-            await channel.QueueDeclarePassiveAsync($"{workload.Topic}-0", cancellation).ConfigureAwait(false);
+            await channel.QueueDeclarePassiveAsync($"{workload.Topic}-0", cancellation);
         }
 
         return new RabbitTopic(connections, queues);
@@ -94,8 +92,8 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
     private static async Task ConsumeAsync(
         IConnection connection, string queue, Action<ReadOnlyMemory<byte>> handler, CancellationToken cancellation)
     {
-        var channel = await connection.CreateChannelAsync(cancellationToken: cancellation).ConfigureAwait(false);
-        await channel.BasicQosAsync(0, Prefetch, global: false, cancellation).ConfigureAwait(false);
+        var channel = await connection.CreateChannelAsync(cancellationToken: cancellation);
+        await channel.BasicQosAsync(0, Prefetch, global: false, cancellation);
         var consumer = new AsyncEventingBasicConsumer(channel);
         consumer.ReceivedAsync += (_, message) =>
         {
@@ -104,7 +102,7 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
                 ? channel.BasicAckAsync(message.DeliveryTag, multiple: true, message.CancellationToken).AsTask()
                 : Task.CompletedTask;
         };
-        await channel.BasicConsumeAsync(queue, autoAck: false, consumer, cancellation).ConfigureAwait(false);
+        await channel.BasicConsumeAsync(queue, autoAck: false, consumer, cancellation);
     }
 
     private async Task<IConnection> ConnectAsync(int node, CancellationToken cancellation)
@@ -114,12 +112,12 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
         {
             try
             {
-                return await factory.CreateConnectionAsync(cancellation).ConfigureAwait(false);
+                return await factory.CreateConnectionAsync(cancellation);
             }
             catch (BrokerUnreachableException)
             {
                 _processes.RequireRunning();
-                await Task.Delay(_connectInterval, time, cancellation).ConfigureAwait(false);
+                await Task.Delay(_connectInterval, time, cancellation);
             }
         }
     }
@@ -134,7 +132,7 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
             .. Enumerable.Range(0, Traffic.Copies)
                 .Select(other => $"cluster_formation.classic_config.nodes.{other + 1} = {NameOf(other)}"),
         ];
-        await File.WriteAllLinesAsync(PathOf(node, "conf"), settings, cancellation).ConfigureAwait(false);
+        await File.WriteAllLinesAsync(PathOf(node, "conf"), settings, cancellation);
         var start = Describe(program);
         start.Environment["RABBITMQ_NODENAME"] = NameOf(node);
         start.Environment["RABBITMQ_DIST_PORT"] = PortOf(DistributionPorts + node);
@@ -180,7 +178,7 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
         {
             foreach (var connection in connections)
             {
-                await connection.DisposeAsync().ConfigureAwait(false);
+                await connection.DisposeAsync();
             }
         }
     }

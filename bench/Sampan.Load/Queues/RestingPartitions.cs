@@ -15,8 +15,8 @@ internal static class RestingPartitions
     /// <summary>Returns the additional memory and CPU time of a member.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        var few = await MeasureAsync(run, partitions: 12).ConfigureAwait(false);
-        var many = await MeasureAsync(run, partitions: 10_000).ConfigureAwait(false);
+        var few = await MeasureAsync(run, partitions: 12);
+        var many = await MeasureAsync(run, partitions: 10_000);
         return
         [
             new("10,000 partitions at rest: additional memory", many.Megabytes - few.Megabytes, 20, "MB"),
@@ -26,12 +26,12 @@ internal static class RestingPartitions
 
     private static async Task<(double Megabytes, double Percent)> MeasureAsync(RegionRun run, int partitions)
     {
-        using var cluster = await RegionCluster.StartWithQueueAsync(run).ConfigureAwait(false);
-        await KafkaClients.CreateTopicAsync(Topic, partitions, run.Cancellation).ConfigureAwait(false);
-        await KafkaClients.FillAsync(Topic, partitions, partitions, run.Cancellation).ConfigureAwait(false);
-        await run.WaitAsync(_settling).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartWithQueueAsync(run);
+        await KafkaClients.CreateTopicAsync(Topic, partitions, run.Cancellation);
+        await KafkaClients.FillAsync(Topic, partitions, partitions, run.Cancellation);
+        await run.WaitAsync(_settling);
         var before = cluster.ReadCpuSeconds();
-        await run.WaitAsync(_measured).ConfigureAwait(false);
+        await run.WaitAsync(_measured);
         var percent = (cluster.ReadCpuSeconds() - before) / _measured.TotalSeconds / RegionCluster.Members * 100;
         var megabytes = cluster.ResidentBytes / 1e6;
         run.Note($"rest: with {partitions} partitions, a member needs {megabytes:F0} MB and {percent:F2} % of a core");

@@ -13,7 +13,7 @@ internal sealed class SampanBroker(RegionCluster cluster) : IBroker
     public async Task<ITopic> OpenAsync(
         Workload workload, Action<ReadOnlyMemory<byte>> handler, CancellationToken cancellation)
     {
-        await KafkaClients.CreateTopicAsync(workload.Topic, workload.Partitions, cancellation).ConfigureAwait(false);
+        await KafkaClients.CreateTopicAsync(workload.Topic, workload.Partitions, cancellation);
         return new KafkaTopic(workload, handler);
     }
 
@@ -28,7 +28,7 @@ internal sealed class SampanBroker(RegionCluster cluster) : IBroker
 
         public async ValueTask DisposeAsync()
         {
-            await _consumer.DisposeAsync().ConfigureAwait(false);
+            await _consumer.DisposeAsync();
             _producer.Dispose();
         }
     }

@@ -55,10 +55,10 @@ internal sealed class Traffic(Workload workload, IBroker broker, TimeProvider ti
             await (workload.Callers == 0
                 ? PaceAsync(topic, begun, duration, either.Token)
                 : Task.WhenAll(Enumerable.Range(0, workload.Callers)
-                    .Select(_ => CallAsync(topic, begun, duration, either.Token)))).ConfigureAwait(false);
+                    .Select(_ => CallAsync(topic, begun, duration, either.Token))));
             while (CountMissing() > 0)
             {
-                await Task.Delay(_tick, time, either.Token).ConfigureAwait(false);
+                await Task.Delay(_tick, time, either.Token);
             }
         }
         catch (OperationCanceledException exception) when (!cancellation.IsCancellationRequested)
@@ -82,7 +82,7 @@ internal sealed class Traffic(Workload workload, IBroker broker, TimeProvider ti
         var message = CreateMessage();
         do
         {
-            await SendAsync(topic, message, cancellation).ConfigureAwait(false);
+            await SendAsync(topic, message, cancellation);
         }
         while (time.GetElapsedTime(begun) < duration);
     }
@@ -98,10 +98,10 @@ internal sealed class Traffic(Workload workload, IBroker broker, TimeProvider ti
                 sends.Add(SendAsync(topic, CreateMessage(), cancellation));
             }
 
-            await Task.Delay(_tick, time, cancellation).ConfigureAwait(false);
+            await Task.Delay(_tick, time, cancellation);
         }
 
-        await Task.WhenAll(sends).ConfigureAwait(false);
+        await Task.WhenAll(sends);
     }
 
     private Task SendAsync(ITopic topic, byte[] message, CancellationToken cancellation)

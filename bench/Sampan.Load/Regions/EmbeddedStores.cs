@@ -37,10 +37,8 @@ internal static class EmbeddedStores
     {
         for (var i = 0; i < run.Runs; i++)
         {
-            await MeasureAsync(run, "Kahuna", "dotnet", ["run", "-c", "Release", "--file", FindKahuna(), "--"])
-                .ConfigureAwait(false);
-            await MeasureAsync(run, "embedded", Environment.ProcessPath ?? string.Empty, ["regions", "stores"])
-                .ConfigureAwait(false);
+            await MeasureAsync(run, "Kahuna", "dotnet", ["run", "-c", "Release", "--file", FindKahuna(), "--"]);
+            await MeasureAsync(run, "embedded", Environment.ProcessPath ?? string.Empty, ["regions", "stores"]);
         }
 
         return
@@ -72,7 +70,7 @@ internal static class EmbeddedStores
             }) ?? throw new InvalidOperationException($"{program} did not start");
         try
         {
-            var output = await process.StandardOutput.ReadToEndAsync(run.Cancellation).ConfigureAwait(false);
+            var output = await process.StandardOutput.ReadToEndAsync(run.Cancellation);
             var lines = output.Split('\n');
             foreach (var callers in _callers[2..])
             {
@@ -87,7 +85,7 @@ internal static class EmbeddedStores
         finally
         {
             process.Kill(entireProcessTree: true);
-            await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+            await process.WaitForExitAsync(CancellationToken.None);
             folder.Delete(recursive: true);
         }
     }
@@ -97,9 +95,8 @@ internal static class EmbeddedStores
         var time = new BootTimeProvider();
         var duration = TimeSpan.FromSeconds(double.Parse(arguments[1], CultureInfo.InvariantCulture));
         var ports = FreePorts.Take(RegionCluster.Members);
-        var stores = await Task.WhenAll(ports.Select((_, store) => StartAsync(arguments[0], store, ports)))
-            .ConfigureAwait(false);
-        await stores[0].KeyValues().PutAsync("first", "put", cancellation).ConfigureAwait(false);
+        var stores = await Task.WhenAll(ports.Select((_, store) => StartAsync(arguments[0], store, ports)));
+        await stores[0].KeyValues().PutAsync("first", "put", cancellation);
 
         // The callers use the leader, as those of Kahuna do.
         var leader = stores.First(store =>
@@ -112,13 +109,12 @@ internal static class EmbeddedStores
                 () => 0,
                 int.Parse(callers, CultureInfo.InvariantCulture),
                 keys.PutAsync,
-                Task.Delay(duration, time, cancellation)).ConfigureAwait(false);
+                Task.Delay(duration, time, cancellation));
             await Console.Out.WriteLineAsync(FormattableString.Invariant(
-                $"{callers}: {one.Rate} {one.P50} {one.P99} {one.P999} {one.LoadCpu} {one.Failed}"))
-                .ConfigureAwait(false);
+                $"{callers}: {one.Rate} {one.P50} {one.P99} {one.P999} {one.LoadCpu} {one.Failed}"));
         }
 
-        await Task.WhenAll(stores.Select(store => store.DisposeAsync().AsTask())).ConfigureAwait(false);
+        await Task.WhenAll(stores.Select(store => store.DisposeAsync().AsTask()));
     }
 
     // Like Kahuna with its default options, the store keeps all keys in one group.

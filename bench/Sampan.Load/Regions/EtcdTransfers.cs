@@ -41,11 +41,10 @@ internal sealed class EtcdTransfers : IDisposable
     /// <summary>Creates the accounts.</summary>
     public async Task FillAsync(RegionRun run)
     {
-        await FirstRead.WaitAsync(_cluster, AddressOf(0), run.Time, run.Cancellation).ConfigureAwait(false);
+        await FirstRead.WaitAsync(_cluster, AddressOf(0), run.Time, run.Cancellation);
         foreach (var keys in _keys.Chunk(OperationsMax))
         {
-            await CallAsync(0, new() { Success = { keys.Select(key => Put(key, Transfers.Balance)) } })
-                .ConfigureAwait(false);
+            await CallAsync(0, new() { Success = { keys.Select(key => Put(key, Transfers.Balance)) } });
         }
     }
 
@@ -73,7 +72,7 @@ internal sealed class EtcdTransfers : IDisposable
         var from = random.NextBelow(_keys.Length);
         ByteString[] keys = [_keys[from], _keys[(from + random.NextBetween(1, _keys.Length - 1)) % _keys.Length]];
         RequestOp[] reads = [.. keys.Select(key => new RequestOp { RequestRange = new() { Key = key } })];
-        var answer = await CallAsync(caller, new() { Success = { reads } }).ConfigureAwait(false);
+        var answer = await CallAsync(caller, new() { Success = { reads } });
         do
         {
             var write = new TxnRequest { Failure = { reads } };
@@ -88,7 +87,7 @@ internal sealed class EtcdTransfers : IDisposable
                 write.Success.Add(Put(found.Key, long.Parse(found.Value.Span, CultureInfo.InvariantCulture) + change));
             }
 
-            answer = await CallAsync(caller, write).ConfigureAwait(false);
+            answer = await CallAsync(caller, write);
         }
         while (!answer.Succeeded);
     }
@@ -97,6 +96,6 @@ internal sealed class EtcdTransfers : IDisposable
     {
         var invoker = _channels[caller % Connections].CreateCallInvoker();
         using var call = invoker.AsyncUnaryCall(_txn, null, default, request);
-        return await call.ConfigureAwait(false);
+        return await call;
     }
 }

@@ -46,20 +46,20 @@ internal sealed class KeySet(KeyValueStore store, char prefix, int count, int va
             while (Interlocked.Increment(ref next) is var block && block < blocks.Length)
             {
                 var first = blocks[block] * BlockKeys;
-                await FillAsync(first, Math.Min(BlockKeys, count - first), random, cancellation).ConfigureAwait(false);
+                await FillAsync(first, Math.Min(BlockKeys, count - first), random, cancellation);
             }
         }));
     }
 
     /// <summary>Puts a random key.</summary>
     public async ValueTask PutAsync(int caller, Prng random) =>
-        await store.PutAsync(KeyOf(random.NextBelow(count)), ValueOf(random)).ConfigureAwait(false);
+        await store.PutAsync(KeyOf(random.NextBelow(count)), ValueOf(random));
 
     /// <summary>Reads a random key, which must exist.</summary>
     public async ValueTask GetAsync(int caller, Prng random)
     {
         var number = random.NextBelow(count);
-        if ((await store.GetAsync(KeyOf(number)).ConfigureAwait(false))?.Value.Length != valueBytes)
+        if ((await store.GetAsync(KeyOf(number)))?.Value.Length != valueBytes)
         {
             throw new InvalidDataException($"key {number} has no value of {valueBytes} bytes");
         }
@@ -76,8 +76,7 @@ internal sealed class KeySet(KeyValueStore store, char prefix, int count, int va
 
         // After a failure, the revision is unknown.
         _revisions[number] = 0;
-        var done = await store.WriteAsync(isConditional && known > 0 ? put.IfRevision(known) : put)
-            .ConfigureAwait(false);
+        var done = await store.WriteAsync(isConditional && known > 0 ? put.IfRevision(known) : put);
         _revisions[number] = done.Succeeded
             ? done.Revision
             : throw new InvalidDataException($"key {number} no longer has the revision {known}");
@@ -89,7 +88,7 @@ internal sealed class KeySet(KeyValueStore store, char prefix, int count, int va
     public async Task<long> CountWrongAsync(KeyValueStore through, CancellationToken cancellation)
     {
         var right = 0L;
-        await foreach (var found in through.ScanAsync($"{prefix}", cancellation: cancellation).ConfigureAwait(false))
+        await foreach (var found in through.ScanAsync($"{prefix}", cancellation: cancellation))
         {
             var known = _revisions[int.Parse(found.Key.Span[1..], CultureInfo.InvariantCulture)];
             right += found.Value.Length == valueBytes && (known == 0 || known == found.Revision) ? 1 : 0;
@@ -103,14 +102,14 @@ internal sealed class KeySet(KeyValueStore store, char prefix, int count, int va
         try
         {
             var puts = Enumerable.Range(first, keys).Select(key => KeyWrite.Put(KeyOf(key), ValueOf(random)));
-            var done = await store.WriteAsync([.. puts], cancellation).ConfigureAwait(false);
+            var done = await store.WriteAsync([.. puts], cancellation);
             _revisions.AsSpan(first, keys).Fill(done.Revision);
         }
         catch (CommandException) when (keys > 1)
         {
             // A region ends within the block.
-            await FillAsync(first, keys / 2, random, cancellation).ConfigureAwait(false);
-            await FillAsync(first + (keys / 2), keys - (keys / 2), random, cancellation).ConfigureAwait(false);
+            await FillAsync(first, keys / 2, random, cancellation);
+            await FillAsync(first + (keys / 2), keys - (keys / 2), random, cancellation);
         }
     }
 

@@ -28,14 +28,14 @@ internal sealed class KvCalls(KeySet keys, int valueBytes) : IDisposable
         var value = new byte[valueBytes];
         random.Fill(value);
         var operation = MessageOf(keys.KeyOf(random.NextBelow(keys.Count)), value);
-        await CallAsync(caller, _write, MessageOf(operation)).ConfigureAwait(false);
+        await CallAsync(caller, _write, MessageOf(operation));
     }
 
     /// <summary>Reads a random key, which must exist.</summary>
     public async ValueTask GetAsync(int caller, Prng random)
     {
         var request = MessageOf(keys.KeyOf(random.NextBelow(keys.Count)));
-        if ((await CallAsync(caller, _get, request).ConfigureAwait(false)).Length < valueBytes)
+        if ((await CallAsync(caller, _get, request)).Length < valueBytes)
         {
             throw new InvalidDataException("a key has no value");
         }
@@ -48,7 +48,7 @@ internal sealed class KvCalls(KeySet keys, int valueBytes) : IDisposable
         {
             for (var member = 0; member < RegionCluster.Members; member++)
             {
-                await CallAsync(member, _get, MessageOf(keys.KeyOf(number))).ConfigureAwait(false);
+                await CallAsync(member, _get, MessageOf(keys.KeyOf(number)));
             }
         }
     }));

@@ -16,20 +16,20 @@ internal static class LargePlacement
     /// <summary>Returns the ratio of the CPU times.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartAsync(run, isPaused: true).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: true);
         var costs = new List<double>();
         foreach (var count in (int[])[500, 1_000, 2_000, 5_000])
         {
-            await cluster.WaitAsync(() => SplitAsync(cluster, count, run.Cancellation)).ConfigureAwait(false);
-            var regions = await ListAsync(cluster, run.Cancellation).ConfigureAwait(false);
-            await run.WaitAsync(TimeSpan.FromSeconds(12)).ConfigureAwait(false);
-            var idle = await TimeAsync(() => run.WaitAsync(run.Duration)).ConfigureAwait(false);
-            var busy = await TimeAsync(() => ChangeAsync(cluster, regions, run.Cancellation)).ConfigureAwait(false);
+            await cluster.WaitAsync(() => SplitAsync(cluster, count, run.Cancellation));
+            var regions = await ListAsync(cluster, run.Cancellation);
+            await run.WaitAsync(TimeSpan.FromSeconds(12));
+            var idle = await TimeAsync(() => run.WaitAsync(run.Duration));
+            var busy = await TimeAsync(() => ChangeAsync(cluster, regions, run.Cancellation));
             costs.Add(1000 * (busy.Cpu - (idle.Cpu / idle.Seconds * busy.Seconds)) / Changes);
             run.Note($"{count} regions: {costs[^1]:F1} ms of CPU time for a change of a leader");
             run.Note($"{count} idle regions: {idle.Cpu / idle.Seconds:P0} of a core");
-            await BackUpAsync(run, cluster, count, busyPercent: 2).ConfigureAwait(false);
-            await BackUpAsync(run, cluster, count, busyPercent: 100).ConfigureAwait(false);
+            await BackUpAsync(run, cluster, count, busyPercent: 2);
+            await BackUpAsync(run, cluster, count, busyPercent: 100);
         }
 
         return [new Figure("a change with 5,000 regions, compared with 500", costs[^1] / costs[0], 2, "x")];
@@ -37,7 +37,7 @@ internal static class LargePlacement
         async Task<(double Seconds, double Cpu)> TimeAsync(Func<Task> work)
         {
             var (begin, cpu) = (run.Time.GetTimestamp(), cluster.ReadCpuSeconds());
-            await work().ConfigureAwait(false);
+            await work();
             return (run.Time.GetElapsedTime(begin).TotalSeconds, cluster.ReadCpuSeconds() - cpu);
         }
     }
@@ -48,11 +48,11 @@ internal static class LargePlacement
         var workload = $"{count} regions, puts in {busyPercent}% of them";
         var end = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var writes = cluster.MeasureAsync(callers: 64, PutAsync, end.Task);
-        await run.WaitAsync(run.Duration).ConfigureAwait(false);
+        await run.WaitAsync(run.Duration);
         var begin = run.Time.GetTimestamp();
         try
         {
-            await cluster.BackUpAsync().ConfigureAwait(false);
+            await cluster.BackUpAsync();
             run.Note($"{workload}: a backup takes {run.Time.GetElapsedTime(begin).TotalSeconds:F1} s");
         }
         catch (RaftException failure)
@@ -62,11 +62,11 @@ internal static class LargePlacement
         finally
         {
             end.SetResult();
-            run.Add(workload, await writes.ConfigureAwait(false));
+            run.Add(workload, await writes);
         }
 
         async ValueTask PutAsync(int caller, Prng random) => await cluster.Store
-            .PutAsync(KeyOf(random.NextBelow((1 << 16) * busyPercent / 100)), new byte[16]).ConfigureAwait(false);
+            .PutAsync(KeyOf(random.NextBelow((1 << 16) * busyPercent / 100)), new byte[16]);
     }
 
     private static byte[] KeyOf(int number) => [(byte)(number / 256), (byte)(number % 256)];
@@ -74,8 +74,7 @@ internal static class LargePlacement
     private static async Task<List<KnownRegion>> ListAsync(RegionCluster cluster, CancellationToken cancellation)
     {
         var all = new List<KnownRegion>();
-        while (await cluster.Placement.ReadAsync(new ListRegions(all.LastOrDefault()?.Region ?? 0), cancellation)
-            .ConfigureAwait(false) is { Length: > 0 } page)
+        while (await cluster.Placement.ReadAsync(new ListRegions(all.LastOrDefault()?.Region ?? 0), cancellation) is { Length: > 0 } page)
         {
             all.AddRange(page);
         }
@@ -86,7 +85,7 @@ internal static class LargePlacement
     // Halves the widest regions, whose bounds are numbers of two bytes. Returns whether there are enough.
     private static async Task<bool> SplitAsync(RegionCluster cluster, int count, CancellationToken cancellation)
     {
-        var all = await ListAsync(cluster, cancellation).ConfigureAwait(false);
+        var all = await ListAsync(cluster, cancellation);
         var open = all.Count(region => region.Goal?.Kind == GoalKind.Split);
         var splits =
             from region in all.Where(one => one.Goal is null).Select(one => one.Report).OfType<ReportedRegion>()
@@ -96,7 +95,7 @@ internal static class LargePlacement
             orderby start - end
             select Decide.For(region, Goal.OfSplit(0, KeyOf((start + end) / 2)), "a benchmark");
         await Task.WhenAll(splits.Take(Math.Min(SplitsMax - open, count - all.Count))
-            .Select(split => cluster.Placement.ProposeAsync(split, cancellation).AsTask())).ConfigureAwait(false);
+            .Select(split => cluster.Placement.ProposeAsync(split, cancellation).AsTask()));
         return all.Count >= count && open == 0;
 
         static int? NumberOf(byte[]? key) => key is [var high, var low] ? (high * 256) + low : null;
@@ -108,11 +107,10 @@ internal static class LargePlacement
         foreach (var region in regions.Select(one => one.Report).OfType<ReportedRegion>().Take(Changes))
         {
             var goal = Goal.OfLeader(region.Voters.First(voter => voter != region.Leader));
-            await cluster.Placement.ProposeAsync(Decide.For(region, goal, "a benchmark"), cancellation)
-                .ConfigureAwait(false);
+            await cluster.Placement.ProposeAsync(Decide.For(region, goal, "a benchmark"), cancellation);
             await cluster.WaitAsync(async () => await cluster.Placement
-                .ReadAsync(new ListDecisions(region.Region, 1), cancellation).ConfigureAwait(false)
-                is [{ EndTime: not null }]).ConfigureAwait(false);
+                .ReadAsync(new ListDecisions(region.Region, 1), cancellation)
+                is [{ EndTime: not null }]);
         }
     }
 }

@@ -17,21 +17,20 @@ internal static class LargeStore
     /// <summary>Returns the bytes of moves, the latency, and the time of a restart.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartAsync(run, isPaused: false, MemberBytes).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: false, MemberBytes);
         var keys = KeySet.OfSize(cluster.Store, Mebibytes);
-        var moved = await FillAsync(run, cluster, keys).ConfigureAwait(false);
+        var moved = await FillAsync(run, cluster, keys);
         var restarts = new List<double>();
         for (var i = 0; i < run.Runs; i++)
         {
-            var sample = await cluster.MeasureAsync(Callers, PutAsync, run.WaitAsync(run.Duration * 2))
-                .ConfigureAwait(false);
+            var sample = await cluster.MeasureAsync(Callers, PutAsync, run.WaitAsync(run.Duration * 2));
             run.Add("large data", sample);
             run.Note($"large data: at most {cluster.PeakBytes >> 20} MiB resident in a member");
-            restarts.Add(await RestartAsync(run, cluster, i % RegionCluster.Members).ConfigureAwait(false));
+            restarts.Add(await RestartAsync(run, cluster, i % RegionCluster.Members));
             run.Note($"large data: restart in {restarts[^1]:F1} s");
         }
 
-        var wrong = await keys.CountWrongAsync(cluster.Store, run.Cancellation).ConfigureAwait(false);
+        var wrong = await keys.CountWrongAsync(cluster.Store, run.Cancellation);
         return
         [
             new("bytes that moves write, compared with those of clients", moved, 1.2, "x"),
@@ -51,13 +50,13 @@ internal static class LargeStore
     public static async Task<double> FillAsync(RegionRun run, RegionCluster cluster, KeySet keys)
     {
         var begin = run.Time.GetTimestamp();
-        await keys.FillAsync(run.Cancellation).ConfigureAwait(false);
+        await keys.FillAsync(run.Cancellation);
         var rate = (keys.SizeBytes >> 20) / run.Time.GetElapsedTime(begin).TotalSeconds;
-        await cluster.SettleAsync().ConfigureAwait(false);
-        await cluster.ShowDecisionsAsync().ConfigureAwait(false);
-        var sent = await ReadSentBytesAsync(run, ServerCluster.Endpoints).ConfigureAwait(false);
+        await cluster.SettleAsync();
+        await cluster.ShowDecisionsAsync();
+        var sent = await ReadSentBytesAsync(run, ServerCluster.Endpoints);
         var moved = (sent / 2 / keys.SizeBytes) - 1;
-        var regions = (await cluster.ReadRegionsAsync().ConfigureAwait(false)).Count;
+        var regions = (await cluster.ReadRegionsAsync()).Count;
         var (size, disk) = (keys.SizeBytes >> 20, cluster.MeasureFiles(member: 0) >> 20);
         run.Note($"{size} MiB loaded at {rate:F0} MiB/s: {regions} regions, moves {moved:F2}x, {disk} MiB of files");
         return moved;
@@ -70,7 +69,7 @@ internal static class LargeStore
         var bytes = 0.0;
         foreach (var endpoint in members)
         {
-            var text = await http.GetStringAsync(new Uri(endpoint, "metrics"), run.Cancellation).ConfigureAwait(false);
+            var text = await http.GetStringAsync(new Uri(endpoint, "metrics"), run.Cancellation);
             bytes += text.Split('\n')
                 .Where(line => line.StartsWith("etcd_network_peer_sent_bytes_total", StringComparison.Ordinal))
                 .Sum(line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
@@ -82,11 +81,11 @@ internal static class LargeStore
     /// <summary>Returns the seconds from a kill until a member answers a linearizable read of every region.</summary>
     public static async Task<double> RestartAsync(RegionRun run, RegionCluster cluster, int member)
     {
-        var regions = await cluster.ReadRegionsAsync().ConfigureAwait(false);
+        var regions = await cluster.ReadRegionsAsync();
         cluster.Kill(member);
         var begin = run.Time.GetTimestamp();
         cluster.Start(member, isJoining: true);
-        await cluster.CatchUpAsync(member, regions).ConfigureAwait(false);
+        await cluster.CatchUpAsync(member, regions);
         return run.Time.GetElapsedTime(begin).TotalSeconds;
     }
 }

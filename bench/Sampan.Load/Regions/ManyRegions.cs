@@ -17,17 +17,17 @@ internal static class ManyRegions
     /// <summary>Returns the ratios of the rates, and the latency.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartAsync(run, isPaused: true).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: true);
         var one = new KeySet(cluster.Store, 'a', Regions * RegionKeys, ValueBytes);
         var many = new KeySet(cluster.Store, 'b', Regions * RegionKeys, ValueBytes);
         var three = new KeySet(cluster.Store, 'b', RegionCluster.Members * RegionKeys, ValueBytes);
         byte[][] starts = [.. Enumerable.Range(0, Regions).Select(region => many.KeyOf(region * RegionKeys))];
-        await cluster.SplitAsync(starts).ConfigureAwait(false);
-        await cluster.LeadAsync(starts, RegionCluster.Members).ConfigureAwait(false);
+        await cluster.SplitAsync(starts);
+        await cluster.LeadAsync(starts, RegionCluster.Members);
         foreach (var keys in (KeySet[])[one, many])
         {
-            await keys.FillAsync(run.Cancellation).ConfigureAwait(false);
-            await OfAsync(keys, callers: 256).ConfigureAwait(false);
+            await keys.FillAsync(run.Cancellation);
+            await OfAsync(keys, callers: 256);
         }
 
         var figures = new List<Figure>();
@@ -36,21 +36,21 @@ internal static class ManyRegions
             var (own, other) = ($"24 regions, {callers} callers", $"1 region, {callers} callers");
             for (var i = 0; i < run.Runs; i++)
             {
-                run.Add(other, await OfAsync(one, callers).ConfigureAwait(false));
-                run.Add($"3 regions, {callers} callers", await OfAsync(three, callers).ConfigureAwait(false));
-                run.Add(own, await OfAsync(many, callers).ConfigureAwait(false));
+                run.Add(other, await OfAsync(one, callers));
+                run.Add($"3 regions, {callers} callers", await OfAsync(three, callers));
+                run.Add(own, await OfAsync(many, callers));
             }
 
             var ratio = run.Ratio(own, other, sample => sample.Rate);
             figures.Add(new Figure($"{own}, compared with one", ratio, limit, "x") { IsMinimum = true });
         }
 
-        await cluster.LeadAsync(starts, members: 1).ConfigureAwait(false);
+        await cluster.LeadAsync(starts, members: 1);
         var (together, alone) = ("24 regions with one leader, 64 callers", "1 region beside them, 64 callers");
         for (var i = 0; i < run.Runs; i++)
         {
-            run.Add(alone, await OfAsync(one, callers: 64).ConfigureAwait(false));
-            run.Add(together, await OfAsync(many, callers: 64).ConfigureAwait(false));
+            run.Add(alone, await OfAsync(one, callers: 64));
+            run.Add(together, await OfAsync(many, callers: 64));
         }
 
         var latency = run.Median("24 regions, 1024 callers", sample => sample.P999);

@@ -13,32 +13,31 @@ internal static class OneRegion
     /// <summary>Returns the ratios of the rates.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartAsync(run, isPaused: true).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: true);
         var keys = new KeySet(cluster.Store, 'k', Keys, ValueBytes);
-        await keys.FillAsync(run.Cancellation).ConfigureAwait(false);
+        await keys.FillAsync(run.Cancellation);
         using (var filling = new Cli.Bench.Load(OptionsOf(run, LoadKind.Put, WarmingCallers), run.Time))
         {
-            await filling.FillAsync(progress: null, run.Cancellation).ConfigureAwait(false);
+            await filling.FillAsync(progress: null, run.Cancellation);
         }
 
         using var calls = new KvCalls(keys, ValueBytes);
-        await calls.ReadAllAsync(WarmingCallers).ConfigureAwait(false);
+        await calls.ReadAllAsync(WarmingCallers);
         var figures = new List<Figure>();
         foreach (var (kind, name) in ((LoadKind, string)[])[(LoadKind.Put, "put"), (LoadKind.Get, "get")])
         {
-            await OfEtcdAsync(kind, WarmingCallers).ConfigureAwait(false);
-            await OfRegionAsync(kind, WarmingCallers).ConfigureAwait(false);
+            await OfEtcdAsync(kind, WarmingCallers);
+            await OfRegionAsync(kind, WarmingCallers);
             foreach (var callers in (int[])[64, 1024])
             {
                 var (own, other) = ($"one region: {name}, {callers} callers", $"etcd's API: {name}, {callers} callers");
                 var called = $"one region by Kv: {name}, {callers} callers";
                 for (var i = 0; i < run.Runs; i++)
                 {
-                    run.Add(other, await OfEtcdAsync(kind, callers).ConfigureAwait(false));
-                    run.Add(own, await OfRegionAsync(kind, callers).ConfigureAwait(false));
+                    run.Add(other, await OfEtcdAsync(kind, callers));
+                    run.Add(own, await OfRegionAsync(kind, callers));
                     run.Add(called, await cluster.MeasureAsync(
-                        callers, kind == LoadKind.Put ? calls.PutAsync : calls.GetAsync, run.WaitAsync(run.Duration))
-                        .ConfigureAwait(false));
+                        callers, kind == LoadKind.Put ? calls.PutAsync : calls.GetAsync, run.WaitAsync(run.Duration)));
                 }
 
                 var ratio = run.Ratio(own, other, sample => sample.Rate);
@@ -58,9 +57,9 @@ internal static class OneRegion
             using var load = new Cli.Bench.Load(OptionsOf(run, kind, callers), run.Time);
             return await Sample.MeasureAsync(run.Time, cluster.ReadCpuSeconds, async () =>
             {
-                var report = await load.RunAsync(progress: null, run.Cancellation).ConfigureAwait(false);
+                var report = await load.RunAsync(progress: null, run.Cancellation);
                 return (report.Latencies, report.Failed);
-            }).ConfigureAwait(false);
+            });
         }
     }
 

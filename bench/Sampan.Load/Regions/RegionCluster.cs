@@ -72,7 +72,7 @@ internal sealed class RegionCluster : IDisposable
                 cluster.Start(member, isJoining: false);
             }
 
-            await Task.WhenAll(Enumerable.Range(0, Members).Select(cluster.AwaitAnswerAsync)).ConfigureAwait(false);
+            await Task.WhenAll(Enumerable.Range(0, Members).Select(cluster.AwaitAnswerAsync));
             return cluster;
         }
         catch
@@ -96,10 +96,10 @@ internal sealed class RegionCluster : IDisposable
                 cluster.Start(member, isJoining: false);
             }
 
-            await cluster.WaitAsync(async () => (await cluster.ReadStoresAsync().ConfigureAwait(false)).Count == Members
-                && (await cluster.ReadRegionsAsync().ConfigureAwait(false)).Count > 0).ConfigureAwait(false);
+            await cluster.WaitAsync(async () => (await cluster.ReadStoresAsync()).Count == Members
+                && (await cluster.ReadRegionsAsync()).Count > 0);
             var until = isPaused ? run.Time.GetUtcNow().AddDays(1) : default(DateTimeOffset?);
-            await cluster._placement.ProposeAsync(new PauseDecisions(until), run.Cancellation).ConfigureAwait(false);
+            await cluster._placement.ProposeAsync(new PauseDecisions(until), run.Cancellation);
             return cluster;
         }
         catch
@@ -164,17 +164,17 @@ internal sealed class RegionCluster : IDisposable
                 RedirectStandardOutput = true,
                 UseShellExecute = false,
             });
-            await command.WaitForExitAsync(_run.Cancellation).ConfigureAwait(false);
+            await command.WaitForExitAsync(_run.Cancellation);
             return command.ExitCode == 0;
-        }).ConfigureAwait(false);
+        });
         Start(member, isJoining: true);
     }
 
     /// <summary>Waits until there is a member besides these, and each region has three members as voters.</summary>
     public Task AwaitRepairAsync(IReadOnlyList<ulong> before) => WaitAsync(async () =>
     {
-        var stores = await ReadStoresAsync().ConfigureAwait(false);
-        var regions = await _placement.ReadAsync(new ListRegions(), _run.Cancellation).ConfigureAwait(false);
+        var stores = await ReadStoresAsync();
+        var regions = await _placement.ReadAsync(new ListRegions(), _run.Cancellation);
         return stores.Except(before).Any() && regions.Select(region => region.Report).OfType<ReportedRegion>()
             .Where(region => region.HasContents).All(region => region.Voters.Intersect(stores).Count() == Members);
     });
@@ -193,14 +193,14 @@ internal sealed class RegionCluster : IDisposable
     /// <summary>Returns the members that were not removed.</summary>
     public async Task<IReadOnlyList<ulong>> ReadStoresAsync() =>
     [
-        .. (await _placement.ReadAsync(new ListStores(), _run.Cancellation).ConfigureAwait(false))
+        .. (await _placement.ReadAsync(new ListStores(), _run.Cancellation))
             .Where(store => !store.IsRemoved).Select(store => store.Report.Store),
     ];
 
     /// <summary>Returns the regions that have keys.</summary>
     public async Task<IReadOnlyList<ReportedRegion>> ReadRegionsAsync() =>
     [
-        .. (await _placement.ReadAsync(new ListRegions(), _run.Cancellation).ConfigureAwait(false))
+        .. (await _placement.ReadAsync(new ListRegions(), _run.Cancellation))
             .Select(region => region.Report).OfType<ReportedRegion>().Where(region => region.Keys is not null),
     ];
 
@@ -210,7 +210,7 @@ internal sealed class RegionCluster : IDisposable
         var changed = _run.Time.GetTimestamp();
         return WaitAsync(async () =>
         {
-            var regions = await _placement.ReadAsync(new ListRegions(), _run.Cancellation).ConfigureAwait(false);
+            var regions = await _placement.ReadAsync(new ListRegions(), _run.Cancellation);
             changed = regions.Any(region => region.Goal?.Kind == GoalKind.Split) ? _run.Time.GetTimestamp() : changed;
             return _run.Time.GetElapsedTime(changed) > TimeSpan.FromSeconds(12);
         });
@@ -225,22 +225,21 @@ internal sealed class RegionCluster : IDisposable
             byte[] key = [.. region.Keys?.Start ?? [], 0];
             await WaitAsync(async () =>
             {
-                await client.KeyValues().GetAsync(key, cancellation: _run.Cancellation).ConfigureAwait(false);
+                await client.KeyValues().GetAsync(key, cancellation: _run.Cancellation);
                 return true;
-            }).ConfigureAwait(false);
+            });
         }
     }
 
     /// <summary>Shows the latest decisions as progress.</summary>
     public async Task ShowDecisionsAsync()
     {
-        var all = await _placement.ReadAsync(new ListDecisions(0, 200), _run.Cancellation).ConfigureAwait(false);
+        var all = await _placement.ReadAsync(new ListDecisions(0, 200), _run.Cancellation);
         foreach (var one in all.Reverse())
         {
             var seconds = (one.EndTime - one.Time)?.TotalSeconds;
             await Console.Error.WriteLineAsync(FormattableString.Invariant(
-                $"{one.Time:T}, {seconds:F1} s: region {one.Region}: {one.Text}; {one.Reason} {one.Failure}"))
-                .ConfigureAwait(false);
+                $"{one.Time:T}, {seconds:F1} s: region {one.Region}: {one.Text}; {one.Reason} {one.Failure}"));
         }
     }
 
@@ -251,17 +250,16 @@ internal sealed class RegionCluster : IDisposable
         {
             // Both parts of a region can be split at the same time.
             var middle = starts.Length / 2;
-            await ChangeAsync(starts[middle], Goal.OfSplit(0, starts[middle])).ConfigureAwait(false);
-            await Task.WhenAll(SplitAsync(starts[..middle]), SplitAsync(starts[(middle + 1)..])).ConfigureAwait(false);
+            await ChangeAsync(starts[middle], Goal.OfSplit(0, starts[middle]));
+            await Task.WhenAll(SplitAsync(starts[..middle]), SplitAsync(starts[(middle + 1)..]));
         }
     }
 
     /// <summary>Distributes the leaders of the regions with these keys over some members.</summary>
     public async Task LeadAsync(byte[][] keys, int members)
     {
-        var stores = await ReadStoresAsync().ConfigureAwait(false);
-        await Task.WhenAll(keys.Select((key, i) => ChangeAsync(key, Goal.OfLeader(stores[i % members]))))
-            .ConfigureAwait(false);
+        var stores = await ReadStoresAsync();
+        await Task.WhenAll(keys.Select((key, i) => ChangeAsync(key, Goal.OfLeader(stores[i % members]))));
     }
 
     /// <summary>Gives the region with a key a goal, and waits until it is reached.</summary>
@@ -270,25 +268,24 @@ internal sealed class RegionCluster : IDisposable
         var (region, number) = (0UL, 0UL);
         await WaitAsync(async () =>
         {
-            var regions = await ReadRegionsAsync().ConfigureAwait(false);
+            var regions = await ReadRegionsAsync();
             if (regions.FirstOrDefault(one => one.Keys?.Range.Contains(key) == true) is not { } found)
             {
                 return false;
             }
 
             region = found.Region;
-            number = await _placement.ProposeAsync(Decide.For(found, goal, "a benchmark"), _run.Cancellation)
-                .ConfigureAwait(false);
+            number = await _placement.ProposeAsync(Decide.For(found, goal, "a benchmark"), _run.Cancellation);
             return true;
-        }).ConfigureAwait(false);
+        });
         await WaitAsync(async () =>
         {
-            var all = await _placement.ReadAsync(new ListDecisions(region), _run.Cancellation).ConfigureAwait(false);
+            var all = await _placement.ReadAsync(new ListDecisions(region), _run.Cancellation);
             var decision = all.Single(one => one.Number == number);
             return decision.Failure is { } failure
                 ? throw new InvalidOperationException($"region {region}: {failure}")
                 : decision.EndTime is not null;
-        }).ConfigureAwait(false);
+        });
     }
 
     /// <summary>Repeats a question until the answer is true. Fails if a member has ended by itself.</summary>
@@ -300,7 +297,7 @@ internal sealed class RegionCluster : IDisposable
             _ = ReadCpuSeconds();
             try
             {
-                if (await isReached().ConfigureAwait(false))
+                if (await isReached())
                 {
                     return;
                 }
@@ -311,7 +308,7 @@ internal sealed class RegionCluster : IDisposable
                 reason = failure.Message;
             }
 
-            await _run.WaitAsync(_interval).ConfigureAwait(false);
+            await _run.WaitAsync(_interval);
         }
 
         throw new TimeoutException(reason);

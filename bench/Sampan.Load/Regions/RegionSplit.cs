@@ -17,23 +17,23 @@ internal static class RegionSplit
         var wrong = 0L;
         for (var i = 0; i < run.Runs; i++)
         {
-            using var cluster = await RegionCluster.StartAsync(run, isPaused: true).ConfigureAwait(false);
+            using var cluster = await RegionCluster.StartAsync(run, isPaused: true);
             var keys = KeySet.OfSize(cluster.Store, Mebibytes);
-            await keys.FillAsync(run.Cancellation).ConfigureAwait(false);
-            await WriteAsync(run.WaitAsync(run.Duration / 2)).ConfigureAwait(false);
+            await keys.FillAsync(run.Cancellation);
+            await WriteAsync(run.WaitAsync(run.Duration / 2));
 
             // After a shorter time, RocksDB would compact all loaded data for the first time during the split.
-            run.Add("split, before", await WriteAsync(run.WaitAsync(run.Duration * 7)).ConfigureAwait(false));
+            run.Add("split, before", await WriteAsync(run.WaitAsync(run.Duration * 7)));
             var begin = run.Time.GetTimestamp();
             var split = cluster.ChangeAsync(keys.KeyOf(0), Goal.OfSplit(0));
-            run.Add("split", await WriteAsync(split).ConfigureAwait(false));
+            run.Add("split", await WriteAsync(split));
             times.Add(run.Time.GetElapsedTime(begin).TotalSeconds);
-            await cluster.ShowDecisionsAsync().ConfigureAwait(false);
-            var regions = await cluster.ReadRegionsAsync().ConfigureAwait(false);
+            await cluster.ShowDecisionsAsync();
+            var regions = await cluster.ReadRegionsAsync();
             var kept = Enumerable.Range(0, keys.Count)
                 .Count(key => regions[0].Keys?.Range.Contains(keys.KeyOf(key)) == true);
             run.Note($"split: {times[^1]:F1} s, {100 - (100.0 * kept / keys.Count):F0} % of the keys moved");
-            wrong += await keys.CountWrongAsync(cluster.Store, run.Cancellation).ConfigureAwait(false);
+            wrong += await keys.CountWrongAsync(cluster.Store, run.Cancellation);
 
             Task<Sample> WriteAsync(Task end) => cluster.MeasureAsync(Callers, PutAsync, end);
 

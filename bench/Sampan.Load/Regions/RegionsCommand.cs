@@ -45,8 +45,8 @@ internal static class RegionsCommand
             var exitCode = await Figures.MeasureAsync(
                 _parts.Select(part => (part.Name, Bind(part.MeasureAsync, run))),
                 parsed.GetValue(only) ?? [],
-                cancellation).ConfigureAwait(false);
-            await Console.Out.WriteLineAsync(run.Describe()).ConfigureAwait(false);
+                cancellation);
+            await Console.Out.WriteLineAsync(run.Describe());
             return exitCode;
         });
         return command;

@@ -30,9 +30,9 @@ internal sealed record Sample(
             var seeds = new Prng((ulong)time.GetTimestamp());
             var all = new LatencyHistogram();
             var each = await Task.WhenAll(
-                Enumerable.Range(0, callers).Select(caller => CallAsync(caller, seeds.Fork()))).ConfigureAwait(false);
+                Enumerable.Range(0, callers).Select(caller => CallAsync(caller, seeds.Fork())));
             Array.ForEach(each, all.Add);
-            await end.ConfigureAwait(false);
+            await end;
             return (all, failed);
 
             async Task<LatencyHistogram> CallAsync(int caller, Prng random)
@@ -44,17 +44,17 @@ internal sealed record Sample(
                     var begin = time.GetTimestamp();
                     try
                     {
-                        await operate(caller, random).ConfigureAwait(false);
+                        await operate(caller, random);
                         latencies.Add((long)time.GetElapsedTime(begin).TotalMicroseconds);
                     }
                     catch (Exception failure) when (failure is RaftException or RpcException or InvalidDataException)
                     {
                         if (Interlocked.Increment(ref failed) <= ShownFailuresMax)
                         {
-                            await Console.Error.WriteLineAsync($"failed: {failure.Message}").ConfigureAwait(false);
+                            await Console.Error.WriteLineAsync($"failed: {failure.Message}");
                         }
 
-                        await Task.Delay(TimeSpan.FromMilliseconds(10), time).ConfigureAwait(false);
+                        await Task.Delay(TimeSpan.FromMilliseconds(10), time);
                     }
                 }
 
@@ -67,7 +67,7 @@ internal sealed record Sample(
         TimeProvider time, Func<double> serverSeconds, Func<Task<(LatencyHistogram Latencies, long Failed)>> run)
     {
         var (begin, servers, own) = (time.GetTimestamp(), serverSeconds(), Environment.CpuUsage.TotalTime);
-        var (latencies, failed) = await run().ConfigureAwait(false);
+        var (latencies, failed) = await run();
         var count = Math.Max(1, latencies.Count);
         return new Sample(
             latencies.Count / time.GetElapsedTime(begin).TotalSeconds,

@@ -15,28 +15,28 @@ internal static class StoreLoss
     /// <summary>Returns the rate from the kill until the new member has all regions, and the latency.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartAsync(run, isPaused: false).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: false);
         var keys = KeySet.OfSize(cluster.Store, run.LostMebibytes);
-        await LargeStore.FillAsync(run, cluster, keys).ConfigureAwait(false);
-        var before = await cluster.ReadStoresAsync().ConfigureAwait(false);
+        await LargeStore.FillAsync(run, cluster, keys);
+        var before = await cluster.ReadStoresAsync();
 
         // RocksDB still compacts the loaded data, which would raise the latency before the loss.
-        await WriteAsync(run.WaitAsync(run.Duration * 7)).ConfigureAwait(false);
-        run.Add("loss, before", await WriteAsync(run.WaitAsync(run.Duration * 7)).ConfigureAwait(false));
+        await WriteAsync(run.WaitAsync(run.Duration * 7));
+        run.Add("loss, before", await WriteAsync(run.WaitAsync(run.Duration * 7)));
         cluster.Kill(Lost);
         var begin = run.Time.GetTimestamp();
-        run.Add("loss", await WriteAsync(RestoreAsync()).ConfigureAwait(false));
+        run.Add("loss", await WriteAsync(RestoreAsync()));
         var seconds = run.Time.GetElapsedTime(begin).TotalSeconds;
-        await cluster.ShowDecisionsAsync().ConfigureAwait(false);
+        await cluster.ShowDecisionsAsync();
         run.Note($"loss: restored in {seconds:F1} s, at most {cluster.PeakBytes >> 20} MiB resident in a member");
 
         // The new member answers from its own copies.
         using var client = new SampanClient(RegionCluster.AddressOf(Lost));
-        var wrong = await keys.CountWrongAsync(client.KeyValues(), run.Cancellation).ConfigureAwait(false);
+        var wrong = await keys.CountWrongAsync(client.KeyValues(), run.Cancellation);
         var (files, snapshots) = (cluster.MeasureFiles(Lost) >> 20, cluster.MeasureFiles(Lost, "snapshots") >> 20);
         run.Note($"loss: after the scan, the new member has {files} MiB of files, {snapshots} of them in snapshots");
         var log = cluster.MeasureFiles(member: 0, "log") >> 20;
-        var restart = await LargeStore.RestartAsync(run, cluster, member: 0).ConfigureAwait(false);
+        var restart = await LargeStore.RestartAsync(run, cluster, member: 0);
         run.Note($"loss: an old member has {log} MiB in its log, and restarts in {restart:F1} s");
         return
         [
@@ -55,12 +55,11 @@ internal static class StoreLoss
 
         async Task RestoreAsync()
         {
-            await cluster.ReplaceAsync(Lost).ConfigureAwait(false);
-            await cluster.AwaitRepairAsync(before).ConfigureAwait(false);
+            await cluster.ReplaceAsync(Lost);
+            await cluster.AwaitRepairAsync(before);
 
             // A member becomes a voter when it has the snapshot on its disk, and installs it afterwards.
-            await cluster.CatchUpAsync(Lost, await cluster.ReadRegionsAsync().ConfigureAwait(false))
-                .ConfigureAwait(false);
+            await cluster.CatchUpAsync(Lost, await cluster.ReadRegionsAsync());
         }
     }
 }

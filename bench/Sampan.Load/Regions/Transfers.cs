@@ -27,11 +27,11 @@ internal sealed class Transfers(KeyValueStore store)
     /// <summary>Returns the ratios. The sum of all balances must not change.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartAsync(run, isPaused: true).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: true);
         var bank = new Transfers(cluster.Store);
-        await bank.FillAsync(cluster).ConfigureAwait(false);
+        await bank.FillAsync(cluster);
         using var etcd = Programs.Etcd is { } program ? new EtcdTransfers(program, bank._balances) : null;
-        await (etcd?.FillAsync(run) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (etcd?.FillAsync(run) ?? Task.CompletedTask);
         (string Name, int Callers, Func<int, Prng, ValueTask> Operate)[] workloads =
         [
             (Puts, Callers, bank.PutAsync), (Random, Callers, bank.TransferAsync), (Merchant, Callers, bank.PayAsync),
@@ -46,17 +46,17 @@ internal sealed class Transfers(KeyValueStore store)
             foreach (var (name, callers, operate) in workloads)
             {
                 var end = run.WaitAsync(run.Duration);
-                add(name, await cluster.MeasureAsync(callers, operate, end).ConfigureAwait(false));
+                add(name, await cluster.MeasureAsync(callers, operate, end));
             }
 
             if (etcd is not null)
             {
-                add(Etcd, await etcd.MeasureAsync(run, Callers).ConfigureAwait(false));
+                add(Etcd, await etcd.MeasureAsync(run, Callers));
             }
         }
 
         var sum = await cluster.Store.ScanAsync(string.Empty).Where(found => found.Key.Span[^1] == 'b')
-            .Select(NumberOf).SumAsync(run.Cancellation).ConfigureAwait(false);
+            .Select(NumberOf).SumAsync(run.Cancellation);
         return
         [
             Compare(Random, Puts, 0.25), Compare(Merchant, Random, 0.5),
@@ -83,21 +83,21 @@ internal sealed class Transfers(KeyValueStore store)
     private async Task FillAsync(RegionCluster cluster)
     {
         byte[][] starts = [.. Enumerable.Range(0, Regions).Select(region => _balances[region * Accounts / Regions])];
-        await cluster.SplitAsync(starts[1..]).ConfigureAwait(false);
-        await cluster.LeadAsync(starts, RegionCluster.Members).ConfigureAwait(false);
+        await cluster.SplitAsync(starts[1..]);
+        await cluster.LeadAsync(starts, RegionCluster.Members);
         foreach (var keys in _balances.Chunk(Callers))
         {
-            await store.WriteAsync([.. keys.Select(key => Add(key, Balance))]).ConfigureAwait(false);
+            await store.WriteAsync([.. keys.Select(key => Add(key, Balance))]);
 
             // This fills the row caches of all members.
-            await store.WriteAsync([.. keys.Select(key => Check(key))]).ConfigureAwait(false);
+            await store.WriteAsync([.. keys.Select(key => Check(key))]);
         }
     }
 
     private byte[] Draw(Prng random) => _balances[random.NextBetween(1, Accounts - 1)];
 
     private async ValueTask PutAsync(int caller, Prng random) =>
-        await store.PutAsync(_notes[random.NextBelow(Accounts)], _note).ConfigureAwait(false);
+        await store.PutAsync(_notes[random.NextBelow(Accounts)], _note);
 
     private ValueTask TransferAsync(int caller, Prng random) => TransferAsync(Draw(random), Draw(random));
 
@@ -109,7 +109,7 @@ internal sealed class Transfers(KeyValueStore store)
 
     private async ValueTask TransferAsync(byte[] from, byte[] to)
     {
-        if (!(await store.WriteAsync(Add(from, -30).IfAtLeast(30), Add(to, 30)).ConfigureAwait(false)).Succeeded)
+        if (!(await store.WriteAsync(Add(from, -30).IfAtLeast(30), Add(to, 30))).Succeeded)
         {
             throw new InvalidDataException("an account is empty");
         }
@@ -120,7 +120,7 @@ internal sealed class Transfers(KeyValueStore store)
         var (from, to) = (Draw(random), Draw(random));
         return new(store.TransactAsync(async transaction =>
         {
-            var amount = Math.Min(30, NumberOf(await transaction.GetAsync(from).ConfigureAwait(false)));
+            var amount = Math.Min(30, NumberOf(await transaction.GetAsync(from)));
             transaction.Add(from, -amount);
             transaction.Add(to, amount);
         }));

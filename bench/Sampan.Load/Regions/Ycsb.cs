@@ -30,9 +30,9 @@ internal sealed class Ycsb
     /// <summary>Runs each workload once, in the order that YCSB recommends. Nothing may fail.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartAsync(run, isPaused: false).ConfigureAwait(false);
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: false);
         var ycsb = new Ycsb(cluster.Store);
-        await Task.WhenAll(Enumerable.Range(0, Callers).Select(ycsb.LoadAsync)).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, Callers).Select(ycsb.LoadAsync));
         (string Name, uint Percent, Func<Prng, ValueTask> Usual, Func<Prng, ValueTask> Other)[] workloads =
         [
             ("A: 50 % reads, 50 % updates", 50, ycsb.ReadAsync, ycsb.UpdateAsync),
@@ -47,7 +47,7 @@ internal sealed class Ycsb
             run.Add($"YCSB {name}", await cluster.MeasureAsync(
                 Callers,
                 (_, random) => random.Chance(percent, 100) ? usual(random) : other(random),
-                run.WaitAsync(run.Duration)).ConfigureAwait(false));
+                run.WaitAsync(run.Duration)));
         }
 
         return [run.Failures("YCSB")];
@@ -88,11 +88,11 @@ internal sealed class Ycsb
         var random = new Prng((ulong)caller);
         for (var record = caller; record < Records; record += Callers)
         {
-            await InsertAsync(random).ConfigureAwait(false);
+            await InsertAsync(random);
         }
     }
 
-    private async ValueTask ReadAsync(Prng random) => await GetAsync(_ranks.Next(random)).ConfigureAwait(false);
+    private async ValueTask ReadAsync(Prng random) => await GetAsync(_ranks.Next(random));
 
     private async ValueTask ReadLatestAsync(Prng random)
     {
@@ -103,7 +103,7 @@ internal sealed class Ycsb
             record--;
         }
 
-        await GetAsync(record).ConfigureAwait(false);
+        await GetAsync(record);
     }
 
     private ValueTask UpdateAsync(Prng random) => PutAsync(_ranks.Next(random), random);
@@ -113,10 +113,10 @@ internal sealed class Ycsb
     private async ValueTask ModifyAsync(Prng random)
     {
         var (record, field) = (_ranks.Next(random), random.NextBelow(Fields));
-        var found = await GetAsync(record).ConfigureAwait(false);
+        var found = await GetAsync(record);
         var value = found.Value.ToArray();
         FillField(value.AsSpan(field * FieldBytes, FieldBytes), found.Key.Span, field, random.Next());
-        await PutAsync(record, found.Key, value).ConfigureAwait(false);
+        await PutAsync(record, found.Key, value);
     }
 
     // Between the keys that were loaded, there can be inserted ones.
@@ -126,7 +126,7 @@ internal sealed class Ycsb
         var next = Array.BinarySearch(_loaded, first, StringComparer.Ordinal);
         var left = 1 + random.NextBelow(ScanMax);
         var previous = string.Empty;
-        await foreach (var found in _store.ScanAsync(first, "uses").Take(left).ConfigureAwait(false))
+        await foreach (var found in _store.ScanAsync(first, "uses").Take(left))
         {
             Check(found);
             var key = found.Key.ToString();
@@ -141,7 +141,7 @@ internal sealed class Ycsb
     private async ValueTask<KeyValue> GetAsync(int record)
     {
         var (key, written) = (KeyOf(record), _revisions[record]);
-        var found = await _store.GetAsync(key).ConfigureAwait(false)
+        var found = await _store.GetAsync(key)
             ?? throw new InvalidDataException($"{key} is missing");
         Require(found.Revision >= written, found.Key, "is older than a write that was completed before");
         Check(found);
@@ -164,5 +164,5 @@ internal sealed class Ycsb
         record,
         static (_, revision) => revision,
         static (_, known, revision) => Math.Max(known, revision),
-        await _store.PutAsync(key, value).ConfigureAwait(false));
+        await _store.PutAsync(key, value));
 }

@@ -47,31 +47,31 @@ internal sealed class DotNextNode : INode
             IsLeaderLeaseEnabled = false,
         };
         var map = new Map(new DirectoryInfo(Path.Combine(path, "state")));
-        await map.RestoreAsync(CancellationToken.None).ConfigureAwait(false);
+        await map.RestoreAsync(CancellationToken.None);
         var log = new WriteAheadLog(new WriteAheadLog.Options { Location = Path.Combine(path, "log") }, map);
         var cluster = new RaftCluster(settings) { AuditTrail = log };
-        await cluster.StartAsync(CancellationToken.None).ConfigureAwait(false);
+        await cluster.StartAsync(CancellationToken.None);
         return new DotNextNode(cluster, log, map);
     }
 
     /// <inheritdoc/>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> pair) =>
-        await _cluster.ReplicateAsync(pair, context: null, CancellationToken.None).ConfigureAwait(false);
+        await _cluster.ReplicateAsync(pair, context: null, CancellationToken.None);
 
     /// <inheritdoc/>
     public async ValueTask ReadAsync(ReadOnlyMemory<byte> key)
     {
-        await _cluster.ApplyReadBarrierAsync(CancellationToken.None).ConfigureAwait(false);
+        await _cluster.ApplyReadBarrierAsync(CancellationToken.None);
         _map.Get(key.Span);
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _cluster.StopAsync(CancellationToken.None).ConfigureAwait(false);
+        await _cluster.StopAsync(CancellationToken.None);
         _cluster.Dispose();
-        await _log.DisposeAsync().ConfigureAwait(false);
-        await _map.DisposeAsync().ConfigureAwait(false);
+        await _log.DisposeAsync();
+        await _map.DisposeAsync();
     }
 
     /// <summary>The members, which are ports of this machine.</summary>

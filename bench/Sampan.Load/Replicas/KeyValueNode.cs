@@ -21,19 +21,19 @@ internal sealed class KeyValueNode(SampanStore store) : INode
         var placement = new PlacementOptions { SplitRequests = long.MaxValue, SplitBytes = 1L << 40 };
         var node = new KeyValueNode(await SampanStore.StartAsync(
             SampanNode.OptionsOf(member, ports, path),
-            groups => groups.AddKeyValues(keys => keys.Placement = placement)).ConfigureAwait(false));
-        await node._keys.PutAsync("first", "put").ConfigureAwait(false);
+            groups => groups.AddKeyValues(keys => keys.Placement = placement)));
+        await node._keys.PutAsync("first", "put");
         return node;
     }
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> pair) =>
-        await _keys.PutAsync(pair[..^ValueBytes], pair[^ValueBytes..]).ConfigureAwait(false);
+        await _keys.PutAsync(pair[..^ValueBytes], pair[^ValueBytes..]);
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    public async ValueTask ReadAsync(ReadOnlyMemory<byte> key) => await _keys.GetAsync(key).ConfigureAwait(false);
+    public async ValueTask ReadAsync(ReadOnlyMemory<byte> key) => await _keys.GetAsync(key);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => store.DisposeAsync();

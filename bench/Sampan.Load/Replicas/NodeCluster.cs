@@ -72,13 +72,13 @@ internal sealed class NodeCluster : IDisposable
         {
             foreach (var process in _processes)
             {
-                if (await AskAsync(process, "leads").ConfigureAwait(false) is "yes")
+                if (await AskAsync(process, "leads") is "yes")
                 {
-                    return await AskAsync(process, order).ConfigureAwait(false);
+                    return await AskAsync(process, order);
                 }
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(100), _time).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(100), _time);
         }
 
         throw new InvalidOperationException($"{Name} has no leader");
@@ -86,9 +86,9 @@ internal sealed class NodeCluster : IDisposable
 
     private static async Task<string> AskAsync(Process process, string order)
     {
-        await process.StandardInput.WriteLineAsync(order).ConfigureAwait(false);
-        await process.StandardInput.FlushAsync().ConfigureAwait(false);
-        return await process.StandardOutput.ReadLineAsync().ConfigureAwait(false)
+        await process.StandardInput.WriteLineAsync(order);
+        await process.StandardInput.FlushAsync();
+        return await process.StandardOutput.ReadLineAsync()
             ?? throw new InvalidOperationException("a member has ended");
     }
 

@@ -24,29 +24,28 @@ internal sealed class NodeProcess
     /// <summary>Runs a member until standard input ends.</summary>
     public static async Task RunAsync(string system, int member, int[] ports, string path)
     {
-        var node = system switch
+        await using var node = system switch
         {
-            "sampan" => await SampanNode.StartAsync(member, ports, path).ConfigureAwait(false),
-            "keys" => await KeyValueNode.StartAsync(member, ports, path).ConfigureAwait(false),
-            "dotnext" => await DotNextNode.StartAsync(member, ports, path).ConfigureAwait(false),
+            "sampan" => await SampanNode.StartAsync(member, ports, path),
+            "keys" => await KeyValueNode.StartAsync(member, ports, path),
+            "dotnext" => await DotNextNode.StartAsync(member, ports, path),
             _ => throw new ArgumentException($"unknown system {system}", nameof(system)),
         };
-        await using var ended = node.ConfigureAwait(false);
         var process = new NodeProcess(node);
-        while (await Console.In.ReadLineAsync().ConfigureAwait(false) is { } order)
+        while (await Console.In.ReadLineAsync() is { } order)
         {
             string answer;
             try
             {
-                answer = await process.ObeyAsync(order.Split(' ')).ConfigureAwait(false);
+                answer = await process.ObeyAsync(order.Split(' '));
             }
             catch (RaftException failure)
             {
-                await Console.Error.WriteLineAsync($"\"{order}\" failed: {failure.Message}").ConfigureAwait(false);
+                await Console.Error.WriteLineAsync($"\"{order}\" failed: {failure.Message}");
                 answer = "failed";
             }
 
-            await Console.Out.WriteLineAsync(answer).ConfigureAwait(false);
+            await Console.Out.WriteLineAsync(answer);
         }
     }
 
@@ -61,7 +60,7 @@ internal sealed class NodeProcess
         var duration = TimeSpan.FromSeconds(int.Parse(order[2], CultureInfo.InvariantCulture));
         var begin = _time.GetTimestamp();
         var histograms = await Task.WhenAll(Enumerable.Range(0, callers).Select(
-            caller => CallAsync(order[0] is "write", caller, begin, duration))).ConfigureAwait(false);
+            caller => CallAsync(order[0] is "write", caller, begin, duration)));
         var seconds = _time.GetElapsedTime(begin).TotalSeconds;
         var all = new LatencyHistogram();
         foreach (var histogram in histograms)
@@ -86,11 +85,11 @@ internal sealed class NodeProcess
             BinaryPrimitives.WriteUInt64LittleEndian(pair, key % Keys);
             if (writes)
             {
-                await _node.WriteAsync(pair).ConfigureAwait(false);
+                await _node.WriteAsync(pair);
             }
             else
             {
-                await _node.ReadAsync(pair).ConfigureAwait(false);
+                await _node.ReadAsync(pair);
             }
 
             var end = _time.GetTimestamp();

@@ -45,10 +45,9 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
             };
             var replication = new Replication(
                 parsed.GetValue(runs), parsed.GetValue(seconds), (parsed.GetValue(clients) ?? string.Empty).Split(','));
-            var results = await replication.RunAsync(all).ConfigureAwait(false);
+            var results = await replication.RunAsync(all);
             var table = ResultTable.Of(results, peer.Name);
-            await Console.Out.WriteLineAsync($"{table} {replication._failedRuns} failed runs are not in the table.")
-                .ConfigureAwait(false);
+            await Console.Out.WriteLineAsync($"{table} {replication._failedRuns} failed runs are not in the table.");
         });
         return command;
     }
@@ -63,13 +62,13 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
             {
                 clusters.Add(new NodeCluster(contender, _time));
                 // Compiles the code, and fills the map.
-                await clusters[^1].AskLeaderAsync("write 256 10").ConfigureAwait(false);
-                await clusters[^1].AskLeaderAsync("read 256 3").ConfigureAwait(false);
+                await clusters[^1].AskLeaderAsync("write 256 10");
+                await clusters[^1].AskLeaderAsync("read 256 3");
             }
 
             for (var turn = 0; turn < runs * clusters.Count; turn++)
             {
-                await MeasureAsync(clusters[turn % clusters.Count], results).ConfigureAwait(false);
+                await MeasureAsync(clusters[turn % clusters.Count], results);
             }
 
             return results;
@@ -87,8 +86,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
             foreach (var count in callers)
             {
                 var before = cluster.CpuSeconds;
-                var answer = await cluster.AskLeaderAsync(FormattableString.Invariant($"{kind} {count} {seconds}"))
-                    .ConfigureAwait(false);
+                var answer = await cluster.AskLeaderAsync(FormattableString.Invariant($"{kind} {count} {seconds}"));
                 var cpu = cluster.CpuSeconds - before;
                 if (answer is "failed")
                 {
@@ -112,7 +110,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
                 await Console.Error.WriteLineAsync(string.Create(
                     CultureInfo.InvariantCulture,
                     $"{cluster.Name} {one.Workload}: {one.Rate:F0}/s p50 {one.P50:F2} p99 {one.P99:F1} ms, "
-                    + $"CPU {one.CpuMicroseconds:F2} us")).ConfigureAwait(false);
+                    + $"CPU {one.CpuMicroseconds:F2} us"));
             }
         }
     }

@@ -37,8 +37,7 @@ internal sealed class SampanNode : INode
     public static async Task<INode> StartAsync(int member, int[] ports, string path)
     {
         var options = OptionsOf(member, ports, path);
-        var store = await SampanStore.StartAsync(options, groups => groups.AddGroup(1, new PairMap.Factory()))
-            .ConfigureAwait(false);
+        var store = await SampanStore.StartAsync(options, groups => groups.AddGroup(1, new PairMap.Factory()));
         return store.Raft.TryGet(new GroupId(1), out var group)
             ? new SampanNode(store, group)
             : throw new InvalidOperationException("group 1 is missing");
@@ -47,12 +46,12 @@ internal sealed class SampanNode : INode
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> pair) =>
-        await _group.ProposeAsync(pair, CancellationToken.None).ConfigureAwait(false);
+        await _group.ProposeAsync(pair, CancellationToken.None);
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask ReadAsync(ReadOnlyMemory<byte> key) =>
-        await _group.ReadAsync(key, ReadConsistency.Linearizable, CancellationToken.None).ConfigureAwait(false);
+        await _group.ReadAsync(key, ReadConsistency.Linearizable, CancellationToken.None);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _store.DisposeAsync();

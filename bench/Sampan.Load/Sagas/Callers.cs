@@ -24,12 +24,12 @@ internal sealed record Callers(int Count, double Seconds, double P99)
             while (_time.GetElapsedTime(begun) < duration)
             {
                 var started = _time.GetTimestamp();
-                await call(caller).ConfigureAwait(false);
+                await call(caller);
                 own.Add(_time.GetElapsedTime(started).TotalMilliseconds);
             }
 
             return own;
-        })).ConfigureAwait(false);
+        }));
         var sorted = times.SelectMany(own => own).Order().ToArray();
         return new Callers(sorted.Length, _time.GetElapsedTime(begun).TotalSeconds, sorted[sorted.Length * 99 / 100]);
     }

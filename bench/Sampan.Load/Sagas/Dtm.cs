@@ -51,13 +51,12 @@ internal sealed class Dtm : IDisposable
         {
             try
             {
-                await dtm._http.GetStringAsync(new Uri("version", UriKind.Relative), cancellation)
-                    .ConfigureAwait(false);
+                await dtm._http.GetStringAsync(new Uri("version", UriKind.Relative), cancellation);
                 return dtm;
             }
             catch (HttpRequestException) when (!dtm._process.HasExited)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(100), _time, cancellation).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), _time, cancellation);
             }
         }
     }
@@ -77,7 +76,7 @@ internal sealed class Dtm : IDisposable
             },
             payloads = new[] { "{\"number\":4711}", "{\"number\":4711}" },
         };
-        using var answer = await _http.PostAsJsonAsync(new Uri("submit", UriKind.Relative), saga).ConfigureAwait(false);
+        using var answer = await _http.PostAsJsonAsync(new Uri("submit", UriKind.Relative), saga);
         answer.EnsureSuccessStatusCode();
     }
 

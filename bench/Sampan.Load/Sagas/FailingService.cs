@@ -24,8 +24,8 @@ internal static class FailingService
         var (failing, hanging) = (new List<double>(), new List<double>());
         for (var run = 0; run < Runs; run++)
         {
-            failing.Add(await MeasureAsync(StepServices.Fail, cancellation).ConfigureAwait(false));
-            hanging.Add(await MeasureAsync(StepServices.Hang, cancellation).ConfigureAwait(false));
+            failing.Add(await MeasureAsync(StepServices.Fail, cancellation));
+            hanging.Add(await MeasureAsync(StepServices.Hang, cancellation));
         }
 
         return
@@ -40,25 +40,23 @@ internal static class FailingService
 
     private static async Task<double> MeasureAsync(string failure, CancellationToken cancellation)
     {
-        using var cluster = await SagaCluster.StartAsync(cancellation).ConfigureAwait(false);
-        await SagaCluster.AskAsync(cluster.Program, SagaProgram.Begin(), cancellation).ConfigureAwait(false);
-        await RunAsync(_warmUp).ConfigureAwait(false);
+        using var cluster = await SagaCluster.StartAsync(cancellation);
+        await SagaCluster.AskAsync(cluster.Program, SagaProgram.Begin(), cancellation);
+        await RunAsync(_warmUp);
         var (working, failing) = (0.0, 0.0);
         for (var i = 0; i < Failures; i++)
         {
-            working += (await RunAsync(_duration).ConfigureAwait(false)).Rate / Failures;
-            await SagaCluster.AskAsync(cluster.Services, failure, cancellation).ConfigureAwait(false);
-            failing += (await RunAsync(_duration).ConfigureAwait(false)).Rate / Failures;
-            await SagaCluster.AskAsync(cluster.Services, StepServices.Work, cancellation).ConfigureAwait(false);
+            working += (await RunAsync(_duration)).Rate / Failures;
+            await SagaCluster.AskAsync(cluster.Services, failure, cancellation);
+            failing += (await RunAsync(_duration)).Rate / Failures;
+            await SagaCluster.AskAsync(cluster.Services, StepServices.Work, cancellation);
         }
 
         await Console.Error.WriteLineAsync(string.Create(
-            CultureInfo.InvariantCulture, $"{failure}: {working:F0}/s, during failures {failing:F0}/s"))
-            .ConfigureAwait(false);
+            CultureInfo.InvariantCulture, $"{failure}: {working:F0}/s, during failures {failing:F0}/s"));
         return failing / working;
 
         async Task<Callers> RunAsync(TimeSpan duration) => Callers.Parse(await SagaCluster.AskAsync(
-            cluster.Program, SagaProgram.Run(StepServices.Count - 1, CallerCount, duration), cancellation)
-            .ConfigureAwait(false));
+            cluster.Program, SagaProgram.Run(StepServices.Count - 1, CallerCount, duration), cancellation));
     }
 }

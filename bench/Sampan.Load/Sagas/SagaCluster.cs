@@ -21,9 +21,9 @@ internal sealed class SagaCluster : IDisposable
     /// <summary>Starts all processes, and waits until they answer.</summary>
     public static async Task<SagaCluster> StartAsync(CancellationToken cancellation)
     {
-        var members = await KitCluster.StartAsync(cancellation).ConfigureAwait(false);
-        var services = await StartAsync(["services"], cancellation).ConfigureAwait(false);
-        return new SagaCluster(members, services, await StartProgramAsync(0, cancellation).ConfigureAwait(false));
+        var members = await KitCluster.StartAsync(cancellation);
+        var services = await StartAsync(["services"], cancellation);
+        return new SagaCluster(members, services, await StartProgramAsync(0, cancellation));
     }
 
     /// <summary>Starts another instance of the program.</summary>
@@ -38,8 +38,8 @@ internal sealed class SagaCluster : IDisposable
     /// <summary>Lets a process execute a line, and returns its answer.</summary>
     public static async Task<string?> AskAsync(LoadProcess process, string line, CancellationToken cancellation)
     {
-        await process.WriteAsync(line).ConfigureAwait(false);
-        return await process.ReadAsync(cancellation).ConfigureAwait(false);
+        await process.WriteAsync(line);
+        return await process.ReadAsync(cancellation);
     }
 
     /// <inheritdoc/>
@@ -54,7 +54,7 @@ internal sealed class SagaCluster : IDisposable
     {
         var port = Programs.FirstPort.ToString(CultureInfo.InvariantCulture);
         var process = LoadProcess.Start(["kit", .. arguments, "--port", port], isOptimized: true);
-        await process.ReadAsync(cancellation).ConfigureAwait(false);
+        await process.ReadAsync(cancellation);
         return process;
     }
 }

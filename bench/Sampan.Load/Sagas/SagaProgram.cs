@@ -59,7 +59,7 @@ internal sealed class SagaProgram
         command.SetAction(async (parsed, cancellation) =>
         {
             var program = new SagaProgram(parsed.GetValue(port), parsed.GetValue(endpoints) ?? []);
-            await program.RunAsync(cancellation).ConfigureAwait(false);
+            await program.RunAsync(cancellation);
             return 0;
         });
         return command;
@@ -98,7 +98,7 @@ internal sealed class SagaProgram
 
     private async Task RunAsync(CancellationToken cancellation)
     {
-        await using (_application.ConfigureAwait(false))
+        await using (_application)
         {
             var open = 0;
             using var listener = new MeterListener
@@ -113,9 +113,9 @@ internal sealed class SagaProgram
             };
             listener.SetMeasurementEventCallback<int>((_, count, _, _) => open += count);
             listener.Start();
-            await _application.StartAsync(cancellation).ConfigureAwait(false);
-            await Console.Out.WriteLineAsync("ready").ConfigureAwait(false);
-            while (await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false) is { } line)
+            await _application.StartAsync(cancellation);
+            await Console.Out.WriteLineAsync("ready");
+            while (await Console.In.ReadLineAsync(cancellation) is { } line)
             {
                 open = 0;
                 listener.RecordObservableInstruments();
@@ -124,22 +124,19 @@ internal sealed class SagaProgram
                     ["run", var services, var callers, var seconds] => await CallAsync(
                         int.Parse(services, CultureInfo.InvariantCulture),
                         int.Parse(callers, CultureInfo.InvariantCulture),
-                        TimeSpan.FromSeconds(double.Parse(seconds, CultureInfo.InvariantCulture)))
-                        .ConfigureAwait(false),
-                    ["store", var count] => await StoreAsync(int.Parse(count, CultureInfo.InvariantCulture))
-                        .ConfigureAwait(false),
+                        TimeSpan.FromSeconds(double.Parse(seconds, CultureInfo.InvariantCulture))),
+                    ["store", var count] => await StoreAsync(int.Parse(count, CultureInfo.InvariantCulture)),
                     ["begin"] => BeginAsync(cancellation).Status.ToString(),
                     _ => open.ToString(CultureInfo.InvariantCulture),
                 };
-                await Console.Out.WriteLineAsync(answer).ConfigureAwait(false);
+                await Console.Out.WriteLineAsync(answer);
             }
         }
     }
 
     private async Task<string> CallAsync(int services, int callers, TimeSpan duration)
     {
-        var rate = await Callers.RunAsync(callers, duration, caller => _sagas[caller % services](true))
-            .ConfigureAwait(false);
+        var rate = await Callers.RunAsync(callers, duration, caller => _sagas[caller % services](true));
         return rate.ToString();
     }
 
@@ -147,7 +144,7 @@ internal sealed class SagaProgram
     {
         foreach (var some in Enumerable.Range(0, count).Chunk(StartedTogether))
         {
-            await Task.WhenAll(some.Select(_ => _sagas[^1](false))).ConfigureAwait(false);
+            await Task.WhenAll(some.Select(_ => _sagas[^1](false)));
         }
 
         return Open;
@@ -156,7 +153,7 @@ internal sealed class SagaProgram
     private async Task BeginAsync(CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(_interval, _time);
-        while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
+        while (await timer.WaitForNextTickAsync(cancellation))
         {
             _ = _sagas[StepServices.Count - 1](false);
         }

@@ -14,23 +14,23 @@ internal static class SagaRates
     /// <summary>The medians of alternating runs.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation)
     {
-        using var cluster = await SagaCluster.StartAsync(cancellation).ConfigureAwait(false);
-        using var dtm = await Dtm.StartAsync(cancellation).ConfigureAwait(false);
+        using var cluster = await SagaCluster.StartAsync(cancellation);
+        using var dtm = await Dtm.StartAsync(cancellation);
         using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [KitCluster.EndpointOf(0)] });
         var (own, peer) = (new List<Result>(), new List<Result>());
         for (var run = 0; run <= Runs; run++)
         {
             // The first run warms up.
             var duration = run == 0 ? _warmUp : _duration;
-            own.Add(await MeasureAsync(cluster, connection, duration, cancellation).ConfigureAwait(false));
+            own.Add(await MeasureAsync(cluster, connection, duration, cancellation));
             if (dtm is not null)
             {
                 var before = dtm.ProcessorTime;
-                var calls = await Callers.RunAsync(CallerCount, duration, _ => dtm.RunAsync()).ConfigureAwait(false);
+                var calls = await Callers.RunAsync(CallerCount, duration, _ => dtm.RunAsync());
                 peer.Add(new Result(calls, (dtm.ProcessorTime - before) / calls.Count, TimeSpan.Zero, 0));
             }
 
-            await Console.Error.WriteLineAsync($"{own[^1]} {peer.LastOrDefault()}").ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"{own[^1]} {peer.LastOrDefault()}");
         }
 
         var servers = Median(own, result => result.Servers.TotalMilliseconds);
@@ -64,10 +64,10 @@ internal static class SagaRates
         SagaCluster cluster, EtcdConnection connection, TimeSpan duration, CancellationToken cancellation)
     {
         var (servers, program) = (cluster.Members.CpuSeconds, cluster.Program.ProcessorTime);
-        var before = await RevisionAsync(connection, cancellation).ConfigureAwait(false);
+        var before = await RevisionAsync(connection, cancellation);
         var calls = Callers.Parse(await SagaCluster.AskAsync(
-            cluster.Program, SagaProgram.Run(services: 1, CallerCount, duration), cancellation).ConfigureAwait(false));
-        var writes = await RevisionAsync(connection, cancellation).ConfigureAwait(false) - before;
+            cluster.Program, SagaProgram.Run(services: 1, CallerCount, duration), cancellation));
+        var writes = await RevisionAsync(connection, cancellation) - before;
         return new Result(
             calls,
             TimeSpan.FromSeconds(cluster.Members.CpuSeconds - servers) / calls.Count,
@@ -76,7 +76,7 @@ internal static class SagaRates
     }
 
     private static async Task<long> RevisionAsync(EtcdConnection connection, CancellationToken cancellation) =>
-        (await connection.ReadAsync(EtcdRange.Key("any"), cancellation).ConfigureAwait(false)).Revision;
+        (await connection.ReadAsync(EtcdRange.Key("any"), cancellation)).Revision;
 
     private static double Median(List<Result> results, Func<Result, double> figure) =>
         results.Skip(1).Select(figure).Order().ElementAt(Runs / 2);

@@ -44,7 +44,7 @@ internal static class StepServices
         var command = new Command("services", "The services that sagas call.") { Hidden = true };
         command.SetAction(async (_, cancellation) =>
         {
-            await ServeAsync(cancellation).ConfigureAwait(false);
+            await ServeAsync(cancellation);
             return 0;
         });
         return command;
@@ -57,7 +57,7 @@ internal static class StepServices
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls([.. Enumerable.Range(0, Count).Select(service => UrlOf(service, string.Empty))]);
         var application = builder.Build();
-        await using (application.ConfigureAwait(false))
+        await using (application)
         {
             application.MapPost("/alarms", () => Interlocked.Increment(ref messages));
             application.MapPost("/{step}", context =>
@@ -68,13 +68,12 @@ internal static class StepServices
                     ? Task.Delay(Timeout.InfiniteTimeSpan, _time, context.RequestAborted)
                     : Task.CompletedTask;
             });
-            await application.StartAsync(cancellation).ConfigureAwait(false);
-            await Console.Out.WriteLineAsync("ready").ConfigureAwait(false);
-            while (await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false) is { } line)
+            await application.StartAsync(cancellation);
+            await Console.Out.WriteLineAsync("ready");
+            while (await Console.In.ReadLineAsync(cancellation) is { } line)
             {
                 state = line is CountMessages ? state : line;
-                await Console.Out.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{messages}"))
-                    .ConfigureAwait(false);
+                await Console.Out.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{messages}"));
             }
         }
     }

@@ -23,8 +23,8 @@ internal static class WaitingSagas
         var alarmFile = Path.GetTempFileName();
         try
         {
-            using var cluster = await StartAsync(alarmFile, cancellation).ConfigureAwait(false);
-            return await MeasureAsync(cluster, cancellation).ConfigureAwait(false);
+            using var cluster = await StartAsync(alarmFile, cancellation);
+            return await MeasureAsync(cluster, cancellation);
         }
         finally
         {
@@ -39,24 +39,23 @@ internal static class WaitingSagas
         var begun = _time.GetTimestamp();
         var first = cluster.Program.ProcessorTime;
         var storing = SagaCluster.AskAsync(cluster.Program, SagaProgram.Store(Count), cancellation);
-        await Task.Delay(_minute, _time, cancellation).ConfigureAwait(false);
+        await Task.Delay(_minute, _time, cancellation);
         var messages = int.Parse(
-            await SagaCluster.AskAsync(cluster.Services, StepServices.CountMessages, cancellation)
-                .ConfigureAwait(false) ?? string.Empty,
+            await SagaCluster.AskAsync(cluster.Services, StepServices.CountMessages, cancellation) ?? string.Empty,
             CultureInfo.InvariantCulture);
         await Console.Error.WriteLineAsync(
-            $"processor time in the first minute: {cluster.Program.ProcessorTime - first}").ConfigureAwait(false);
-        await storing.ConfigureAwait(false);
-        await Console.Error.WriteLineAsync($"stored after {_time.GetElapsedTime(begun)}").ConfigureAwait(false);
-        await Task.Delay(_rest, _time, cancellation).ConfigureAwait(false);
+            $"processor time in the first minute: {cluster.Program.ProcessorTime - first}");
+        await storing;
+        await Console.Error.WriteLineAsync($"stored after {_time.GetElapsedTime(begun)}");
+        await Task.Delay(_rest, _time, cancellation);
         var before = cluster.Program.ProcessorTime;
-        await Task.Delay(_minute, _time, cancellation).ConfigureAwait(false);
+        await Task.Delay(_minute, _time, cancellation);
         var used = (cluster.Program.ProcessorTime - before) / _minute;
         memory = cluster.Program.PrivateBytes - memory;
         var lists = new List<double>();
         for (var run = 0; run < 5; run++)
         {
-            lists.Add(await ListAsync(cancellation).ConfigureAwait(false));
+            lists.Add(await ListAsync(cancellation));
         }
 
         return
@@ -67,7 +66,7 @@ internal static class WaitingSagas
             new Figure("`sampan sagas`, median of 5", lists.Order().ElementAt(2), 1, "s"),
             new Figure(
                 "all continue on another instance after a kill, TTL 15 s",
-                await TakeOverAsync(cluster, cancellation).ConfigureAwait(false), 30, "s"),
+                await TakeOverAsync(cluster, cancellation), 30, "s"),
         ];
     }
 
@@ -75,12 +74,11 @@ internal static class WaitingSagas
     private static async Task<SagaCluster> StartAsync(string file, CancellationToken cancellation)
     {
         await File.WriteAllTextAsync(
-            file, $$"""{ "bench": { "type": "webhook", "url": "{{StepServices.AlarmUrl}}" } }""", cancellation)
-            .ConfigureAwait(false);
+            file, $$"""{ "bench": { "type": "webhook", "url": "{{StepServices.AlarmUrl}}" } }""", cancellation);
         Environment.SetEnvironmentVariable(AlarmFile, file);
         try
         {
-            return await SagaCluster.StartAsync(cancellation).ConfigureAwait(false);
+            return await SagaCluster.StartAsync(cancellation);
         }
         finally
         {
@@ -97,8 +95,8 @@ internal static class WaitingSagas
             RedirectStandardOutput = true,
             UseShellExecute = false,
         }) ?? throw new InvalidOperationException($"{Programs.Sampan} did not start");
-        var text = await list.StandardOutput.ReadToEndAsync(cancellation).ConfigureAwait(false);
-        await list.WaitForExitAsync(cancellation).ConfigureAwait(false);
+        var text = await list.StandardOutput.ReadToEndAsync(cancellation);
+        await list.WaitForExitAsync(cancellation);
         return list.ExitCode == 0
             ? _time.GetElapsedTime(begun).TotalSeconds
             : throw new InvalidOperationException($"`sampan sagas` failed: {text}");
@@ -106,13 +104,13 @@ internal static class WaitingSagas
 
     private static async Task<double> TakeOverAsync(SagaCluster cluster, CancellationToken cancellation)
     {
-        using var other = await SagaCluster.StartProgramAsync(1, cancellation).ConfigureAwait(false);
+        using var other = await SagaCluster.StartProgramAsync(1, cancellation);
         var begun = _time.GetTimestamp();
         cluster.Program.Kill();
-        while (await SagaCluster.AskAsync(other, SagaProgram.Open, cancellation).ConfigureAwait(false)
+        while (await SagaCluster.AskAsync(other, SagaProgram.Open, cancellation)
             is not { } open || int.Parse(open, CultureInfo.InvariantCulture) < Count)
         {
-            await Task.Delay(_interval, _time, cancellation).ConfigureAwait(false);
+            await Task.Delay(_interval, _time, cancellation);
         }
 
         return _time.GetElapsedTime(begun).TotalSeconds;

@@ -45,7 +45,7 @@ internal sealed class FaultPlan(int triggers)
                 .RequestRecovery(RequestsRecovery(numbers.Key)).DisallowConcurrentExecution(numbers.Key % 5 == 0)
                 .Build(),
             IReadOnlyCollection<ITrigger> (numbers) => [.. numbers.Select(number => Trigger(number, begin))]);
-        await scheduler.ScheduleJobs(all, cancellationToken: cancellation).ConfigureAwait(false);
+        await scheduler.ScheduleJobs(all, cancellationToken: cancellation);
     }
 
     private static bool RequestsRecovery(int job) => job % 2 == 0;

@@ -49,17 +49,17 @@ internal sealed class FaultyNode : IDisposable
     /// <summary>Pauses the instance for some time.</summary>
     public async Task PauseAsync(TimeSpan duration, TimeProvider time, CancellationToken cancellation)
     {
-        await SignalAsync(Stop, cancellation).ConfigureAwait(false);
-        await Task.Delay(duration, time, cancellation).ConfigureAwait(false);
-        await SignalAsync(Continue, cancellation).ConfigureAwait(false);
+        await SignalAsync(Stop, cancellation);
+        await Task.Delay(duration, time, cancellation);
+        await SignalAsync(Continue, cancellation);
     }
 
     /// <summary>Sets how far the clock of the instance is ahead.</summary>
     public async Task StepAsync(TimeSpan step)
     {
         await _process.StandardInput.WriteLineAsync(((long)step.TotalMilliseconds).ToString(
-            CultureInfo.InvariantCulture)).ConfigureAwait(false);
-        await _process.StandardInput.FlushAsync().ConfigureAwait(false);
+            CultureInfo.InvariantCulture));
+        await _process.StandardInput.FlushAsync();
     }
 
     /// <summary>Ends the instance. All lines that it has written are reported before this returns.</summary>
@@ -71,9 +71,8 @@ internal sealed class FaultyNode : IDisposable
         var time = new SteppedTime(new BootTimeProvider());
         using var host = SchedulerHost.Create(
             address, time: time, options: store => store.MisfireThreshold = FaultPlan.MisfireThreshold);
-        await (await SchedulerHost.GetAsync(host, cancellation).ConfigureAwait(false)).Start(cancellation)
-            .ConfigureAwait(false);
-        while (await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false) is { } line)
+        await (await SchedulerHost.GetAsync(host, cancellation)).Start(cancellation);
+        while (await Console.In.ReadLineAsync(cancellation) is { } line)
         {
             time.Step(TimeSpan.FromMilliseconds(long.Parse(line, CultureInfo.InvariantCulture)));
         }
@@ -114,6 +113,6 @@ internal sealed class FaultyNode : IDisposable
     {
         using var kill = Process.Start(
             "kill", [$"-{signal.ToString(CultureInfo.InvariantCulture)}", $"{_process.Id}"]);
-        await kill.WaitForExitAsync(cancellation).ConfigureAwait(false);
+        await kill.WaitForExitAsync(cancellation);
     }
 }

@@ -55,7 +55,7 @@ internal sealed class JobFaults
         string[] addresses = [.. ServerCluster.Endpoints.Select(endpoint => endpoint.ToString())];
         foreach (var endpoint in ServerCluster.Endpoints)
         {
-            await FirstRead.WaitAsync(cluster, endpoint, _time, cancellation).ConfigureAwait(false);
+            await FirstRead.WaitAsync(cluster, endpoint, _time, cancellation);
         }
 
         using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [.. addresses] });
@@ -63,7 +63,7 @@ internal sealed class JobFaults
         var history = new FiringHistory(prefix, _plan);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var follow = FollowAsync(connection, EtcdRange.Prefix(prefix), history, end.Token);
-        await ScheduleAsync(addresses[0], cancellation).ConfigureAwait(false);
+        await ScheduleAsync(addresses[0], cancellation);
         FaultyNode[] nodes = [.. addresses.Select(address => new FaultyNode(address, history.AddRun))];
         bool isComplete;
         DateTimeOffset last;
@@ -72,48 +72,48 @@ internal sealed class JobFaults
             var begin = _time.GetTimestamp();
             while (_time.GetElapsedTime(begin) < duration)
             {
-                await Task.Delay(_calm, _time, cancellation).ConfigureAwait(false);
+                await Task.Delay(_calm, _time, cancellation);
                 RestartEnded(nodes);
-                await FailAsync(nodes[_prng.NextBelow(Nodes)], cancellation).ConfigureAwait(false);
+                await FailAsync(nodes[_prng.NextBelow(Nodes)], cancellation);
             }
 
             RestartEnded(nodes);
             foreach (var node in nodes)
             {
-                await node.StepAsync(TimeSpan.Zero).ConfigureAwait(false);
+                await node.StepAsync(TimeSpan.Zero);
             }
 
             last = _time.GetUtcNow();
-            isComplete = await WaitAsync(history, last, cancellation).ConfigureAwait(false);
+            isComplete = await WaitAsync(history, last, cancellation);
         }
         finally
         {
             Array.ForEach(nodes, node => node.Dispose());
-            await end.CancelAsync().ConfigureAwait(false);
+            await end.CancelAsync();
             await follow.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return await ReportAsync(history, last, isComplete).ConfigureAwait(false);
+        return await ReportAsync(history, last, isComplete);
     }
 
     private async Task ScheduleAsync(string address, CancellationToken cancellation)
     {
         using var host = SchedulerHost.Create(address);
-        var scheduler = await SchedulerHost.GetAsync(host, cancellation).ConfigureAwait(false);
+        var scheduler = await SchedulerHost.GetAsync(host, cancellation);
         var begin = DateTimeOffset.FromUnixTimeSeconds(_time.GetUtcNow().ToUnixTimeSeconds()) + _plan.Interval;
-        await _plan.ScheduleAsync(scheduler, begin, cancellation).ConfigureAwait(false);
-        await scheduler.Shutdown(cancellationToken: cancellation).ConfigureAwait(false);
+        await _plan.ScheduleAsync(scheduler, begin, cancellation);
+        await scheduler.Shutdown(cancellationToken: cancellation);
     }
 
     private async Task FollowAsync(
         EtcdConnection connection, EtcdRange range, FiringHistory history, CancellationToken cancellation)
     {
         var cache = new KeyRangeCache(connection, range);
-        await using (cache.ConfigureAwait(false))
+        await using (cache)
         {
             while (true)
             {
-                var update = await cache.ReadNextAsync(cancellation).ConfigureAwait(false);
+                var update = await cache.ReadNextAsync(cancellation);
                 history.Apply(update, _time.GetUtcNow());
             }
         }
@@ -131,18 +131,17 @@ internal sealed class JobFaults
                 break;
             case 1:
                 name = "paused";
-                await node.PauseAsync(TimeSpan.FromSeconds(1 + _prng.NextBelow(14)), _time, cancellation)
-                    .ConfigureAwait(false);
+                await node.PauseAsync(TimeSpan.FromSeconds(1 + _prng.NextBelow(14)), _time, cancellation);
                 break;
             case 2:
                 name = "clock stepped by up to 4 s";
-                await node.StepAsync(TimeSpan.FromMilliseconds(_prng.NextBelow(8_000) - 4_000)).ConfigureAwait(false);
+                await node.StepAsync(TimeSpan.FromMilliseconds(_prng.NextBelow(8_000) - 4_000));
                 break;
             default:
                 name = "clock stepped by 30 s for 5 s";
-                await node.StepAsync(TimeSpan.FromSeconds(_prng.NextBelow(2) == 0 ? 30 : -30)).ConfigureAwait(false);
-                await Task.Delay(TimeSpan.FromSeconds(5), _time, cancellation).ConfigureAwait(false);
-                await node.StepAsync(TimeSpan.Zero).ConfigureAwait(false);
+                await node.StepAsync(TimeSpan.FromSeconds(_prng.NextBelow(2) == 0 ? 30 : -30));
+                await Task.Delay(TimeSpan.FromSeconds(5), _time, cancellation);
+                await node.StepAsync(TimeSpan.Zero);
                 break;
         }
 
@@ -170,7 +169,7 @@ internal sealed class JobFaults
                 return false;
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(10), _time, cancellation).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(10), _time, cancellation);
         }
 
         return true;
@@ -190,7 +189,7 @@ internal sealed class JobFaults
             .. violations.Take(ViolationsMax).Select(violation => $"VIOLATION: {violation}"),
             $"{violations.Count} violations",
         ];
-        await Console.Out.WriteLineAsync(string.Join('\n', lines)).ConfigureAwait(false);
+        await Console.Out.WriteLineAsync(string.Join('\n', lines));
         return isComplete && violations.Count == 0 ? 0 : 1;
     }
 }

@@ -45,8 +45,8 @@ internal sealed class Jobs
         command.SetAction(async (parsed, cancellation) =>
         {
             var jobs = new Jobs(TimeSpan.FromSeconds(parsed.GetValue(seconds)));
-            await jobs.RunAsync(parsed.GetValue(runs), parsed.GetValue(only), cancellation).ConfigureAwait(false);
-            await Console.Out.WriteLineAsync(jobs.Describe()).ConfigureAwait(false);
+            await jobs.RunAsync(parsed.GetValue(runs), parsed.GetValue(only), cancellation);
+            await Console.Out.WriteLineAsync(jobs.Describe());
             return 0;
         });
         command.Add(NodeCommand.Create());
@@ -58,7 +58,7 @@ internal sealed class Jobs
     {
         const int runs = 3;
         var jobs = new Jobs(TimeSpan.FromSeconds(5));
-        await jobs.RunAsync(runs, only: null, cancellation).ConfigureAwait(false);
+        await jobs.RunAsync(runs, only: null, cancellation);
         var rates = jobs._results.ToLookup(result => result.Store, result => result.Rate, StringComparer.Ordinal);
         return
         [
@@ -80,14 +80,14 @@ internal sealed class Jobs
                 using var cluster = ServerCluster.Start(isEtcd: false, Programs.Sampan, dataPath, members: 3);
                 foreach (var endpoint in ServerCluster.Endpoints)
                 {
-                    await FirstRead.WaitAsync(cluster, endpoint, _time, cancellation).ConfigureAwait(false);
+                    await FirstRead.WaitAsync(cluster, endpoint, _time, cancellation);
                 }
 
                 await MeasureAsync(
                     Sampan,
                     [.. ServerCluster.Endpoints.Select(endpoint => endpoint.ToString())],
                     () => cluster.CpuSeconds,
-                    cancellation).ConfigureAwait(false);
+                    cancellation);
             }
 
             if (only is not "sampan")
@@ -97,7 +97,7 @@ internal sealed class Jobs
                     Postgres,
                     [.. Enumerable.Repeat(server.ConnectionString, Nodes)],
                     () => ProcessTimes.SecondsOf(server.ProcessId),
-                    cancellation).ConfigureAwait(false);
+                    cancellation);
             }
         }
     }
@@ -105,29 +105,29 @@ internal sealed class Jobs
     private async Task MeasureAsync(
         string store, string[] addresses, Func<double> serverSeconds, CancellationToken cancellation)
     {
-        await ScheduleAsync(addresses[0], cancellation).ConfigureAwait(false);
+        await ScheduleAsync(addresses[0], cancellation);
         var nodes = addresses.Select(Start).ToList();
         try
         {
-            await Task.Delay(_warmUp, _time, cancellation).ConfigureAwait(false);
+            await Task.Delay(_warmUp, _time, cancellation);
             var (begin, before, server, own) = (
-                _time.GetTimestamp(), await CountAsync(nodes).ConfigureAwait(false), serverSeconds(), CpuOf(nodes));
-            await Task.Delay(_duration, _time, cancellation).ConfigureAwait(false);
-            var count = await CountAsync(nodes).ConfigureAwait(false) - before;
+                _time.GetTimestamp(), await CountAsync(nodes), serverSeconds(), CpuOf(nodes));
+            await Task.Delay(_duration, _time, cancellation);
+            var count = await CountAsync(nodes) - before;
             var result = new Result(
                 store,
                 count / _time.GetElapsedTime(begin).TotalSeconds,
                 (serverSeconds() - server) * 1e6 / count,
                 (CpuOf(nodes) - own) * 1e6 / count);
             _results.Add(result);
-            await Console.Error.WriteLineAsync(result.ToString()).ConfigureAwait(false);
+            await Console.Error.WriteLineAsync(result.ToString());
         }
         finally
         {
             foreach (var node in nodes)
             {
                 node.Kill();
-                await node.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+                await node.WaitForExitAsync(CancellationToken.None);
                 node.Dispose();
             }
         }
@@ -136,15 +136,15 @@ internal sealed class Jobs
     private static async Task ScheduleAsync(string address, CancellationToken cancellation)
     {
         using var host = SchedulerHost.Create(address);
-        var scheduler = await SchedulerHost.GetAsync(host, cancellation).ConfigureAwait(false);
+        var scheduler = await SchedulerHost.GetAsync(host, cancellation);
         var schedule = SimpleScheduleBuilder.Create().WithInterval(_interval).RepeatForever()
             .WithMisfireInstruction(SimpleTriggerMisfireInstruction.IgnoreMisfires);
         var jobs = Enumerable.Range(0, Triggers).ToDictionary(
             number => JobBuilder.Create<CountedJob>().WithIdentity(NameOf(number)).Build(),
             IReadOnlyCollection<ITrigger> (number) =>
                 [TriggerBuilder.Create().WithIdentity(NameOf(number)).StartNow().WithSchedule(schedule).Build()]);
-        await scheduler.ScheduleJobs(jobs, cancellationToken: cancellation).ConfigureAwait(false);
-        await scheduler.Shutdown(cancellationToken: cancellation).ConfigureAwait(false);
+        await scheduler.ScheduleJobs(jobs, cancellationToken: cancellation);
+        await scheduler.Shutdown(cancellationToken: cancellation);
     }
 
     private static string NameOf(int number) => string.Create(CultureInfo.InvariantCulture, $"job{number}");
@@ -163,10 +163,10 @@ internal sealed class Jobs
         var sum = 0L;
         foreach (var node in nodes)
         {
-            await node.StandardInput.WriteLineAsync().ConfigureAwait(false);
-            await node.StandardInput.FlushAsync().ConfigureAwait(false);
+            await node.StandardInput.WriteLineAsync();
+            await node.StandardInput.FlushAsync();
             sum += long.Parse(
-                await node.StandardOutput.ReadLineAsync().ConfigureAwait(false)
+                await node.StandardOutput.ReadLineAsync()
                     ?? throw new InvalidOperationException("an instance has ended"),
                 CultureInfo.InvariantCulture);
         }

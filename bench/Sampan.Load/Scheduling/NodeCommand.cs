@@ -26,13 +26,11 @@ internal static class NodeCommand
     private static async Task<int> RunAsync(string address, CancellationToken cancellation)
     {
         using var host = SchedulerHost.Create(address, services => services.AddSingleton<StartedJobs>());
-        await (await SchedulerHost.GetAsync(host, cancellation).ConfigureAwait(false)).Start(cancellation)
-            .ConfigureAwait(false);
+        await (await SchedulerHost.GetAsync(host, cancellation)).Start(cancellation);
         var started = host.Services.GetRequiredService<StartedJobs>();
-        while (await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false) is not null)
+        while (await Console.In.ReadLineAsync(cancellation) is not null)
         {
-            await Console.Out.WriteLineAsync(started.Count.ToString(CultureInfo.InvariantCulture))
-                .ConfigureAwait(false);
+            await Console.Out.WriteLineAsync(started.Count.ToString(CultureInfo.InvariantCulture));
         }
 
         return 0;

@@ -13,7 +13,6 @@ internal sealed class ReportedJob : IJob
             ? original
             : context.Trigger.Key;
         var due = context.ScheduledFireTimeUtc?.ToUnixTimeMilliseconds();
-        await Console.Out.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{trigger.Name} {due} ."))
-            .ConfigureAwait(false);
+        await Console.Out.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{trigger.Name} {due} ."));
     }
 }

@@ -15,9 +15,9 @@ internal static class ClosedTimes
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(ShardSystem system, int moves, int megabytes)
     {
         var accounts = Math.Max(megabytes * AccountsPerMegabyte, ShardSystem.Accounts);
-        await system.QueryAsync(ShardSystem.Fill(ShardSystem.Accounts + 1, accounts)).ConfigureAwait(false);
-        var bytes = await system.QueryAsync("SELECT pg_database_size(current_database())").ConfigureAwait(false);
-        await ShardSystem.SayAsync($"the shard has {bytes / 1e6:F0} MB").ConfigureAwait(false);
+        await system.QueryAsync(ShardSystem.Fill(ShardSystem.Accounts + 1, accounts));
+        var bytes = await system.QueryAsync("SELECT pg_database_size(current_database())");
+        await ShardSystem.SayAsync($"the shard has {bytes / 1e6:F0} MB");
 
         var all = new List<(double Closed, Writes Writes)>();
         for (var move = 0; move <= moves; move++)
@@ -25,16 +25,14 @@ internal static class ClosedTimes
             var (isOnline, begin) = (move < moves, system.Time.GetTimestamp());
             var moving = system.MoveAsync(move, isOnline);
             var writes = (await Task.WhenAll(Enumerable.Range(0, Writers).Select(
-                writer => WriteAsync(system, writer, new Prng((ulong)((move * Writers) + writer)), accounts, moving)))
-                .ConfigureAwait(false)).Aggregate(Writes.Add);
-            all.Add((await moving.ConfigureAwait(false), writes));
+                writer => WriteAsync(system, writer, new Prng((ulong)((move * Writers) + writer)), accounts, moving)))).Aggregate(Writes.Add);
+            all.Add((await moving, writes));
             var (mode, seconds) = (isOnline ? "online" : "pg_dump", system.Time.GetElapsedTime(begin).TotalSeconds);
-            await ShardSystem.SayAsync($"{mode}, {seconds:F0} s: closed for {all[^1].Closed:F1} s; {writes}")
-                .ConfigureAwait(false);
-            await system.RunAsync("clean", "--older-than=0s").ConfigureAwait(false);
+            await ShardSystem.SayAsync($"{mode}, {seconds:F0} s: closed for {all[^1].Closed:F1} s; {writes}");
+            await system.RunAsync("clean", "--older-than=0s");
         }
 
-        var sum = await system.QueryAsync("SELECT sum(balance) FROM account").ConfigureAwait(false);
+        var sum = await system.QueryAsync("SELECT sum(balance) FROM account");
         var total = all.Select(move => move.Writes).Aggregate(Writes.Add);
         if (sum < total.Done || sum > total.Done + total.Ended)
         {
@@ -42,8 +40,7 @@ internal static class ClosedTimes
         }
 
         var online = all[..moves];
-        await ShardSystem.SayAsync($"all online moves: {online.Select(move => move.Writes).Aggregate(Writes.Add)}")
-            .ConfigureAwait(false);
+        await ShardSystem.SayAsync($"all online moves: {online.Select(move => move.Writes).Aggregate(Writes.Add)}");
         return
         [
             new Figure("online move: closed, 95 % of the moves", P95(online.Select(move => move.Closed)), 2, "s"),
@@ -67,17 +64,15 @@ internal static class ClosedTimes
         {
             if (due - time.GetElapsedTime(start) is { Ticks: > 0 } pause)
             {
-                await Task.Delay(pause, time, system.Cancellation).ConfigureAwait(false);
+                await Task.Delay(pause, time, system.Cancellation);
             }
 
             var (begin, one) = (time.GetTimestamp(), new Writes { Refused = 1 });
             try
             {
-                var connection = await shop.OpenConnectionAsync(system.Users[0], system.Cancellation)
-                    .ConfigureAwait(false);
+                var connection = await shop.OpenConnectionAsync(system.Users[0], system.Cancellation);
                 one = new Writes { Ended = 1 };
-                await system.ExecuteAsync(new(connection), ShardSystem.Write, random.NextBetween(1, accounts))
-                    .ConfigureAwait(false);
+                await system.ExecuteAsync(new(connection), ShardSystem.Write, random.NextBetween(1, accounts));
                 one = new Writes { Done = 1 };
             }
             catch (Exception exception) when (exception is NpgsqlException or ShardNotFoundException)

@@ -34,18 +34,16 @@ internal static class OpenCost
                 pairs.Add(new Round[2]);
                 foreach (var kind in new[] { pair % 2, 1 - (pair % 2) })
                 {
-                    pairs[^1][kind] = await RunAsync(system, opens[kind], sql).ConfigureAwait(false);
+                    pairs[^1][kind] = await RunAsync(system, opens[kind], sql);
                 }
             }
 
             pairs.RemoveRange(0, WarmPairs);
             double[] ratios = [.. pairs.Select(pair => 100 * pair[0].Rate / pair[1].Rate).Order()];
             await ShardSystem.SayAsync(
-                $"{name}: {Rate(0):N0}/s with {Cpu(0):F1} µs of the program's CPU time; Npgsql alone {Rate(1):N0}/s")
-                .ConfigureAwait(false);
+                $"{name}: {Rate(0):N0}/s with {Cpu(0):F1} µs of the program's CPU time; Npgsql alone {Rate(1):N0}/s");
             await ShardSystem.SayAsync(
-                $"  with {Cpu(1):F1} µs. Half of the pairs: {ratios[Pairs / 4]:F1} to {ratios[Pairs * 3 / 4]:F1} %")
-                .ConfigureAwait(false);
+                $"  with {Cpu(1):F1} µs. Half of the pairs: {ratios[Pairs / 4]:F1} to {ratios[Pairs * 3 / 4]:F1} %");
             var percent = RegionRun.Median(ratios);
             figures.Add(new Figure($"{name}, compared with Npgsql alone", percent, 98, "%") { IsMinimum = true });
 
@@ -60,7 +58,7 @@ internal static class OpenCost
         ShardSystem system, Func<int, ValueTask<NpgsqlConnection>> open, string sql)
     {
         var (begin, cpu) = (system.Time.GetTimestamp(), Environment.CpuUsage.TotalTime);
-        var count = (await Task.WhenAll(Enumerable.Range(0, Callers).Select(CallAsync)).ConfigureAwait(false)).Sum();
+        var count = (await Task.WhenAll(Enumerable.Range(0, Callers).Select(CallAsync))).Sum();
         return new Round(
             count / system.Time.GetElapsedTime(begin).TotalSeconds,
             (Environment.CpuUsage.TotalTime - cpu).TotalMicroseconds / count);
@@ -71,7 +69,7 @@ internal static class OpenCost
             for (; system.Time.GetElapsedTime(begin) < _round; done++)
             {
                 var account = 1 + (((done * Callers) + caller) % ShardSystem.Accounts);
-                await system.ExecuteAsync(open(caller % 2), sql, account).ConfigureAwait(false);
+                await system.ExecuteAsync(open(caller % 2), sql, account);
             }
 
             return done;

@@ -21,16 +21,15 @@ internal static class ServerLoss
         var ratios = new List<double>();
         for (var run = 0; run < Runs; run++)
         {
-            await CountAsync(system).ConfigureAwait(false);
-            var before = await CountAsync(system).ConfigureAwait(false);
+            await CountAsync(system);
+            var before = await CountAsync(system);
             var counting = CountAsync(system);
             system.Servers[1].Kill();
-            var after = await counting.ConfigureAwait(false);
+            var after = await counting;
             system.Servers[1].Restart();
             ratios.Add(100 * after[0] / before[0]);
             await ShardSystem.SayAsync(
-                $"writes a second to a and b: {before[0]:F0} and {before[1]:F0}, then {after[0]:F0} and {after[1]:F0}")
-                .ConfigureAwait(false);
+                $"writes a second to a and b: {before[0]:F0} and {before[1]:F0}, then {after[0]:F0} and {after[1]:F0}");
         }
 
         return
@@ -46,14 +45,14 @@ internal static class ServerLoss
     private static async Task<double[]> CountAsync(ShardSystem system)
     {
         var (shop, begin) = (system.Shop, system.Time.GetTimestamp());
-        var counts = await Task.WhenAll(Enumerable.Range(0, Callers).Select(CallAsync)).ConfigureAwait(false);
+        var counts = await Task.WhenAll(Enumerable.Range(0, Callers).Select(CallAsync));
         return [.. Enumerable.Range(0, 2).Select(shard => counts.Sum(one => one[shard]) / _period.TotalSeconds)];
 
         async Task<int[]> CallAsync(int caller)
         {
             var done = new int[2];
             using var timer = new PeriodicTimer(_interval, system.Time);
-            for (var shard = caller % 2; await timer.WaitForNextTickAsync(system.Cancellation).ConfigureAwait(false)
+            for (var shard = caller % 2; await timer.WaitForNextTickAsync(system.Cancellation)
                 && system.Time.GetElapsedTime(begin) < _period; shard = 1 - shard)
             {
                 try
@@ -61,7 +60,7 @@ internal static class ServerLoss
                     await system.ExecuteAsync(
                         shop.OpenConnectionAsync(system.Users[shard], system.Cancellation),
                         ShardSystem.Write,
-                        caller + 1).ConfigureAwait(false);
+                        caller + 1);
                     done[shard]++;
                 }
                 catch (NpgsqlException)

@@ -72,19 +72,18 @@ internal sealed class ShardSystem(CancellationToken cancellation) : IDisposable
                 port, isDurable: true, "wal_level=logical", "wal_retrieve_retry_interval=200ms"));
         }
 
-        await FirstRead.WaitAsync(cluster: null, new Uri(Endpoint), Time, cancellation).ConfigureAwait(false);
+        await FirstRead.WaitAsync(cluster: null, new Uri(Endpoint), Time, cancellation);
         var schema = Path.Combine(Folder, "shop.sql");
         await File.WriteAllTextAsync(
             schema,
             $"CREATE TABLE account (id int PRIMARY KEY, balance int, notes text); {Fill(1, Accounts)};",
-            cancellation).ConfigureAwait(false);
+            cancellation);
         await RunAsync(
             "create",
             "--count=2",
             $"--schema={schema}",
             $"--server=a={_servers[0].ConnectionString.Replace(";Database=postgres", "", StringComparison.Ordinal)}",
-            $"--server=b={_servers[1].ConnectionString.Replace(";Database=postgres", "", StringComparison.Ordinal)}")
-            .ConfigureAwait(false);
+            $"--server=b={_servers[1].ConnectionString.Replace(";Database=postgres", "", StringComparison.Ordinal)}");
 
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Configuration.AddSampanConfiguration(Endpoint, ["load"], options => options.LastGoodFile = "");
@@ -101,7 +100,7 @@ internal sealed class ShardSystem(CancellationToken cancellation) : IDisposable
     {
         var process = Start(
             new ProcessStartInfo(Programs.Sampan, ["shards", command, Map, "--endpoints", Endpoint, .. more]));
-        var output = await ReadAsync(process).ConfigureAwait(false);
+        var output = await ReadAsync(process);
         return process.ExitCode == 0 ? output : throw new InvalidOperationException($"{command} failed: {output}");
     }
 
@@ -109,8 +108,7 @@ internal sealed class ShardSystem(CancellationToken cancellation) : IDisposable
     public async Task<double> MoveAsync(int movesBefore, bool isOnline)
     {
         string[] mode = isOnline ? ["--online"] : [];
-        var output = await RunAsync("move", ["0", "--to", movesBefore % 2 == 0 ? "b" : "a", .. mode])
-            .ConfigureAwait(false);
+        var output = await RunAsync("move", ["0", "--to", movesBefore % 2 == 0 ? "b" : "a", .. mode]);
         return double.Parse(output.Split("it was closed for ")[1].Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
@@ -126,33 +124,30 @@ internal sealed class ShardSystem(CancellationToken cancellation) : IDisposable
     public async Task<string> ReadAsync(Process process)
     {
         var texts = await Task.WhenAll(
-            process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation))
-            .ConfigureAwait(false);
-        await process.WaitForExitAsync(cancellation).ConfigureAwait(false);
+            process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation));
+        await process.WaitForExitAsync(cancellation);
         return string.Concat(texts);
     }
 
     /// <summary>Runs a statement for an account, and then disposes the connection.</summary>
     public async Task ExecuteAsync(ValueTask<NpgsqlConnection> opening, string sql, int account)
     {
-        var connection = await opening.ConfigureAwait(false);
-        await using var closing = connection.ConfigureAwait(false);
+        await using var connection = await opening;
 #pragma warning disable CA2100 // The statements are the constants above.
         using var command = new NpgsqlCommand(sql, connection);
 #pragma warning restore CA2100
         command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = account });
-        await command.ExecuteScalarAsync(cancellation).ConfigureAwait(false);
+        await command.ExecuteScalarAsync(cancellation);
     }
 
     /// <summary>Runs a long statement in shard 0. Returns its number, or 0.</summary>
     public async Task<long> QueryAsync(string sql)
     {
-        var connection = await Shop.OpenShardAsync(0, cancellation).ConfigureAwait(false);
-        await using var closing = connection.ConfigureAwait(false);
+        await using var connection = await Shop.OpenShardAsync(0, cancellation);
 #pragma warning disable CA2100 // No statement contains input.
         using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
 #pragma warning restore CA2100
-        return await command.ExecuteScalarAsync(cancellation).ConfigureAwait(false) as long? ?? 0;
+        return await command.ExecuteScalarAsync(cancellation) as long? ?? 0;
     }
 
     /// <summary>Ends all processes, and deletes their data.</summary>

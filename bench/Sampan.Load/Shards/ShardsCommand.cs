@@ -40,7 +40,7 @@ internal static class ShardsCommand
         Func<ShardSystem, Task<IReadOnlyList<Figure>>> measureAsync) => async cancellation =>
     {
         using var system = new ShardSystem(cancellation);
-        await system.StartAsync().ConfigureAwait(false);
-        return await measureAsync(system).ConfigureAwait(false);
+        await system.StartAsync();
+        return await measureAsync(system);
     };
 }

@@ -21,22 +21,20 @@ internal static class AlarmFollower
         CancellationToken cancellation)
     {
         var items = EtcdRange.Prefix(new AlarmKeys(connection.Root).Items);
-        var wasRetryable = await ReadAsync(connection, items, report, wasRetryable: null, cancellation)
-            .ConfigureAwait(false);
-        var cache = new KeyRangeCache(connection, items);
-        await using var end = cache.ConfigureAwait(false);
+        var wasRetryable = await ReadAsync(connection, items, report, wasRetryable: null, cancellation);
+        await using var cache = new KeyRangeCache(connection, items);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task[] both =
         [
             FollowAsync(connection, cache, write, stop.Token),
             CheckAsync(connection, cache, items, report, wasRetryable, stop.Token),
         ];
-        var first = await Task.WhenAny(both).ConfigureAwait(false);
-        await stop.CancelAsync().ConfigureAwait(false);
+        var first = await Task.WhenAny(both);
+        await stop.CancelAsync();
         await Task.WhenAll(both).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!cancellation.IsCancellationRequested)
         {
-            await first.ConfigureAwait(false);
+            await first;
         }
     }
 
@@ -46,12 +44,12 @@ internal static class AlarmFollower
         var shown = new SortedDictionary<string, string>(StringComparer.Ordinal);
         while (true)
         {
-            var update = await cache.ReadNextAsync(stop).ConfigureAwait(false);
+            var update = await cache.ReadNextAsync(stop);
             var active = AlarmList.Of(connection, update.Keys.All.Values);
             foreach (var name in shown.Keys.Except(active.Keys, StringComparer.Ordinal).ToArray())
             {
                 shown.Remove(name);
-                await write($"Alarm {name} is over.").ConfigureAwait(false);
+                await write($"Alarm {name} is over.");
             }
 
             foreach (var (name, alarm) in active)
@@ -60,7 +58,7 @@ internal static class AlarmFollower
                 if (!string.Equals(shown.GetValueOrDefault(name), line, StringComparison.Ordinal))
                 {
                     shown[name] = line;
-                    await write(line).ConfigureAwait(false);
+                    await write(line);
                 }
             }
         }
@@ -77,10 +75,10 @@ internal static class AlarmFollower
     {
         while (true)
         {
-            await Task.Delay(_interval, connection.Time, stop).ConfigureAwait(false);
+            await Task.Delay(_interval, connection.Time, stop);
             wasRetryable = cache.Failure is null
                 ? null
-                : await ReadAsync(connection, items, report, wasRetryable, stop).ConfigureAwait(false);
+                : await ReadAsync(connection, items, report, wasRetryable, stop);
         }
     }
 
@@ -94,7 +92,7 @@ internal static class AlarmFollower
     {
         try
         {
-            await connection.ReadAsync(items, stop).ConfigureAwait(false);
+            await connection.ReadAsync(items, stop);
             return null;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -105,7 +103,7 @@ internal static class AlarmFollower
         {
             if (wasRetryable != failure.IsRetryable)
             {
-                await report(failure).ConfigureAwait(false);
+                await report(failure);
             }
 
             return failure.IsRetryable;

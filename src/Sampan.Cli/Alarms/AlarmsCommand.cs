@@ -66,14 +66,13 @@ internal static class AlarmsCommand
                         ? Running.FailAsync(
                             parsed.InvocationConfiguration, $"Waiting for the cluster. {failure.Message}")
                         : Task.FromException(failure),
-                    cancellation).ConfigureAwait(false);
+                    cancellation);
                 return 0;
             }
 
-            var alarms = await new ClusterAlarms(cluster.Connection).ReadAsync(cancellation).ConfigureAwait(false);
+            var alarms = await new ClusterAlarms(cluster.Connection).ReadAsync(cancellation);
             await AlarmsTable.WriteAsync(
-                output, alarms, string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal))
-                .ConfigureAwait(false);
+                output, alarms, string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal));
             return 0;
         }));
     }
@@ -103,12 +102,10 @@ internal static class AlarmsCommand
         {
             var alarm = parsed.GetValue(name) ?? string.Empty;
             await new ClusterAlarms(cluster.Connection).RaiseAsync(
-                alarm, parsed.GetValue(text) ?? string.Empty, parsed.GetValue(item) ?? string.Empty, cancellation)
-                .ConfigureAwait(false);
+                alarm, parsed.GetValue(text) ?? string.Empty, parsed.GetValue(item) ?? string.Empty, cancellation);
             await Running.WriteLineAsync(
                 parsed.InvocationConfiguration.Output,
-                $"Raised {alarm}. To resolve it, run `sampan alarms end {alarm}`.")
-                .ConfigureAwait(false);
+                $"Raised {alarm}. To resolve it, run `sampan alarms end {alarm}`.");
             return 0;
         }));
         return command;
@@ -128,10 +125,9 @@ internal static class AlarmsCommand
         {
             var alarm = parsed.GetValue(name) ?? string.Empty;
             var exists = await new ClusterAlarms(cluster.Connection).AcknowledgeAsync(
-                alarm, cluster.Author, parsed.GetValue(note) ?? string.Empty, cancellation).ConfigureAwait(false);
+                alarm, cluster.Author, parsed.GetValue(note) ?? string.Empty, cancellation);
             return await ReportAsync(
-                parsed, alarm, exists ? $"{cluster.Author} takes care of {alarm}: no reminders for 24 hours." : null)
-                .ConfigureAwait(false);
+                parsed, alarm, exists ? $"{cluster.Author} takes care of {alarm}: no reminders for 24 hours." : null);
         }));
         return command;
     }
@@ -146,11 +142,10 @@ internal static class AlarmsCommand
             var alarm = parsed.GetValue(name) ?? string.Empty;
             var alarms = new ClusterAlarms(cluster.Connection);
             var hasEnded = parsed.GetValue(item) is { } only
-                ? await alarms.EndAsync(alarm, only, cancellation).ConfigureAwait(false)
-                : await alarms.EndAllAsync(alarm, cancellation).ConfigureAwait(false) > 0;
+                ? await alarms.EndAsync(alarm, only, cancellation)
+                : await alarms.EndAllAsync(alarm, cancellation) > 0;
             return await ReportAsync(
-                parsed, alarm, hasEnded ? $"Ended {alarm}. Receivers are notified after a minute." : null)
-                .ConfigureAwait(false);
+                parsed, alarm, hasEnded ? $"Ended {alarm}. Receivers are notified after a minute." : null);
         }));
         return command;
     }
@@ -179,17 +174,14 @@ internal static class AlarmsCommand
         if (!string.Equals(cluster.Connection.Root, usual, StringComparison.Ordinal))
         {
             return await Running.FailAsync(
-                console, $"--root is '{cluster.Connection.Root}'; the leader sends only the alarms below {usual}.")
-                .ConfigureAwait(false);
+                console, $"--root is '{cluster.Connection.Root}'; the leader sends only the alarms below {usual}.");
         }
 
-        var result = await TestRequest.SendAsync(cluster.Connection, cluster.Author, cancellation)
-            .ConfigureAwait(false);
+        var result = await TestRequest.SendAsync(cluster.Connection, cluster.Author, cancellation);
         if (result is null)
         {
             return await Running.FailAsync(
-                console, "The leader has not answered the test. etcd and older versions of Sampan cannot send one.")
-                .ConfigureAwait(false);
+                console, "The leader has not answered the test. etcd and older versions of Sampan cannot send one.");
         }
 
         var table = Printing.Table("receiver", "result");
@@ -202,7 +194,7 @@ internal static class AlarmsCommand
         if (result.Receivers.Count == 1)
         {
             await Running.WriteLineAsync(
-                console.Output, "Alarms are only logged. The setting alarm-file adds receivers.").ConfigureAwait(false);
+                console.Output, "Alarms are only logged. The setting alarm-file adds receivers.");
         }
 
         return result.Receivers.All(answer => answer.Failure is null) ? 0 : Running.Failed;
@@ -213,11 +205,10 @@ internal static class AlarmsCommand
         var console = parsed.InvocationConfiguration;
         if (done is null)
         {
-            return await Running.FailAsync(console, $"There is no alarm {alarm}. `sampan alarms` shows all.")
-                .ConfigureAwait(false);
+            return await Running.FailAsync(console, $"There is no alarm {alarm}. `sampan alarms` shows all.");
         }
 
-        await Running.WriteLineAsync(console.Output, done).ConfigureAwait(false);
+        await Running.WriteLineAsync(console.Output, done);
         return 0;
     }
 

@@ -16,13 +16,13 @@ internal static class AlarmsTable
     {
         if (isJson)
         {
-            await Running.WriteLineAsync(output, ToJson(alarms)).ConfigureAwait(false);
+            await Running.WriteLineAsync(output, ToJson(alarms));
             return;
         }
 
         if (alarms.Count == 0)
         {
-            await Running.WriteLineAsync(output, "There is no alarm.").ConfigureAwait(false);
+            await Running.WriteLineAsync(output, "There is no alarm.");
             return;
         }
 

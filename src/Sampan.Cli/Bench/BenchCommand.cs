@@ -101,11 +101,11 @@ internal static class BenchCommand
             using var load = new Load(options, new BootTimeProvider());
             if (logIn is not null)
             {
-                await load.LogInAsync(logIn, cancellation).ConfigureAwait(false);
+                await load.LogInAsync(logIn, cancellation);
             }
 
-            var report = await load.RunAsync(isQuiet ? null : console.Error, cancellation).ConfigureAwait(false);
-            await console.Output.WriteLineAsync(isQuiet ? report.ToLine() : report.ToText()).ConfigureAwait(false);
+            var report = await load.RunAsync(isQuiet ? null : console.Error, cancellation);
+            await console.Output.WriteLineAsync(isQuiet ? report.ToLine() : report.ToText());
             if (cancellation.IsCancellationRequested)
             {
                 return InterruptedCode;
@@ -113,11 +113,11 @@ internal static class BenchCommand
 
             return report.Failed == 0
                 ? 0
-                : await Running.FailAsync(console, report.FailureSummary).ConfigureAwait(false);
+                : await Running.FailAsync(console, report.FailureSummary);
         }
         catch (LoadException exception)
         {
-            return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+            return await Running.FailAsync(console, exception.Message);
         }
         catch (OperationCanceledException)
         {

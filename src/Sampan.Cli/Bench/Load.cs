@@ -60,15 +60,15 @@ public sealed class Load : IDisposable
     {
         if (_options.Kind != LoadKind.Put && !_options.IsFilled)
         {
-            await FillAsync(progress, cancellation).ConfigureAwait(false);
+            await FillAsync(progress, cancellation);
         }
 
         var start = _time.GetTimestamp();
         using var over = new CancellationTokenSource(
             _options.Total > 0 ? Timeout.InfiniteTimeSpan : _options.Duration + _graceAtEnd, _time);
         var clients = Task.WhenAll(_clients.Select(client => client.RunAsync(MayBegin, over.Token, cancellation)));
-        await ReportAsync(clients, start, progress, cancellation).ConfigureAwait(false);
-        await clients.ConfigureAwait(false);
+        await ReportAsync(clients, start, progress, cancellation);
+        await clients;
         var duration = _time.GetElapsedTime(start);
         var latencies = new LatencyHistogram();
         foreach (var client in _clients)
@@ -103,19 +103,18 @@ public sealed class Load : IDisposable
         var batch = Math.Clamp(
             FillBytesMax / (_options.KeyBytes + _options.ValueBytes + PutOverheadBytes), 1, FillKeysMax);
         var told = 0;
-        await Task.WhenAll(Enumerable.Range(0, fillers).Select(FillPartAsync)).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, fillers).Select(FillPartAsync));
 
         // The batches are divided evenly between the tasks.
         async Task FillPartAsync(int filler)
         {
             for (var first = filler * batch; first < _options.Keys; first += fillers * batch)
             {
-                await FillBatchAsync(filler, (first, Math.Min(first + batch, _options.Keys)), cancellation)
-                    .ConfigureAwait(false);
+                await FillBatchAsync(filler, (first, Math.Min(first + batch, _options.Keys)), cancellation);
                 if (progress is not null && filler == 0 && first >= told)
                 {
                     told += FillTellEvery;
-                    await progress.WriteLineAsync($"filling: {first} of {_options.Keys} keys").ConfigureAwait(false);
+                    await progress.WriteLineAsync($"filling: {first} of {_options.Keys} keys");
                 }
             }
         }
@@ -136,7 +135,7 @@ public sealed class Load : IDisposable
         try
         {
             var options = new CallOptions(headers: null, (_time.GetUtcNow() + _fillTimeout).UtcDateTime, cancellation);
-            _headers = await logIn(_channels[0], options).ConfigureAwait(false);
+            _headers = await logIn(_channels[0], options);
             Array.ForEach(_clients, client => client.Headers = _headers);
         }
         catch (RpcException exception)
@@ -154,7 +153,7 @@ public sealed class Load : IDisposable
             var options = new CallOptions(_headers, (_time.GetUtcNow() + _fillTimeout).UtcDateTime, cancellation);
             await _channels[channel].CreateCallInvoker()
                 .AsyncUnaryCall(LoadRequests.Txn, host: null, options, _requests.Fill(keys.First, keys.End))
-                .ResponseAsync.ConfigureAwait(false);
+                .ResponseAsync;
         }
         catch (RpcException exception)
         {
@@ -170,14 +169,13 @@ public sealed class Load : IDisposable
         var before = 0L;
         while (progress is not null && !clients.IsCompleted && !cancellation.IsCancellationRequested)
         {
-            await Task.WhenAny(clients, Task.Delay(_reportInterval, _time, cancellation)).ConfigureAwait(false);
+            await Task.WhenAny(clients, Task.Delay(_reportInterval, _time, cancellation));
             var done = _clients.Sum(client => client.Latencies.Count);
             var failed = _clients.Sum(client => client.Failed);
             var seconds = _time.GetElapsedTime(start).TotalSeconds;
             await progress.WriteLineAsync(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{seconds,6:F1} s  {done} done, {done - before} since the last line, {failed} failed"))
-                .ConfigureAwait(false);
+                $"{seconds,6:F1} s  {done} done, {done - before} since the last line, {failed} failed"));
             before = done;
         }
     }

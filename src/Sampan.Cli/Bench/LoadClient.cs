@@ -62,7 +62,7 @@ internal sealed class LoadClient
             try
             {
                 var options = new CallOptions(Headers, cancellationToken: limit.Token);
-                await _invoker.AsyncUnaryCall(method, host: null, options, request).ResponseAsync.ConfigureAwait(false);
+                await _invoker.AsyncUnaryCall(method, host: null, options, request).ResponseAsync;
                 Latencies.Add((long)_time.GetElapsedTime(begun).TotalMicroseconds);
             }
             catch (RpcException) when (cancellation.IsCancellationRequested)

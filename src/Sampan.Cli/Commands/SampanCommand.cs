@@ -77,8 +77,8 @@ internal static class SampanCommand
         var parsed = Parse(arguments);
         var complaint = FindMistake(parsed, arguments);
         return complaint is not null
-            ? await Running.FailAsync(configuration, complaint).ConfigureAwait(false)
-            : await parsed.InvokeAsync(configuration, cancellation).ConfigureAwait(false);
+            ? await Running.FailAsync(configuration, complaint)
+            : await parsed.InvokeAsync(configuration, cancellation);
     }
 
     /// <summary>Parses a command line. Each value is taken as it is.</summary>

@@ -152,11 +152,11 @@ internal static class ConfigCommand
 
     private static async Task RollBackAsync(ConfigDocument document, string? keyPath)
     {
-        using var key = await document.LoadKeyAsync(keyPath).ConfigureAwait(false);
-        await SecretRisks.ConfirmRollbackAsync(document).ConfigureAwait(false);
-        var (main, exposed) = await document.Publisher.RollBackAsync(key, document.Cancellation).ConfigureAwait(false);
-        await document.WarnOfRemovedReadersAsync(exposed).ConfigureAwait(false);
-        await document.ReportAsync(main).ConfigureAwait(false);
+        using var key = await document.LoadKeyAsync(keyPath);
+        await SecretRisks.ConfirmRollbackAsync(document);
+        var (main, exposed) = await document.Publisher.RollBackAsync(key, document.Cancellation);
+        await document.WarnOfRemovedReadersAsync(exposed);
+        await document.ReportAsync(main);
     }
 
     private static Command Promote(ConnectionOptions connection)
@@ -176,8 +176,8 @@ internal static class ConfigCommand
 
     private static async Task PromoteAsync(ConfigDocument document, bool isForced)
     {
-        var main = await document.Publisher.PromoteAsync(isForced, document.Cancellation).ConfigureAwait(false);
-        await document.ReportAsync(main).ConfigureAwait(false);
+        var main = await document.Publisher.PromoteAsync(isForced, document.Cancellation);
+        await document.ReportAsync(main);
     }
 
     private static Command Delete(ConnectionOptions connection)
@@ -192,9 +192,8 @@ internal static class ConfigCommand
             "Deletes a document with all its releases.",
             async (document, parsed) =>
             {
-                await document.Publisher.DeleteAsync(parsed.GetValue(isForced), document.Cancellation)
-                    .ConfigureAwait(false);
-                await document.SayAsync($"{document.Name} and its releases are deleted.").ConfigureAwait(false);
+                await document.Publisher.DeleteAsync(parsed.GetValue(isForced), document.Cancellation);
+                await document.SayAsync($"{document.Name} and its releases are deleted.");
             });
         command.Add(isForced);
         return command;

@@ -28,11 +28,10 @@ internal sealed record ConfigDocument(
     public async Task SayReadersAsync(string beginning, IReadOnlyList<SecretReader> readers)
     {
         var names = readers.Select(reader => reader.Name).Order(StringComparer.Ordinal).DefaultIfEmpty("none");
-        await SayAsync($"{beginning} {string.Join(", ", names)}.").ConfigureAwait(false);
+        await SayAsync($"{beginning} {string.Join(", ", names)}.");
         if (readers is [var only])
         {
-            await WarnAsync($"{only.Name} is the only reader. If its private key is lost, so are the secrets.")
-                .ConfigureAwait(false);
+            await WarnAsync($"{only.Name} is the only reader. If its private key is lost, so are the secrets.");
         }
     }
 
@@ -42,7 +41,7 @@ internal sealed record ConfigDocument(
         var key = path is null ? null : PrivateKey.Load(path);
         if (key?.Warning is { } warning)
         {
-            await WarnAsync(warning).ConfigureAwait(false);
+            await WarnAsync(warning);
         }
 
         return key;
@@ -53,7 +52,7 @@ internal sealed record ConfigDocument(
     {
         foreach (var name in secrets)
         {
-            await WarnAsync($"A removed reader can decrypt {name}, so change this secret.").ConfigureAwait(false);
+            await WarnAsync($"A removed reader can decrypt {name}, so change this secret.");
         }
     }
 
@@ -62,17 +61,16 @@ internal sealed record ConfigDocument(
     public async Task ReportAsync(int release)
     {
         using var limit = new CancellationTokenSource(_answerTimeout, Time);
-        var instances = await Reader.WaitForAsync(release, limit.Token, Cancellation).ConfigureAwait(false);
+        var instances = await Reader.WaitForAsync(release, limit.Token, Cancellation);
         var users = instances.Count(instance => instance.Uses(Name, release));
         var isFinal = instances.All(instance => instance.Uses(Name, release) || instance.Rejects(Name, release));
         await SayAsync(
             $"Release {release} of {Name} is for all instances"
-            + (instances.Count == 0 ? "." : $"; {users} of {instances.Count} use it{(isFinal ? "." : " so far.")}"))
-            .ConfigureAwait(false);
+            + (instances.Count == 0 ? "." : $"; {users} of {instances.Count} use it{(isFinal ? "." : " so far.")}"));
         if (instances.FirstOrDefault(instance => instance.Rejects(Name, release)) is { } refusing)
         {
             var reason = refusing.Record.Rejected[Name].Reason;
-            var isFirst = (await Reader.ReadReleaseAsync(release, Cancellation).ConfigureAwait(false)).Base == 0;
+            var isFirst = (await Reader.ReadReleaseAsync(release, Cancellation)).Base == 0;
             throw new PublishException(
                 $"{PlainText.Name(refusing.Instance)} has rejected the release: "
                 + $"{PlainText.Line(reason)} "

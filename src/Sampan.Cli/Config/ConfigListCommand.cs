@@ -21,16 +21,15 @@ internal static class ConfigListCommand
             async cluster =>
             {
                 var output = parsed.InvocationConfiguration.Output;
-                var states = await ReadStatesAsync(cluster.Connection, cancellation).ConfigureAwait(false);
-                var instances = await ReadInstancesAsync(cluster.Connection, cancellation).ConfigureAwait(false);
+                var states = await ReadStatesAsync(cluster.Connection, cancellation);
+                var instances = await ReadInstancesAsync(cluster.Connection, cancellation);
                 var names = new SortedSet<string>(
                     states.Keys.Concat(instances.SelectMany(instance => instance.Releases.Keys)),
                     StringComparer.Ordinal);
                 if (names.Count == 0)
                 {
                     await Running.WriteLineAsync(
-                        output, "There are no documents yet. `sampan config set orders Price=12` creates one.")
-                        .ConfigureAwait(false);
+                        output, "There are no documents yet. `sampan config set orders Price=12` creates one.");
                     return 0;
                 }
 
@@ -63,8 +62,7 @@ internal static class ConfigListCommand
         var request = new RangeRequest { Key = all.Begin, RangeEnd = all.End, Limit = 1 };
         while (true)
         {
-            var response = await connection.CallAsync(EtcdMethods.Range, request, connection.Limits, cancellation)
-                .ConfigureAwait(false);
+            var response = await connection.CallAsync(EtcdMethods.Range, request, connection.Limits, cancellation);
             if (response.Kvs.Count == 0)
             {
                 return states;
@@ -90,7 +88,7 @@ internal static class ConfigListCommand
         EtcdConnection connection, CancellationToken cancellation)
     {
         var range = EtcdRange.Prefix(new ConfigurationKeys(connection.Root).Applied());
-        var found = await connection.ReadAsync(range, cancellation).ConfigureAwait(false);
+        var found = await connection.ReadAsync(range, cancellation);
         return
         [
             .. found.All.Values.Select(record => RecordReader.Read(record, DocumentJson.Readable.InstanceRecord))

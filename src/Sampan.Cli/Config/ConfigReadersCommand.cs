@@ -48,8 +48,8 @@ internal static class ConfigReadersCommand
         var path = ConfigCommand.PrivateKey("The private key of a current reader. Required if there are secrets.");
         var command = ConfigCommand.Simple(connection, text.Name, text.Description, async (document, parsed) =>
         {
-            using var key = await document.LoadKeyAsync(parsed.GetValue(path)).ConfigureAwait(false);
-            await run(document, parsed.GetValue(readers) ?? [], key).ConfigureAwait(false);
+            using var key = await document.LoadKeyAsync(parsed.GetValue(path));
+            await run(document, parsed.GetValue(readers) ?? [], key);
         });
         command.Add(readers);
         command.Add(path);
@@ -58,10 +58,10 @@ internal static class ConfigReadersCommand
 
     private static async Task ListAsync(ConfigDocument document)
     {
-        var readers = await document.Reader.ReadReadersAsync(document.Cancellation).ConfigureAwait(false);
+        var readers = await document.Reader.ReadReadersAsync(document.Cancellation);
         if (readers.Count == 0)
         {
-            await document.SayAsync($"{document.Name} has no readers.").ConfigureAwait(false);
+            await document.SayAsync($"{document.Name} has no readers.");
             return;
         }
 
@@ -89,11 +89,11 @@ internal static class ConfigReadersCommand
             },
             rollout: null,
             $"readers added: {string.Join(", ", given.Select(reader => reader.Name))}",
-            document.Cancellation).ConfigureAwait(false);
-        await document.SayReadersAsync($"Readers of {document.Name}:", changed.Readers).ConfigureAwait(false);
+            document.Cancellation);
+        await document.SayReadersAsync($"Readers of {document.Name}:", changed.Readers);
         if (release is { } number)
         {
-            await document.ReportAsync(number).ConfigureAwait(false);
+            await document.ReportAsync(number);
         }
     }
 
@@ -123,18 +123,17 @@ internal static class ConfigReadersCommand
             },
             rollout: null,
             $"readers removed: {string.Join(", ", names)}",
-            document.Cancellation).ConfigureAwait(false);
-        await document.SayReadersAsync($"Readers of {document.Name}:", changed.Readers).ConfigureAwait(false);
+            document.Cancellation);
+        await document.SayReadersAsync($"Readers of {document.Name}:", changed.Readers);
         if (release is { } number)
         {
-            await document.SayAsync("A removed key can still decrypt earlier releases, so change these secrets:")
-                .ConfigureAwait(false);
+            await document.SayAsync("A removed key can still decrypt earlier releases, so change these secrets:");
             foreach (var secret in changed.Secrets)
             {
-                await document.SayAsync($"  {secret.Name}").ConfigureAwait(false);
+                await document.SayAsync($"  {secret.Name}");
             }
 
-            await document.ReportAsync(number).ConfigureAwait(false);
+            await document.ReportAsync(number);
         }
     }
 }

@@ -124,7 +124,7 @@ internal sealed class ConfigSetCommand
                         draft.Values.Clear();
                         secrets.ForEach(secret => draft.Values[secret.Name] = secret.Identity.Stored);
                         values.ForEach(value => draft.Values[value.Key] = value.Value);
-                    }).ConfigureAwait(false);
+                    });
             },
             cancellation));
         return command;
@@ -169,14 +169,13 @@ internal sealed class ConfigSetCommand
     // Fails before the user types a value that cannot be stored.
     private static async Task<string> AskAsync(ConfigDocument document, string name)
     {
-        if ((await document.Reader.ReadReadersAsync(document.Cancellation).ConfigureAwait(false)).Count == 0)
+        if ((await document.Reader.ReadReadersAsync(document.Cancellation)).Count == 0)
         {
             throw DocumentDraft.NoReaders(document.Name);
         }
 
-        await SecretRisks.ConfirmReadersAsync(document.Connection, document.Error, document.Cancellation)
-            .ConfigureAwait(false);
-        return await SecretInput.ReadAsync(document, name).ConfigureAwait(false);
+        await SecretRisks.ConfirmReadersAsync(document.Connection, document.Error, document.Cancellation);
+        return await SecretInput.ReadAsync(document, name);
     }
 
     private void AddTo(Command command)
@@ -201,7 +200,7 @@ internal sealed class ConfigSetCommand
         {
             await document.SayAsync(
                 $"{name} is not in a section: only environment variables replace __ with a colon. You probably mean "
-                + $"{name.Replace("__", ":", StringComparison.Ordinal)}.").ConfigureAwait(false);
+                + $"{name.Replace("__", ":", StringComparison.Ordinal)}.");
         }
 
         if (names.Count + removed.Length > 0)
@@ -217,21 +216,21 @@ internal sealed class ConfigSetCommand
                 {
                     throw new PublishException($"{document.Name} has no value {name}.");
                 }
-            }).ConfigureAwait(false);
+            });
             return;
         }
 
         var rollout = RolloutOf(parsed) ?? throw new PublishException(
             $"Nothing to change: write a value, as in `sampan config set {document.Name} Payments:Timeout=00:00:05`.");
-        var release = await document.Publisher.ChangeRolloutAsync(rollout, document.Cancellation).ConfigureAwait(false);
-        await document.SayAsync($"Release {release} of {document.Name} is for {rollout}.").ConfigureAwait(false);
+        var release = await document.Publisher.ChangeRolloutAsync(rollout, document.Cancellation);
+        await document.SayAsync($"Release {release} of {document.Name} is for {rollout}.");
     }
 
     private async Task PublishAsync(
         ConfigDocument document, ParseResult parsed, string? secret, Action<DocumentDraft> change)
     {
         var rollout = RolloutOf(parsed);
-        var plain = secret is null ? string.Empty : await AskAsync(document, secret).ConfigureAwait(false);
+        var plain = secret is null ? string.Empty : await AskAsync(document, secret);
         string? before = null;
         var (release, changed) = await document.Publisher.ChangeAsync(
             draft =>
@@ -245,29 +244,28 @@ internal sealed class ConfigSetCommand
             },
             rollout,
             parsed.GetValue(_note),
-            document.Cancellation).ConfigureAwait(false);
+            document.Cancellation);
         if (secret is not null)
         {
-            await document.SayReadersAsync($"{secret} is encrypted for", changed.Readers).ConfigureAwait(false);
+            await document.SayReadersAsync($"{secret} is encrypted for", changed.Readers);
         }
 
         if (before is { Length: > 0 } && !SecretValue.IsSecret(before))
         {
-            await document.WarnAsync($"Earlier releases and backups have the previous value of {secret} as plain text.")
-                .ConfigureAwait(false);
+            await document.WarnAsync(
+                $"Earlier releases and backups have the previous value of {secret} as plain text.");
         }
 
-        await document.WarnOfRemovedReadersAsync(changed.Exposed).ConfigureAwait(false);
+        await document.WarnOfRemovedReadersAsync(changed.Exposed);
         if (release is { } number && rollout is null)
         {
-            await document.ReportAsync(number).ConfigureAwait(false);
+            await document.ReportAsync(number);
             return;
         }
 
         await document.SayAsync(
             release is null ? $"{document.Name} already has these values."
-            : $"Release {release} of {document.Name} is for {rollout}. See `sampan config status {document.Name}`.")
-            .ConfigureAwait(false);
+            : $"Release {release} of {document.Name} is for {rollout}. See `sampan config status {document.Name}`.");
     }
 
     private Rollout? RolloutOf(ParseResult parsed)

@@ -22,10 +22,10 @@ internal static class ConfigTables
     public static async Task ShowValuesAsync(
         ConfigDocument document, string? name, int? number, bool isJson, string? keyPath)
     {
-        using var key = await document.LoadKeyAsync(keyPath).ConfigureAwait(false);
-        var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation).ConfigureAwait(false);
+        using var key = await document.LoadKeyAsync(keyPath);
+        var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation);
         var shown = number ?? state.Release;
-        var release = await document.Reader.ReadReleaseAsync(shown, document.Cancellation).ConfigureAwait(false);
+        var release = await document.Reader.ReadReleaseAsync(shown, document.Cancellation);
         if (name is not null && !release.Values.ContainsKey(name))
         {
             throw new PublishException(
@@ -43,7 +43,7 @@ internal static class ConfigTables
 
         if (isJson)
         {
-            await Running.WriteJsonAsync(document.Output, ToJson(values)).ConfigureAwait(false);
+            await Running.WriteJsonAsync(document.Output, ToJson(values));
             return;
         }
 
@@ -53,15 +53,14 @@ internal static class ConfigTables
             var value = values[name] ?? string.Empty;
             await (Printing.Console(document.Output).Profile.Out.IsTerminal
                 ? Running.WriteLineAsync(document.Output, value)
-                : Running.WriteExactAsync(document.Output, value)).ConfigureAwait(false);
+                : Running.WriteExactAsync(document.Output, value));
             return;
         }
 
         if (release.Values.Count == 0)
         {
             await document.SayAsync(
-                shown == 0 ? NoRelease(document) : $"Release {shown} of {document.Name} has no values.")
-                .ConfigureAwait(false);
+                shown == 0 ? NoRelease(document) : $"Release {shown} of {document.Name} has no values.");
             return;
         }
 
@@ -77,15 +76,14 @@ internal static class ConfigTables
     /// <summary>Shows the releases in use, and the instances with what they use.</summary>
     public static async Task ShowStatusAsync(ConfigDocument document)
     {
-        var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation).ConfigureAwait(false);
-        var instances = await document.Reader.ReadInstancesAsync(document.Cancellation).ConfigureAwait(false);
+        var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation);
+        var instances = await document.Reader.ReadInstancesAsync(document.Cancellation);
         await document.SayAsync(
             (state.Release == 0 ? $"{document.Name} has no main release yet" : $"Main release: {state.Release}")
-            + (state.Rollout is { } rollout ? $". Rollout: release {rollout.Release} for {rollout}." : "."))
-            .ConfigureAwait(false);
+            + (state.Rollout is { } rollout ? $". Rollout: release {rollout.Release} for {rollout}." : "."));
         if (instances.Count == 0)
         {
-            await document.SayAsync("No running instance uses the document.").ConfigureAwait(false);
+            await document.SayAsync("No running instance uses the document.");
             return;
         }
 
@@ -106,11 +104,11 @@ internal static class ConfigTables
     /// <summary>Shows the releases, the newest first.</summary>
     public static async Task ShowHistoryAsync(ConfigDocument document)
     {
-        var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation).ConfigureAwait(false);
-        var history = await document.Reader.ReadHistoryAsync(document.Cancellation).ConfigureAwait(false);
+        var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation);
+        var history = await document.Reader.ReadHistoryAsync(document.Cancellation);
         if (history.Count == 0)
         {
-            await document.SayAsync($"{document.Name} has no releases.").ConfigureAwait(false);
+            await document.SayAsync($"{document.Name} has no releases.");
             return;
         }
 
@@ -132,8 +130,8 @@ internal static class ConfigTables
     /// <summary>Shows the values that differ between two releases.</summary>
     public static async Task ShowDifferencesAsync(ConfigDocument document, int from, int to)
     {
-        var before = await document.Reader.ReadReleaseAsync(from, document.Cancellation).ConfigureAwait(false);
-        var after = await document.Reader.ReadReleaseAsync(to, document.Cancellation).ConfigureAwait(false);
+        var before = await document.Reader.ReadReleaseAsync(from, document.Cancellation);
+        var after = await document.Reader.ReadReleaseAsync(to, document.Cancellation);
         var names = before.Values.Keys.Concat(after.Values.Keys);
         var table = Printing.Table("name", $"release {from}", $"release {to}");
         foreach (var name in new SortedSet<string>(names, StringComparer.OrdinalIgnoreCase))
@@ -147,7 +145,7 @@ internal static class ConfigTables
 
         if (table.Rows.Count == 0)
         {
-            await document.SayAsync("Both releases have the same values.").ConfigureAwait(false);
+            await document.SayAsync("Both releases have the same values.");
             return;
         }
 

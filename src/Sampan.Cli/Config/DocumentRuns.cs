@@ -25,7 +25,7 @@ internal static class DocumentRuns
                 cluster.Time,
                 parsed.InvocationConfiguration.Output,
                 parsed.InvocationConfiguration.Error,
-                cancellation)).ConfigureAwait(false);
+                cancellation));
             return 0;
         });
 }

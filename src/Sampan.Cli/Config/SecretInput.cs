@@ -23,7 +23,7 @@ internal static class SecretInput
         {
             var value = await (Console.IsInputRedirected
                 ? ReadInputAsync(name, document.Cancellation)
-                : AskAsync(document, name)).ConfigureAwait(false);
+                : AskAsync(document, name));
 
             // An unset variable or a failed command in a pipeline must not erase a password.
             return value.Length > 0
@@ -47,13 +47,12 @@ internal static class SecretInput
 
     private static async Task<string> ReadInputAsync(string name, CancellationToken cancellation)
     {
-        var input = Console.OpenStandardInput();
-        await using var closing = input.ConfigureAwait(false);
+        await using var input = Console.OpenStandardInput();
         var bytes = new byte[InputBytesMax + 1];
 
         // The stream ignores the token while it waits.
         var count = await input.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellation)
-            .AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+            .AsTask().WaitAsync(cancellation);
         var text = count <= InputBytesMax ? TextFile.Decode(bytes[..count], name) : throw SecretValue.TooLarge(name);
         return text switch
         {
@@ -67,7 +66,7 @@ internal static class SecretInput
     {
         // The first use turns off the terminal's echo, which must happen before the user sees the question.
         _ = Console.KeyAvailable;
-        await document.Error.WriteAsync($"Value of {PlainText.Name(name)}: ").ConfigureAwait(false);
+        await document.Error.WriteAsync($"Value of {PlainText.Name(name)}: ");
         var typed = new StringBuilder();
         try
         {
@@ -79,12 +78,12 @@ internal static class SecretInput
                     Edit(typed, Console.ReadKey(intercept: true));
                 }
 
-                await Task.Delay(_keyInterval, document.Time, document.Cancellation).ConfigureAwait(false);
+                await Task.Delay(_keyInterval, document.Time, document.Cancellation);
             }
         }
         finally
         {
-            await document.Error.WriteLineAsync().ConfigureAwait(false);
+            await document.Error.WriteLineAsync();
         }
 
         return typed.ToString().TrimEnd('\n');

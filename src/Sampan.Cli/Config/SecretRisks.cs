@@ -15,10 +15,10 @@ internal static class SecretRisks
     {
         try
         {
-            var found = await cluster.ReadAsync(EtcdRange.Key(MemberRestore.ReadersKey), stop).ConfigureAwait(false);
+            var found = await cluster.ReadAsync(EtcdRange.Key(MemberRestore.ReadersKey), stop);
             if (found.Find(MemberRestore.ReadersKey) is { } alarm)
             {
-                await ConfirmAsync(alarm.Text, error, stop).ConfigureAwait(false);
+                await ConfirmAsync(alarm.Text, error, stop);
             }
         }
         catch (EtcdException refusal) when (refusal.Code == StatusCode.PermissionDenied)
@@ -31,14 +31,14 @@ internal static class SecretRisks
     public static async Task ConfirmRollbackAsync(ConfigDocument document)
     {
         var (reader, stop) = (document.Reader, document.Cancellation);
-        var (state, _) = await reader.ReadStateAsync(stop).ConfigureAwait(false);
+        var (state, _) = await reader.ReadStateAsync(stop);
         if (state.Rollout is not null)
         {
             return;
         }
 
-        var main = await reader.ReadReleaseAsync(state.Release, stop).ConfigureAwait(false);
-        var earlier = await reader.ReadReleaseAsync(main.Base, stop).ConfigureAwait(false);
+        var main = await reader.ReadReleaseAsync(state.Release, stop);
+        var earlier = await reader.ReadReleaseAsync(main.Base, stop);
         var revived = SecretValue.AllOf(document.Name, earlier.Values.Except(main.Values))
             .Concat(SecretValue.AllOf(document.Name, main.Values.Except(earlier.Values)))
             .Select(secret => secret.Name).Where(earlier.Values.ContainsKey).Distinct(StringComparer.Ordinal).ToList();
@@ -50,22 +50,22 @@ internal static class SecretRisks
                 $"The rollback returns {string.Join(", ", revived)} to release {main.Base}. If you have changed a "
                 + "secret because it was exposed, the exposed value becomes active again.",
                 document.Error,
-                stop).ConfigureAwait(false);
+                stop);
         }
     }
 
     private static async Task ConfirmAsync(string risk, TextWriter error, CancellationToken stop)
     {
-        await Running.WriteLineAsync(error, $"{Running.Prefix}warning: {PlainText.Line(risk)}").ConfigureAwait(false);
+        await Running.WriteLineAsync(error, $"{Running.Prefix}warning: {PlainText.Line(risk)}");
         if (error != Console.Error || Console.IsInputRedirected || Console.IsErrorRedirected)
         {
             return;
         }
 
-        await error.WriteAsync("Continue? [y/N] ").ConfigureAwait(false);
+        await error.WriteAsync("Continue? [y/N] ");
         var answer = ReadLineAsync();
         await ((Task)answer).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (stop.IsCancellationRequested || await answer.ConfigureAwait(false) is not ("y" or "Y" or "yes"))
+        if (stop.IsCancellationRequested || await answer is not ("y" or "Y" or "yes"))
         {
             throw new SecretException("Nothing was changed.");
         }

@@ -26,7 +26,7 @@ internal static class KeyValueRuns
         string reason;
         try
         {
-            return await run(client).ConfigureAwait(false);
+            return await run(client);
         }
         catch (RaftException exception)
         {
@@ -49,7 +49,7 @@ internal static class KeyValueRuns
             return InterruptedCode;
         }
 
-        return await Running.FailAsync(parsed.InvocationConfiguration, reason).ConfigureAwait(false);
+        return await Running.FailAsync(parsed.InvocationConfiguration, reason);
     }
 
     private static string Explain(RaftException failure, bool hasUser)

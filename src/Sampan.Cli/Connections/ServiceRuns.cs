@@ -30,16 +30,15 @@ internal static class ServiceRuns
                 connection.Warnings.Print = warning => console.Error.WriteLine($"{Running.Prefix}warning: {warning}.");
             }
 
-            return await run(new ClusterAccess(connection, options.UserName ?? Environment.UserName, time))
-                .ConfigureAwait(false);
+            return await run(new ClusterAccess(connection, options.UserName ?? Environment.UserName, time));
         }
         catch (EtcdException exception)
         {
-            return await Running.FailAsync(console, Explain(exception.Message)).ConfigureAwait(false);
+            return await Running.FailAsync(console, Explain(exception.Message));
         }
         catch (Exception exception) when (exception is PublishException or SecretException)
         {
-            return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+            return await Running.FailAsync(console, exception.Message);
         }
     }
 

@@ -51,8 +51,7 @@ internal sealed class UserArgument
             try
             {
                 var answer = await channel.CallAsync<AuthenticateRequest, AuthenticateResponse>(
-                    new AuthenticateRequest { Name = user.Name, Password = user.Password }, options)
-                    .ConfigureAwait(false);
+                    new AuthenticateRequest { Name = user.Name, Password = user.Password }, options);
                 headers.Add("token", answer.Token);
             }
             catch (RpcException exception) when (exception.StatusCode == StatusCode.FailedPrecondition)

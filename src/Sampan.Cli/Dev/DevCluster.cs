@@ -51,18 +51,18 @@ internal sealed class DevCluster
     {
         try
         {
-            if (await BeginAsync(stop).ConfigureAwait(false) is { } reason)
+            if (await BeginAsync(stop) is { } reason)
             {
                 // Ctrl-C also ends a store process that does not ignore the signal yet.
                 return stop.IsCancellationRequested ? null : reason;
             }
 
-            await _text.ShowAsync(_stores).ConfigureAwait(false);
+            await _text.ShowAsync(_stores);
             _stores.ForEach(store => store.IsShown = store.IsWell || store.IsWiped);
             while (_stores.Any(store => store.Failures < FailuresMax))
             {
-                var (store, update) = await _updates.Reader.ReadAsync(stop).ConfigureAwait(false);
-                await TakeAsync(store, update, stop).ConfigureAwait(false);
+                var (store, update) = await _updates.Reader.ReadAsync(stop);
+                await TakeAsync(store, update, stop);
             }
 
             return "All members have stopped.";
@@ -73,7 +73,7 @@ internal sealed class DevCluster
         }
         finally
         {
-            await EndAsync().ConfigureAwait(false);
+            await EndAsync();
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class DevCluster
     {
         using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
-        await _text.ReportStartAsync(_stores.Count).ConfigureAwait(false);
+        await _text.ReportStartAsync(_stores.Count);
         foreach (var store in _stores)
         {
             Start(store);
@@ -92,19 +92,19 @@ internal sealed class DevCluster
         {
             while (_leader is null || !_stores.All(store => store.IsWell || store.IsWiped))
             {
-                var (store, update) = await _updates.Reader.ReadAsync(either.Token).ConfigureAwait(false);
+                var (store, update) = await _updates.Reader.ReadAsync(either.Token);
                 var wasServing = store.StatusUpdate.State > StoreState.Listens;
                 store.StatusUpdate = update;
                 IsNewLeader(store);
                 if (update.IsRemoved)
                 {
-                    await RemoveAsync(store).ConfigureAwait(false);
+                    await RemoveAsync(store);
                     continue;
                 }
 
                 if (update.State >= StoreState.Listens && !wasServing)
                 {
-                    await _text.ReportProgressAsync(store).ConfigureAwait(false);
+                    await _text.ReportProgressAsync(store);
                 }
 
                 var least = _stores.Min(each => each.StatusUpdate.State);
@@ -139,12 +139,11 @@ internal sealed class DevCluster
         if (IsNewLeader(store))
         {
             store.IsShown = true;
-            await _text.ReportLeaderAsync(store, leaderLost is { } since ? _time.GetElapsedTime(since) : null)
-                .ConfigureAwait(false);
+            await _text.ReportLeaderAsync(store, leaderLost is { } since ? _time.GetElapsedTime(since) : null);
         }
         else if (update.IsRemoved)
         {
-            await RemoveAsync(store).ConfigureAwait(false);
+            await RemoveAsync(store);
         }
         else if (update.State == StoreState.Due)
         {
@@ -160,13 +159,13 @@ internal sealed class DevCluster
             var isFailure = update.State == StoreState.Failed && _time.GetElapsedTime(store.Begun) < _responseTimeout;
             store.Failures = isFailure ? store.Failures + 1 : 0;
             var isGivenUp = store.Failures == FailuresMax;
-            await _text.TellEndAsync(store, wasLeader, isGivenUp).ConfigureAwait(false);
+            await _text.TellEndAsync(store, wasLeader, isGivenUp);
             _ = isGivenUp ? Task.CompletedTask : RestartAsync(store, stop);
         }
         else if (!store.IsShown && (store.IsWell || store.IsWiped))
         {
             store.IsShown = true;
-            await _text.ReportReturnAsync(store).ConfigureAwait(false);
+            await _text.ReportReturnAsync(store);
         }
     }
 
@@ -219,7 +218,7 @@ internal sealed class DevCluster
     private async Task RestartAsync(DevStore store, CancellationToken stop)
     {
         await Task.Delay(_restartDelay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _updates.Writer.WriteAsync((store, new StatusUpdate(StoreState.Due)), stop).ConfigureAwait(false);
+        await _updates.Writer.WriteAsync((store, new StatusUpdate(StoreState.Due)), stop);
     }
 
     private async Task EndAsync()
@@ -227,13 +226,13 @@ internal sealed class DevCluster
         var processes = _stores.Select(store => store.Process).OfType<StoreProcess>().ToList();
         processes.ForEach(process => process.End());
         var ended = Task.WhenAll(processes.Select(process => process.Ended));
-        if (await Task.WhenAny(ended, Task.Delay(_responseTimeout, _time)).ConfigureAwait(false) != ended)
+        if (await Task.WhenAny(ended, Task.Delay(_responseTimeout, _time)) != ended)
         {
             // A process or its disk does not respond.
             processes.ForEach(process => process.Kill());
         }
 
-        await ended.ConfigureAwait(false);
+        await ended;
         processes.ForEach(process => process.Dispose());
     }
 }

@@ -133,8 +133,7 @@ internal static class DevCommand
     {
         if (string.IsNullOrWhiteSpace(dataPath))
         {
-            return await Running.FailAsync(console, "--data-dir is empty; give it a value, or leave it out.")
-                .ConfigureAwait(false);
+            return await Running.FailAsync(console, "--data-dir is empty; give it a value, or leave it out.");
         }
 
         var (port, nodes) = (given.Port, given.Nodes);
@@ -144,8 +143,7 @@ internal static class DevCommand
         if (kafka.FirstOrDefault(used => offsets.Any(offset => used - port - offset is 0 or 1)) is > 0 and var twice)
         {
             return await Running.FailAsync(
-                console, $"Port {twice} is a client or peer port of a member; choose another --kafka-port.")
-                .ConfigureAwait(false);
+                console, $"Port {twice} is a client or peer port of a member; choose another --kafka-port.");
         }
 
         var program = Environment.ProcessPath ?? string.Empty;
@@ -168,10 +166,10 @@ internal static class DevCommand
             new BootTimeProvider());
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var alarms = ShowAlarmsAsync(cluster, console, ended.Token);
-        var reason = await stores.RunAsync(stop).ConfigureAwait(false);
-        await ended.CancelAsync().ConfigureAwait(false);
-        await alarms.ConfigureAwait(false);
-        return reason is null ? 0 : await Running.FailAsync(console, reason).ConfigureAwait(false);
+        var reason = await stores.RunAsync(stop);
+        await ended.CancelAsync();
+        await alarms;
+        return reason is null ? 0 : await Running.FailAsync(console, reason);
     }
 
     private static async Task ShowAlarmsAsync(
@@ -189,7 +187,7 @@ internal static class DevCommand
             failure => failure.IsRetryable
                 ? Task.CompletedTask
                 : Running.WriteLineAsync(console.Output, $"Alarms cannot be shown here: {failure.Message}"),
-            ended).ConfigureAwait(false);
+            ended);
     }
 
     private static string NameOf(int store) => $"store{(store + 1).ToString(CultureInfo.InvariantCulture)}";

@@ -69,28 +69,28 @@ internal static class DevStoreCommand
         var server = new StoreServer(options, time, logs) { OwnsProcess = true };
         try
         {
-            await using (server.ConfigureAwait(false))
+            await using (server)
             {
                 server.Listen();
                 var listens = new StatusUpdate(StoreState.Listens);
-                await console.Output.WriteLineAsync(listens.ToLine()).ConfigureAwait(false);
-                if (await input.ReadAsync(new byte[1], stop).ConfigureAwait(false) == 0)
+                await console.Output.WriteLineAsync(listens.ToLine());
+                if (await input.ReadAsync(new byte[1], stop) == 0)
                 {
                     return 0;
                 }
 
                 var watching = WatchAsync(input, abandoned, ended.Token);
-                await server.StartAsync(ended.Token).ConfigureAwait(false);
+                await server.StartAsync(ended.Token);
                 var telling = ReportAsync(server, console.Output, time, ended.Token);
-                var code = await Running.UntilEndAsync(server, console, stop, abandoned.Token).ConfigureAwait(false);
-                await ended.CancelAsync().ConfigureAwait(false);
-                await Task.WhenAll(watching, telling).ConfigureAwait(false);
+                var code = await Running.UntilEndAsync(server, console, stop, abandoned.Token);
+                await ended.CancelAsync();
+                await Task.WhenAll(watching, telling);
                 return code;
             }
         }
         catch (ServerFailedException exception)
         {
-            var code = await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+            var code = await Running.FailAsync(console, exception.Message);
             return exception is ServerFailedException { IsRemoved: true } ? Running.Removed : code;
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
@@ -104,8 +104,8 @@ internal static class DevStoreCommand
     {
         try
         {
-            await input.ReadAsync(new byte[1], ended).ConfigureAwait(false);
-            await abandoned.CancelAsync().ConfigureAwait(false);
+            _ = await input.ReadAsync(new byte[1], ended);
+            await abandoned.CancelAsync();
         }
         catch (OperationCanceledException)
         {
@@ -122,7 +122,7 @@ internal static class DevStoreCommand
             var update = UpdateOf(server);
             if (update != told)
             {
-                await output.WriteLineAsync(update.ToLine()).ConfigureAwait(false);
+                await output.WriteLineAsync(update.ToLine());
                 told = update;
             }
 

@@ -39,7 +39,7 @@ internal sealed class DevText
         var count = CountOf(stores.Count);
         await WriteLineAsync(
             $"{char.ToUpperInvariant(count[0])}{count[1..]} {(stores.Count == 1 ? "is" : "are")} running, each in its "
-            + "own process:").ConfigureAwait(false);
+            + "own process:");
         var table = Printing.Table("member", "clients", "role", "process");
         foreach (var store in stores)
         {
@@ -77,7 +77,7 @@ internal sealed class DevText
             string.Empty,
             "Press Ctrl-C to stop them.",
         ];
-        await WriteLineAsync(string.Join(Environment.NewLine, lines)).ConfigureAwait(false);
+        await WriteLineAsync(string.Join(Environment.NewLine, lines));
     }
 
     /// <summary>Reports that a process ended.</summary>

@@ -68,28 +68,28 @@ internal sealed class StoreProcess : IDisposable
     private static async Task FollowAsync(Process process, Func<StatusUpdate, Task> tell, Func<string, Task> log)
     {
         var reading = ReadLogAsync(process.StandardError, log);
-        while (await process.StandardOutput.ReadLineAsync().ConfigureAwait(false) is { } line)
+        while (await process.StandardOutput.ReadLineAsync() is { } line)
         {
             if (StatusUpdate.Parse(line) is { } update)
             {
-                await tell(update).ConfigureAwait(false);
+                await tell(update);
             }
         }
 
-        var reason = await reading.ConfigureAwait(false);
-        await process.WaitForExitAsync().ConfigureAwait(false);
+        var reason = await reading;
+        await process.WaitForExitAsync();
         var code = process.ExitCode.ToString(CultureInfo.InvariantCulture);
         var end = reason is null && _endedFromOutside.Contains(process.ExitCode)
             ? new StatusUpdate(StoreState.Killed)
             : new StatusUpdate(StoreState.Failed, Reason: reason ?? $"It exited with code {code}.");
-        await tell(end with { IsRemoved = process.ExitCode == Running.Removed }).ConfigureAwait(false);
+        await tell(end with { IsRemoved = process.ExitCode == Running.Removed });
     }
 
     // Returns the message with which the process ended, if there was one.
     private static async Task<string?> ReadLogAsync(StreamReader errors, Func<string, Task> log)
     {
         string? reason = null;
-        while (await errors.ReadLineAsync().ConfigureAwait(false) is { } line)
+        while (await errors.ReadLineAsync() is { } line)
         {
             if (line.StartsWith(Running.Prefix, StringComparison.Ordinal))
             {
@@ -97,7 +97,7 @@ internal sealed class StoreProcess : IDisposable
             }
             else
             {
-                await log(line).ConfigureAwait(false);
+                await log(line);
             }
         }
 

@@ -82,8 +82,8 @@ internal static class GroupCommand
             parsed,
             async group =>
             {
-                var status = await group.InspectAsync(cancellation).ConfigureAwait(false);
-                return await GroupView.ShowAsync(status, parsed.InvocationConfiguration).ConfigureAwait(false);
+                var status = await group.InspectAsync(cancellation);
+                return await GroupView.ShowAsync(status, parsed.InvocationConfiguration);
             }));
         return command;
     }
@@ -149,7 +149,7 @@ internal static class GroupCommand
             async group =>
             {
                 var store = new StoreId(parsed.GetValue(leader));
-                await group.TransferLeadershipAsync(store, cancellation).ConfigureAwait(false);
+                await group.TransferLeadershipAsync(store, cancellation);
                 return store.Value == 0 ? "Another store is the leader" : $"Store {store} is the leader";
             }));
         return command;
@@ -186,13 +186,12 @@ internal static class GroupCommand
     {
         try
         {
-            await group.ChangeMembershipAsync(MembershipChange.SetPriority(store, priority), cancellation)
-                .ConfigureAwait(false);
+            await group.ChangeMembershipAsync(MembershipChange.SetPriority(store, priority), cancellation);
         }
         catch (RaftException refusal) when (refusal.Code == RaftErrorCode.InvalidChange)
         {
             // The group also refuses a change that changes nothing.
-            var status = await group.ReadStatusAsync(cancellation).ConfigureAwait(false);
+            var status = await group.ReadStatusAsync(cancellation);
             var members = Array.FindAll(status.Configuration.Members.ToArray(), member => member.Store == store);
             if (!Array.Exists(members, member => member.Priority == priority))
             {
@@ -227,7 +226,7 @@ internal static class GroupCommand
                 try
                 {
                     using var backup = new NewBackup(new OsFileSystem(), path);
-                    await foreach (var part in group.ReadBackupAsync(cancellation).ConfigureAwait(false))
+                    await foreach (var part in group.ReadBackupAsync(cancellation))
                     {
                         backup.Write(part.Span);
                     }
@@ -236,19 +235,18 @@ internal static class GroupCommand
                 }
                 catch (FileSystemException exception)
                 {
-                    return await FailAsync(exception.Message).ConfigureAwait(false);
+                    return await FailAsync(exception.Message);
                 }
                 catch (StorageDamagedException exception)
                 {
-                    return await FailAsync(exception.Message).ConfigureAwait(false);
+                    return await FailAsync(exception.Message);
                 }
 
                 // A store that lags has no newer entries.
                 await Running.WriteLineAsync(
                     parsed.InvocationConfiguration.Output,
                     string.Create(
-                        CultureInfo.InvariantCulture, $"Saved {path}: group {number} until its entry of {last:u}."))
-                    .ConfigureAwait(false);
+                        CultureInfo.InvariantCulture, $"Saved {path}: group {number} until its entry of {last:u}."));
                 return 0;
 
                 Task<int> FailAsync(string reason) =>
@@ -286,7 +284,7 @@ internal static class GroupCommand
                 var steps = requested.Change.Steps.Select(step => step.Kind == MemberChangeKind.Remove
                     ? step
                     : step with { Member = step.Member with { Address = address } });
-                await group.ChangeMembershipAsync(new MembershipChange(steps), cancellation).ConfigureAwait(false);
+                await group.ChangeMembershipAsync(new MembershipChange(steps), cancellation);
                 return requested.Result;
             });
 
@@ -297,10 +295,9 @@ internal static class GroupCommand
             parsed,
             async group =>
             {
-                var result = await run(group).ConfigureAwait(false);
+                var result = await run(group);
                 var name = Ids.NameOfGroup(parsed.GetValue(target.Group));
-                await Running.WriteLineAsync(parsed.InvocationConfiguration.Output, $"{result} of group {name}.")
-                    .ConfigureAwait(false);
+                await Running.WriteLineAsync(parsed.InvocationConfiguration.Output, $"{result} of group {name}.");
                 return 0;
             });
 
@@ -311,7 +308,7 @@ internal static class GroupCommand
         using var client = new SampanClient(target.Connection.ClientOptionsOf(parsed));
         try
         {
-            return await run(client.Group(number)).ConfigureAwait(false);
+            return await run(client.Group(number));
         }
         catch (RaftException exception)
         {
@@ -319,7 +316,7 @@ internal static class GroupCommand
                 ? $"; `sampan group {Ids.NameOfGroup(number)} status` shows whether the change took effect"
                 : string.Empty;
             return await Running.FailAsync(
-                parsed.InvocationConfiguration, $"{exception.Message.TrimEnd('.')}{advice}.").ConfigureAwait(false);
+                parsed.InvocationConfiguration, $"{exception.Message.TrimEnd('.')}{advice}.");
         }
         catch (OperationCanceledException)
         {

@@ -104,28 +104,26 @@ internal sealed class GroupRestoreCommand
         foreach (var option in inherited.Where(option => parsed.GetResult(option) is { Implicit: false }))
         {
             await Running.WriteLineAsync(
-                console.Error, $"{Running.Prefix}warning: {option.Name} has no effect; `restore` does not connect.")
-                .ConfigureAwait(false);
+                console.Error, $"{Running.Prefix}warning: {option.Name} has no effect; `restore` does not connect.");
         }
 
         RestoredStore? done = null;
         var failure = DirectoryFailures.Of(restore.Options.DataPath, () => done = Restore(restore));
         if (done is null)
         {
-            return await Running.FailAsync(console, failure ?? string.Empty).ConfigureAwait(false);
+            return await Running.FailAsync(console, failure ?? string.Empty);
         }
 
         await console.Output.WriteLineAsync(
-            $"Restored {done.Path}: store {restore.Options.Store} with {Describe(done.Groups)}.")
-            .ConfigureAwait(false);
+            $"Restored {done.Path}: store {restore.Options.Store} with {Describe(done.Groups)}.");
         if (done.Others.Count > 0)
         {
             await console.Output.WriteLineAsync(
-                $"Restore the same files for the stores {string.Join(", ", done.Others)}.").ConfigureAwait(false);
+                $"Restore the same files for the stores {string.Join(", ", done.Others)}.");
         }
 
         await console.Output.WriteLineAsync(
-            $"Then start the application with the setting Cluster = {done.Cluster}").ConfigureAwait(false);
+            $"Then start the application with the setting Cluster = {done.Cluster}");
         return 0;
     }
 

@@ -34,11 +34,11 @@ internal static class GroupView
             : "a store that is no longer a member";
         await console.Output.WriteLineAsync(
             $"Term {status.Term}, answer of {answering}: {status.AppliedIndex} of {status.CommitIndex} committed "
-            + "entries applied.").ConfigureAwait(false);
+            + "entries applied.");
         var problem = status.Failure is { } failure ? $"the group is stopped on {answering}: {failure.TrimEnd('.')}"
             : status.Leader == ReplicaId.None ? "the group has no leader"
             : null;
-        return problem is null ? 0 : await Running.FailAsync(console, $"{problem}.").ConfigureAwait(false);
+        return problem is null ? 0 : await Running.FailAsync(console, $"{problem}.");
     }
 
     private static string ContactOf(MemberStatus? member) => member switch

@@ -81,7 +81,7 @@ internal static class InspectCommand
             var reason = Show(parsed, parsed.GetValue(path) ?? string.Empty, show);
             if (reason is { Length: > 0 })
             {
-                await Running.FailAsync(parsed.InvocationConfiguration, reason).ConfigureAwait(false);
+                await Running.FailAsync(parsed.InvocationConfiguration, reason);
             }
 
             return reason is null ? 0 : 1;

@@ -92,7 +92,7 @@ internal static class RecoverCommand
         });
         if (plan is null)
         {
-            return await Running.FailAsync(console, failure ?? string.Empty).ConfigureAwait(false);
+            return await Running.FailAsync(console, failure ?? string.Empty);
         }
 
         if (plan.IsNeeded && isConfirmed)
@@ -102,13 +102,13 @@ internal static class RecoverCommand
 
         foreach (var refusal in plan.Refusals)
         {
-            await Running.FailAsync(console, $"{refusal}.").ConfigureAwait(false);
+            await Running.FailAsync(console, $"{refusal}.");
         }
 
         if (plan.IsNeeded && !isConfirmed)
         {
             await console.Output.WriteLineAsync(
-                $"Nothing was changed. To recover, run the command again with {Confirmation}.").ConfigureAwait(false);
+                $"Nothing was changed. To recover, run the command again with {Confirmation}.");
         }
 
         return plan.Refusals.Count == 0 ? 0 : Running.Failed;

@@ -59,12 +59,11 @@ internal static class JobsCommand
             parsed,
             async cluster =>
             {
-                var jobs = await new JobEditor(cluster.Connection, cluster.Time).ReadAsync(cancellation)
-                    .ConfigureAwait(false);
+                var jobs = await new JobEditor(cluster.Connection, cluster.Time).ReadAsync(cancellation);
                 await JobsTable.WriteAsync(
                     parsed.InvocationConfiguration.Output,
                     jobs,
-                    string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal)).ConfigureAwait(false);
+                    string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal));
                 return 0;
             }));
         return command;
@@ -92,7 +91,7 @@ internal static class JobsCommand
                 var console = parsed.InvocationConfiguration;
                 var editor = new JobEditor(cluster.Connection, cluster.Time);
                 var (text, only) = (parsed.GetValue(wanted) ?? string.Empty, parsed.GetValue(scheduler));
-                var found = (await editor.ReadAsync(cancellation).ConfigureAwait(false))
+                var found = (await editor.ReadAsync(cancellation))
                     .Where(job => isMatch(job, text)
                         && (only is null || string.Equals(only, job.Scheduler, StringComparison.Ordinal)))
                     .DistinctBy(job => (job.Scheduler, kind is "JOB" ? job.Job : job.Trigger)).ToList();
@@ -107,18 +106,18 @@ internal static class JobsCommand
                         ? $"There is no {what} {text}. `sampan jobs` shows all."
                         : $"Several have the name {text}: {string.Join(", ", found.Select(
                             job => $"{(kind is "JOB" ? job.Job : job.Trigger)} of {job.Scheduler}"))}. "
-                            + "Write the group too, or --scheduler.").ConfigureAwait(false);
+                            + "Write the group too, or --scheduler.");
                 }
 
                 try
                 {
-                    var done = await change(editor, job, cluster, cancellation).ConfigureAwait(false);
-                    await Running.WriteLineAsync(console.Output, PlainText.Line(done)).ConfigureAwait(false);
+                    var done = await change(editor, job, cluster, cancellation);
+                    await Running.WriteLineAsync(console.Output, PlainText.Line(done));
                     return 0;
                 }
                 catch (JobPersistenceException exception)
                 {
-                    return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+                    return await Running.FailAsync(console, exception.Message);
                 }
             }));
         return command;
@@ -130,25 +129,25 @@ internal static class JobsCommand
 
     private static async Task<string> DeleteAsync(
         JobEditor editor, ScheduledJob trigger, ClusterAccess cluster, CancellationToken cancellation) =>
-        await editor.DeleteAsync(trigger, cancellation).ConfigureAwait(false)
+        await editor.DeleteAsync(trigger, cancellation)
             ? $"{trigger.Trigger} is deleted."
             : $"{trigger.Trigger} was already deleted.";
 
     private static async Task<string> PauseAsync(
         JobEditor editor, ScheduledJob trigger, ClusterAccess cluster, CancellationToken cancellation) =>
-        await editor.PauseAsync(trigger, cluster.Author, cancellation).ConfigureAwait(false)
+        await editor.PauseAsync(trigger, cluster.Author, cancellation)
             ? $"{trigger.Trigger} starts no jobs, until `sampan jobs resume` is called."
             : $"{trigger.Trigger} is already {trigger.State}.";
 
     private static async Task<string> ResumeAsync(
         JobEditor editor, ScheduledJob trigger, ClusterAccess cluster, CancellationToken cancellation) =>
-        await editor.ResumeAsync(trigger, cancellation).ConfigureAwait(false)
+        await editor.ResumeAsync(trigger, cancellation)
             ? $"{trigger.Trigger} starts jobs again."
             : $"{trigger.Trigger} is not paused.";
 
     private static async Task<string> RunAsync(
         JobEditor editor, ScheduledJob job, ClusterAccess cluster, CancellationToken cancellation) =>
-        await editor.RunAsync(job, cancellation).ConfigureAwait(false) > 0
+        await editor.RunAsync(job, cancellation) > 0
             ? $"{job.Job} starts now."
             : $"{job.Job} starts as soon as an instance of the application runs.";
 }

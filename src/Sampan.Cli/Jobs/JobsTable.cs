@@ -20,13 +20,13 @@ internal static class JobsTable
     {
         if (isJson)
         {
-            await Running.WriteJsonAsync(output, ToJson(jobs)).ConfigureAwait(false);
+            await Running.WriteJsonAsync(output, ToJson(jobs));
             return;
         }
 
         if (jobs.Count == 0)
         {
-            await Running.WriteLineAsync(output, "No job is scheduled.").ConfigureAwait(false);
+            await Running.WriteLineAsync(output, "No job is scheduled.");
             return;
         }
 

@@ -48,21 +48,21 @@ internal static class ExportCommand
             var console = parsed.InvocationConfiguration;
             var path = Path.GetFullPath(parsed.GetValue(file) ?? string.Empty);
             var keys = parsed.GetValue(prefix);
-            var rules = await ReadRulesAsync(client, keys, console.Error, cancellation).ConfigureAwait(false);
+            var rules = await ReadRulesAsync(client, keys, console.Error, cancellation);
             var progress = new KeyProgress(console.Error, total: 0, new BootTimeProvider());
             var lines = ListLinesAsync(client.KeyValues(), keys, rules, progress, cancellation);
             if (parsed.GetValue(file) is "-")
             {
-                await foreach (var line in lines.ConfigureAwait(false))
+                await foreach (var line in lines)
                 {
-                    await console.Output.WriteLineAsync(line).ConfigureAwait(false);
+                    await console.Output.WriteLineAsync(line);
                 }
 
                 return 0;
             }
 
-            await progress.ShowAsync(SaveAsync(path, lines, cancellation)).ConfigureAwait(false);
-            await console.Output.WriteLineAsync($"Saved {path}: {progress}.").ConfigureAwait(false);
+            await progress.ShowAsync(SaveAsync(path, lines, cancellation));
+            await console.Output.WriteLineAsync($"Saved {path}: {progress}.");
             return 0;
         }));
         return command;
@@ -73,17 +73,15 @@ internal static class ExportCommand
     {
         try
         {
-            var all = await PlacementAccess.GroupOf(client).ReadAsync(new ListRules(), cancellation)
-                .ConfigureAwait(false);
+            var all = await PlacementAccess.GroupOf(client).ReadAsync(new ListRules(), cancellation);
             return [.. all.Where(rule => prefix.Span.StartsWith(rule.Prefix) || rule.Prefix.StartsWith(prefix.Span))];
         }
         catch (RaftException refusal) when (refusal.Code == RaftErrorCode.AccessDenied)
         {
             // If the user may not read the keys either, only that is reported.
             await client.KeyValues().ScanAsync(prefix, cancellation: cancellation)
-                .AnyAsync(cancellation).ConfigureAwait(false);
-            await warnings.WriteLineAsync("The rules are not saved: reading them needs the role root.")
-                .ConfigureAwait(false);
+                .AnyAsync(cancellation);
+            await warnings.WriteLineAsync("The rules are not saved: reading them needs the role root.");
             return [];
         }
     }
@@ -103,8 +101,7 @@ internal static class ExportCommand
         }
 
         var hasExpiring = false;
-        await foreach (var found in store.ScanAsync(prefix, cancellation: cancellation)
-            .ConfigureAwait(false))
+        await foreach (var found in store.ScanAsync(prefix, cancellation: cancellation))
         {
             if (found.ExpiresAt is { } end)
             {
@@ -121,7 +118,7 @@ internal static class ExportCommand
             progress.Add();
         }
 
-        var revision = await store.Revisions.ReadHighestAsync(cancellation).ConfigureAwait(false);
+        var revision = await store.Revisions.ReadHighestAsync(cancellation);
         yield return KeyFile.RevisionStart + revision.ToString(CultureInfo.InvariantCulture);
         yield return KeyFile.LastLineOf(progress.Keys);
     }
@@ -131,7 +128,7 @@ internal static class ExportCommand
     {
         using var file = new NewBackup(new OsFileSystem(), path);
         var text = new StringBuilder();
-        await foreach (var line in lines.WithCancellation(cancellation).ConfigureAwait(false))
+        await foreach (var line in lines.WithCancellation(cancellation))
         {
             if (text.Append(line).Append('\n').Length >= BufferLength)
             {

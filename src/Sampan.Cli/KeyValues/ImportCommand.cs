@@ -50,22 +50,19 @@ internal static class ImportCommand
             file.Check(cancellation);
             if (file.IsComplete)
             {
-                await RestoreAsync(client, file, parsed.GetValue(rules), console.Error, cancellation)
-                    .ConfigureAwait(false);
+                await RestoreAsync(client, file, parsed.GetValue(rules), console.Error, cancellation);
             }
             else
             {
                 await console.Error.WriteLineAsync(
                     $"{parsed.GetValue(path)} has no last line with the number of keys, so it may be incomplete."
-                    + (file.HasExpiry ? null : " Its keys never expire; `kv scan --with-expiry` keeps expiry times."))
-                    .ConfigureAwait(false);
+                    + (file.HasExpiry ? null : " Its keys never expire; `kv scan --with-expiry` keeps expiry times."));
             }
 
             var progress = new KeyProgress(console.Error, file.Keys, _time);
             await progress.ShowAsync(KeyWriter.RunAsync(
-                client.KeyValues(), file.Read().ToAsyncEnumerable(), WritesMax, progress, _time, cancellation))
-                .ConfigureAwait(false);
-            await console.Output.WriteLineAsync($"Wrote {progress}.").ConfigureAwait(false);
+                client.KeyValues(), file.Read().ToAsyncEnumerable(), WritesMax, progress, _time, cancellation));
+            await console.Output.WriteLineAsync($"Wrote {progress}.");
             return 0;
         }));
         return command;
@@ -78,28 +75,25 @@ internal static class ImportCommand
         const string NotRaised = "Revisions are not raised, so fencing tokens can be lower than in the exported store";
         try
         {
-            await PlacementAccess.GroupOf(client).ProposeAsync(new BeginImport(), cancellation).ConfigureAwait(false);
+            await PlacementAccess.GroupOf(client).ProposeAsync(new BeginImport(), cancellation);
 
             // As after a recovery, the time in microseconds is also above the revisions that followed the export.
             var now = (ulong)Math.Max(0, (_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / 10);
-            await client.KeyValues().Revisions.RaiseAsync(Math.Max(file.Revision, now), cancellation)
-                .ConfigureAwait(false);
+            await client.KeyValues().Revisions.RaiseAsync(Math.Max(file.Revision, now), cancellation);
         }
         catch (RaftException refusal) when (refusal.Code == RaftErrorCode.AccessDenied)
         {
-            await warnings.WriteLineAsync($"{NotRaised}, and no rules are set: both need the role root.")
-                .ConfigureAwait(false);
+            await warnings.WriteLineAsync($"{NotRaised}, and no rules are set: both need the role root.");
             return;
         }
         catch (RaftException refusal) when (refusal.Code == RaftErrorCode.UnknownCommand)
         {
-            await warnings.WriteLineAsync($"{NotRaised}: upgrade all members, and import the file again.")
-                .ConfigureAwait(false);
+            await warnings.WriteLineAsync($"{NotRaised}: upgrade all members, and import the file again.");
         }
 
         if (file.Rules.Count > 0)
         {
-            await SetRulesAsync(client, file.Rules, setsRules, warnings, cancellation).ConfigureAwait(false);
+            await SetRulesAsync(client, file.Rules, setsRules, warnings, cancellation);
         }
     }
 
@@ -110,24 +104,24 @@ internal static class ImportCommand
         TextWriter warnings,
         CancellationToken cancellation)
     {
-        var placement = await PlacementAccess.OpenAsync(client, cancellation).ConfigureAwait(false);
-        var present = await placement.ReadAsync(new ListRules(), cancellation).ConfigureAwait(false);
+        var placement = await PlacementAccess.OpenAsync(client, cancellation);
+        var present = await placement.ReadAsync(new ListRules(), cancellation);
         var missing = rules.ExceptBy(present.Select(RuleLine.Of), RuleLine.Of, StringComparer.Ordinal).ToArray();
 
         // A file from a test cluster must not reduce the copies of keys that are in use.
         if (missing.Length > 0 && !isRequested
             && await client.KeyValues().ScanAsync(default, default(Bytes), cancellation: cancellation)
-                .AnyAsync(cancellation).ConfigureAwait(false))
+                .AnyAsync(cancellation))
         {
             await warnings.WriteLineAsync(
                 "The file has other rules than the store. They are not set, because the store has keys; --rules sets "
-                + "them.").ConfigureAwait(false);
+                + "them.");
             return;
         }
 
         foreach (var rule in missing)
         {
-            if (await TrySetAsync(rule).ConfigureAwait(false) is not { } problem)
+            if (await TrySetAsync(rule) is not { } problem)
             {
                 continue;
             }
@@ -141,17 +135,16 @@ internal static class ImportCommand
                 KeepTogether = rule.KeepTogether,
                 Inherited = rule.Inherited,
             };
-            var outcome = await TrySetAsync(plain).ConfigureAwait(false) is null ? "set without its zones" : "not set";
+            var outcome = await TrySetAsync(plain) is null ? "set without its zones" : "not set";
             await warnings.WriteLineAsync(
-                $"The rule of {RuleCommand.TextOf(rule.Prefix)} is {outcome}: {PlainText.Line(problem)}.")
-                .ConfigureAwait(false);
+                $"The rule of {RuleCommand.TextOf(rule.Prefix)} is {outcome}: {PlainText.Line(problem)}.");
         }
 
         async Task<string?> TrySetAsync(PlacementRule rule)
         {
             try
             {
-                await placement.SetRuleAsync(rule, warnings, cancellation).ConfigureAwait(false);
+                await placement.SetRuleAsync(rule, warnings, cancellation);
                 return null;
             }
             catch (CommandException refusal)

@@ -54,14 +54,14 @@ internal sealed class KeyProgress
     public async Task ShowAsync(Task work)
     {
         using var ended = new CancellationTokenSource();
-        while (await Task.WhenAny(work, Task.Delay(_interval, _time, ended.Token)).ConfigureAwait(false) != work)
+        while (await Task.WhenAny(work, Task.Delay(_interval, _time, ended.Token)) != work)
         {
             var total = _total > 0 ? string.Create(CultureInfo.InvariantCulture, $" of {_total:N0}") : string.Empty;
-            await _output.WriteLineAsync($"{Count(Keys)}{total}, {Rate}").ConfigureAwait(false);
+            await _output.WriteLineAsync($"{Count(Keys)}{total}, {Rate}");
         }
 
-        await ended.CancelAsync().ConfigureAwait(false);
-        await work.ConfigureAwait(false);
+        await ended.CancelAsync();
+        await work;
     }
 
     /// <summary>Returns the number of keys and the rate.</summary>

@@ -24,18 +24,18 @@ internal static class KeyWriter
         CancellationToken cancellation)
     {
         var open = new Dictionary<Bytes, Task<Bytes>>();
-        await foreach (var pair in keys.ConfigureAwait(false))
+        await foreach (var pair in keys)
         {
             if (open.TryGetValue(pair.Key, out var earlier) || open.Count == writesMax)
             {
-                var ended = earlier ?? await Task.WhenAny(open.Values).ConfigureAwait(false);
-                open.Remove(await ended.ConfigureAwait(false));
+                var ended = earlier ?? await Task.WhenAny(open.Values);
+                open.Remove(await ended);
             }
 
             open.Add(pair.Key, PutAsync(pair));
         }
 
-        await Task.WhenAll(open.Values).ConfigureAwait(false);
+        await Task.WhenAll(open.Values);
 
         async Task<Bytes> PutAsync(KeyValue pair)
         {
@@ -46,14 +46,14 @@ internal static class KeyWriter
             }
 
             var put = Expiring(KeyWrite.Put(pair.Key, pair.Value), pair.ExpiresAt - begun);
-            var written = await store.WriteAsync([put], cancellation).ConfigureAwait(false);
+            var written = await store.WriteAsync([put], cancellation);
 
             // A time to live begins when the write is applied, which an election or a move can delay.
             var now = time.GetUtcNow();
             if (pair.ExpiresAt is { } end && now - begun > _delayMax)
             {
                 var correction = Expiring(KeyWrite.Append(pair.Key, default).IfRevision(written.Revision), end - now);
-                await store.WriteAsync([correction], cancellation).ConfigureAwait(false);
+                await store.WriteAsync([correction], cancellation);
             }
 
             progress.Add();

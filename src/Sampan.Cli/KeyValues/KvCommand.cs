@@ -75,22 +75,22 @@ internal static class KvCommand
         });
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
-            var given = parsed.GetValue(file) is { } path ? await ReadAsync(path, cancellation).ConfigureAwait(false)
+            var given = parsed.GetValue(file) is { } path ? await ReadAsync(path, cancellation)
                 : parsed.GetValue(value) is { } text ? (Bytes)text
-                : await ReadInputAsync(cancellation).ConfigureAwait(false);
+                : await ReadInputAsync(cancellation);
             if (given is not { } bytes || bytes.Length > ValueBytesMax)
             {
                 return await Running.FailAsync(
                     parsed.InvocationConfiguration,
                     given is null
                         ? "VALUE is missing; write it after the key, or use a pipe or --file."
-                        : $"VALUE is larger than the limit of {ValueBytesMax} bytes.").ConfigureAwait(false);
+                        : $"VALUE is larger than the limit of {ValueBytesMax} bytes.");
             }
 
             var put = KeyWrite.Put(parsed.GetValue(key), bytes);
             put = parsed.GetValue(ttl) is { } life ? put.ExpireAfter(life) : put;
-            var revision = (await store.WriteAsync([put], cancellation).ConfigureAwait(false)).Revision;
-            return await SayAsync(parsed, $"Revision {revision}").ConfigureAwait(false);
+            var revision = (await store.WriteAsync([put], cancellation)).Revision;
+            return await SayAsync(parsed, $"Revision {revision}");
         }));
         return command;
     }
@@ -118,23 +118,23 @@ internal static class KvCommand
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
             var wanted = parsed.GetValue(key);
-            if (await store.GetAsync(wanted, local.Of(parsed), cancellation).ConfigureAwait(false) is not { } found)
+            if (await store.GetAsync(wanted, local.Of(parsed), cancellation) is not { } found)
             {
                 return await Running.FailAsync(
-                    parsed.InvocationConfiguration, $"There is no key {KeyLine.Of(wanted)}.").ConfigureAwait(false);
+                    parsed.InvocationConfiguration, $"There is no key {KeyLine.Of(wanted)}.");
             }
 
             if (found.ExpiresAt is { } end)
             {
-                await parsed.InvocationConfiguration.Error.WriteLineAsync($"Expires at {end:u}.").ConfigureAwait(false);
+                await parsed.InvocationConfiguration.Error.WriteLineAsync($"Expires at {end:u}.");
             }
 
             if (parsed.GetValue(file) is not { } path)
             {
-                return await SayAsync(parsed, KeyLine.Of(found.Value)).ConfigureAwait(false);
+                return await SayAsync(parsed, KeyLine.Of(found.Value));
             }
 
-            await File.WriteAllBytesAsync(path, found.Value.Memory, cancellation).ConfigureAwait(false);
+            await File.WriteAllBytesAsync(path, found.Value.Memory, cancellation);
             return 0;
         }));
         return command;
@@ -156,9 +156,8 @@ internal static class KvCommand
         };
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
-            var count = await store.CountAsync(parsed.GetValue(prefix), local.Of(parsed), cancellation)
-                .ConfigureAwait(false);
-            return await SayAsync(parsed, count.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
+            var count = await store.CountAsync(parsed.GetValue(prefix), local.Of(parsed), cancellation);
+            return await SayAsync(parsed, count.ToString(CultureInfo.InvariantCulture));
         }));
         return command;
     }
@@ -182,9 +181,9 @@ internal static class KvCommand
         {
             var wanted = parsed.GetValue(key);
             var deleted = parsed.GetValue(isPrefix)
-                ? await store.DeleteRangeAsync(wanted, KeyEnds.Of(wanted), cancellation).ConfigureAwait(false)
-                : await store.DeleteAsync(wanted, cancellation).ConfigureAwait(false) ? 1 : 0;
-            return await SayAsync(parsed, KeyProgress.Count(deleted) + " deleted").ConfigureAwait(false);
+                ? await store.DeleteRangeAsync(wanted, KeyEnds.Of(wanted), cancellation)
+                : await store.DeleteAsync(wanted, cancellation) ? 1 : 0;
+            return await SayAsync(parsed, KeyProgress.Count(deleted) + " deleted");
         }));
         return command;
     }
@@ -218,25 +217,24 @@ internal static class KvCommand
         };
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
-            var sum = await store.AddAsync(parsed.GetValue(key), parsed.GetValue(number), cancellation)
-                .ConfigureAwait(false);
-            return await SayAsync(parsed, sum.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
+            var sum = await store.AddAsync(parsed.GetValue(key), parsed.GetValue(number), cancellation);
+            return await SayAsync(parsed, sum.ToString(CultureInfo.InvariantCulture));
         }));
         return command;
     }
 
     private static async Task<int> SayAsync(ParseResult parsed, string line)
     {
-        await parsed.InvocationConfiguration.Output.WriteLineAsync(line).ConfigureAwait(false);
+        await parsed.InvocationConfiguration.Output.WriteLineAsync(line);
         return 0;
     }
 
     private static async Task<Bytes?> ReadAsync(string path, CancellationToken cancellation)
     {
         var file = File.OpenRead(path);
-        await using (file.ConfigureAwait(false))
+        await using (file)
         {
-            return await ReadAsync(file, cancellation).ConfigureAwait(false);
+            return await ReadAsync(file, cancellation);
         }
     }
 
@@ -248,9 +246,9 @@ internal static class KvCommand
         }
 
         var input = Console.OpenStandardInput();
-        await using (input.ConfigureAwait(false))
+        await using (input)
         {
-            return await ReadAsync(input, cancellation).ConfigureAwait(false);
+            return await ReadAsync(input, cancellation);
         }
     }
 
@@ -258,8 +256,7 @@ internal static class KvCommand
     private static async Task<Bytes?> ReadAsync(Stream from, CancellationToken cancellation)
     {
         var bytes = new byte[ValueBytesMax + 1];
-        var count = await from.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellation)
-            .ConfigureAwait(false);
+        var count = await from.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellation);
         return (Bytes)bytes.AsMemory(0, count).ToArray();
     }
 }

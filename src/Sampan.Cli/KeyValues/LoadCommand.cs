@@ -56,9 +56,8 @@ internal static class LoadCommand
                 return new KeyValue($"{beginning}{number}", value, Revision: 0);
             });
             await progress.ShowAsync(KeyWriter.RunAsync(
-                store, all.ToAsyncEnumerable(), parsed.GetValue(clients), progress, time, cancellation))
-                .ConfigureAwait(false);
-            await parsed.InvocationConfiguration.Output.WriteLineAsync($"Wrote {progress}.").ConfigureAwait(false);
+                store, all.ToAsyncEnumerable(), parsed.GetValue(clients), progress, time, cancellation));
+            await parsed.InvocationConfiguration.Output.WriteLineAsync($"Wrote {progress}.");
             return 0;
         }));
         return command;

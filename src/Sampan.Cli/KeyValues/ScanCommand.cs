@@ -45,7 +45,7 @@ internal static class ScanCommand
                 : store.ScanAsync(start, end, local.Of(parsed), cancellation);
             await WriteAsync(
                 keys, parsed.GetValue(limit), parsed.GetValue(isKeysOnly), parsed.GetValue(hasExpiry),
-                parsed.InvocationConfiguration).ConfigureAwait(false);
+                parsed.InvocationConfiguration);
             return 0;
         }));
         return command;
@@ -64,23 +64,21 @@ internal static class ScanCommand
         IAsyncEnumerable<KeyValue> keys, int limit, bool isKeysOnly, bool hasExpiry, InvocationConfiguration console)
     {
         var written = 0;
-        await foreach (var found in keys.ConfigureAwait(false))
+        await foreach (var found in keys)
         {
             if (limit > 0 && written == limit)
             {
                 await console.Error.WriteLineAsync(
-                    $"More keys follow; continue with --from {Shell.Current.Quote(KeyLine.Of(found.Key))}.")
-                    .ConfigureAwait(false);
+                    $"More keys follow; continue with --from {Shell.Current.Quote(KeyLine.Of(found.Key))}.");
                 return;
             }
 
             if (hasExpiry && found.ExpiresAt is { } end)
             {
-                await console.Output.WriteLineAsync(KeyFile.ExpiryLineOf(end)).ConfigureAwait(false);
+                await console.Output.WriteLineAsync(KeyFile.ExpiryLineOf(end));
             }
 
-            await console.Output.WriteLineAsync(isKeysOnly ? KeyLine.Of(found.Key) : KeyLine.Of(found))
-                .ConfigureAwait(false);
+            await console.Output.WriteLineAsync(isKeysOnly ? KeyLine.Of(found.Key) : KeyLine.Of(found));
             written++;
         }
     }

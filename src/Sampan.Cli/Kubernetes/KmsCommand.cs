@@ -67,14 +67,13 @@ internal static class KmsCommand
         ParseResult parsed, string id, IReadOnlyList<SecretReader> readers, string next)
     {
         await Running.WriteLineAsync(
-            parsed.InvocationConfiguration.Output, $"Created the key {id} for {KmsRecords.NamesOf(readers)}.\n{next}")
-            .ConfigureAwait(false);
+            parsed.InvocationConfiguration.Output, $"Created the key {id} for {KmsRecords.NamesOf(readers)}.\n{next}");
         if (readers is [var only])
         {
             await WarnAsync(
                 parsed,
                 $"{only.Name} is the only reader. If its private key is lost, so are all secrets; add a recovery key "
-                + "with `sampan kms readers add`.").ConfigureAwait(false);
+                + "with `sampan kms readers add`.");
         }
     }
 
@@ -85,9 +84,8 @@ internal static class KmsCommand
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
         {
             var readers = parsed.GetRequiredValue(files).Select(SecretReader.Load).ToList();
-            var id = await new KmsEditor(cluster.Connection).CreateAsync(readers, cancellation).ConfigureAwait(false);
-            await ReportKeyAsync(parsed, id, readers, "Next, run `sampan kms serve` on each control plane node.")
-                .ConfigureAwait(false);
+            var id = await new KmsEditor(cluster.Connection).CreateAsync(readers, cancellation);
+            await ReportKeyAsync(parsed, id, readers, "Next, run `sampan kms serve` on each control plane node.");
             return 0;
         }));
         return command;
@@ -99,9 +97,9 @@ internal static class KmsCommand
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
         {
             await SecretRisks.ConfirmReadersAsync(
-                cluster.Connection, parsed.InvocationConfiguration.Error, cancellation).ConfigureAwait(false);
-            var (id, readers) = await new KmsEditor(cluster.Connection).RotateAsync(cancellation).ConfigureAwait(false);
-            await ReportRotationAsync(parsed, id, readers).ConfigureAwait(false);
+                cluster.Connection, parsed.InvocationConfiguration.Error, cancellation);
+            var (id, readers) = await new KmsEditor(cluster.Connection).RotateAsync(cancellation);
+            await ReportRotationAsync(parsed, id, readers);
             return 0;
         }));
         return command;
@@ -129,20 +127,20 @@ internal static class KmsCommand
         command.SetAction(async (parsed, stop) =>
         {
             using var logs = Running.Logs(LogLevel.Information);
-            return await connection.RunAsync(parsed, RunAsync, logs.CreateLogger("sampan")).ConfigureAwait(false);
+            return await connection.RunAsync(parsed, RunAsync, logs.CreateLogger("sampan"));
 
             async Task<int> RunAsync(ClusterAccess cluster)
             {
                 using var key = PrivateKey.Load(parsed.GetRequiredValue(keyFile));
-                await WarnAsync(parsed, key.Warning).ConfigureAwait(false);
+                await WarnAsync(parsed, key.Warning);
                 var plugin = new KmsPlugin(cluster.Connection, key);
-                await using (plugin.ConfigureAwait(false))
+                await using (plugin)
                 {
                     return await metrics.ServeAsync(parsed, logs, plugin.GetMetrics, plugin.GetProblem, async () =>
                     {
-                        await plugin.RunAsync(parsed.GetRequiredValue(socket), logs, stop).ConfigureAwait(false);
+                        await plugin.RunAsync(parsed.GetRequiredValue(socket), logs, stop);
                         return 0;
-                    }).ConfigureAwait(false);
+                    });
                 }
             }
         });

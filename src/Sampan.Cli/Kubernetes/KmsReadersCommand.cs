@@ -38,7 +38,7 @@ internal static class KmsReadersCommand
         var command = new Command("list", "Lists the readers, and how many keys each can decrypt.");
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
         {
-            var records = await KmsRecords.ReadAsync(cluster.Connection, cancellation).ConfigureAwait(false);
+            var records = await KmsRecords.ReadAsync(cluster.Connection, cancellation);
             var table = Printing.Table("reader", "fingerprint", "keys");
             foreach (var reader in records.RequireCreated().Readers)
             {
@@ -71,8 +71,8 @@ internal static class KmsReadersCommand
         return Change(connection, command, async (parsed, editor, key, cancellation) =>
         {
             var removed = parsed.GetRequiredValue(names).Select(SecretReader.NameOf).ToList();
-            var (id, readers) = await editor.RemoveAsync(removed, key, cancellation).ConfigureAwait(false);
-            await KmsCommand.ReportRotationAsync(parsed, id, readers).ConfigureAwait(false);
+            var (id, readers) = await editor.RemoveAsync(removed, key, cancellation);
+            await KmsCommand.ReportRotationAsync(parsed, id, readers);
         });
     }
 
@@ -86,18 +86,16 @@ internal static class KmsReadersCommand
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
         {
             using var key = PrivateKey.Load(parsed.GetRequiredValue(keyFile));
-            await KmsCommand.WarnAsync(parsed, key.Warning).ConfigureAwait(false);
+            await KmsCommand.WarnAsync(parsed, key.Warning);
             var (editor, console) = (new KmsEditor(cluster.Connection), parsed.InvocationConfiguration);
-            await SecretRisks.ConfirmReadersAsync(cluster.Connection, console.Error, cancellation)
-                .ConfigureAwait(false);
-            await change(parsed, editor, key, cancellation).ConfigureAwait(false);
-            var (readers, skipped) = await editor.ResealAsync(key, cancellation).ConfigureAwait(false);
-            await Running.WriteLineAsync(console.Output, $"The readers are now {KmsRecords.NamesOf(readers)}.")
-                .ConfigureAwait(false);
+            await SecretRisks.ConfirmReadersAsync(cluster.Connection, console.Error, cancellation);
+            await change(parsed, editor, key, cancellation);
+            var (readers, skipped) = await editor.ResealAsync(key, cancellation);
+            await Running.WriteLineAsync(console.Output, $"The readers are now {KmsRecords.NamesOf(readers)}.");
             return skipped.Count == 0 ? 0 : await Running.FailAsync(
                 console,
                 "These keys were not updated, because they are damaged or need another reader's private key: "
-                + $"{PlainText.Name(string.Join(", ", skipped))}.").ConfigureAwait(false);
+                + $"{PlainText.Name(string.Join(", ", skipped))}.");
         }));
         return command;
     }

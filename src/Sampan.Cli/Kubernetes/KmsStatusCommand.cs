@@ -34,18 +34,18 @@ internal static class KmsStatusCommand
             var (output, below) = (parsed.InvocationConfiguration.Output, parsed.GetRequiredValue(prefix));
 
             // In this order, a concurrent rotation cannot make a key appear to be missing.
-            var counts = await SecretCounts.ReadAsync(cluster.Connection, below, cancellation).ConfigureAwait(false);
-            var records = await KmsRecords.ReadAsync(cluster.Connection, cancellation).ConfigureAwait(false);
+            var counts = await SecretCounts.ReadAsync(cluster.Connection, below, cancellation);
+            var records = await KmsRecords.ReadAsync(cluster.Connection, cancellation);
             WriteTable(output, counts, records);
             var (code, advice) = Advise(counts, records.RequireCreated(), below);
             if (code == 0 && counts.Total == 0
-                && !await IsOfApiServerAsync(cluster.Connection, below, cancellation).ConfigureAwait(false))
+                && !await IsOfApiServerAsync(cluster.Connection, below, cancellation))
             {
                 code = parsed.GetValue(strict) ? Running.Failed : code;
                 advice += " No API server uses this prefix; it must be the --etcd-prefix, followed by /secrets/.";
             }
 
-            await Running.WriteLineAsync(output, advice).ConfigureAwait(false);
+            await Running.WriteLineAsync(output, advice);
             return code;
         }));
         return command;
@@ -57,7 +57,7 @@ internal static class KmsStatusCommand
         var parts = prefix.TrimEnd('/').Split('/');
         var key = $"{string.Join('/', parts[..^1])}/namespaces/default";
         return parts[^1] is "secrets"
-            && (await store.ReadAsync(EtcdRange.Key(key), stop).ConfigureAwait(false)).Find(key) is not null;
+            && (await store.ReadAsync(EtcdRange.Key(key), stop)).Find(key) is not null;
     }
 
     private static void WriteTable(TextWriter output, SecretCounts counts, KmsRecords records)

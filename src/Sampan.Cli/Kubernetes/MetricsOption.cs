@@ -29,12 +29,12 @@ internal sealed class MetricsOption
     {
         if (parsed.GetValue(Option) is not { } address)
         {
-            return await run().ConfigureAwait(false);
+            return await run();
         }
 
         var (console, logger) = (parsed.InvocationConfiguration, logs.CreateLogger("sampan"));
         var webs = new WebServers(logs);
-        await using (webs.ConfigureAwait(false))
+        await using (webs)
         {
             try
             {
@@ -42,19 +42,19 @@ internal sealed class MetricsOption
                     address,
                     ConnectionsMax,
                     web => web.Run(http => AnswerAsync(http, metrics, problem)),
-                    CancellationToken.None).ConfigureAwait(false);
+                    CancellationToken.None);
             }
             catch (SocketException exception)
             {
-                return await ListenOption.FailAsync(console, address, Option.Name, exception).ConfigureAwait(false);
+                return await ListenOption.FailAsync(console, address, Option.Name, exception);
             }
             catch (IOException exception)
             {
-                return await ListenOption.FailAsync(console, address, Option.Name, exception).ConfigureAwait(false);
+                return await ListenOption.FailAsync(console, address, Option.Name, exception);
             }
 
             Log.ServesTargets(logger, $"http://{address}/metrics");
-            return await run().ConfigureAwait(false);
+            return await run();
         }
     }
 

@@ -79,11 +79,11 @@ internal sealed class PodsArguments
                 Environment.GetEnvironmentVariable,
                 (parsed.GetValue(_kubeconfig), parsed.GetValue(_context)));
             using var api = new ApiClient(access, new BootTimeProvider());
-            return await run(api).ConfigureAwait(false);
+            return await run(api);
         }
         catch (ApiException exception)
         {
-            return await Running.FailAsync(parsed.InvocationConfiguration, exception.Message).ConfigureAwait(false);
+            return await Running.FailAsync(parsed.InvocationConfiguration, exception.Message);
         }
     }
 }

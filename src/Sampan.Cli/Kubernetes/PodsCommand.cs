@@ -37,27 +37,24 @@ internal static class PodsCommand
             var (console, now) = (parsed.InvocationConfiguration, Durations.Now);
             var wanted = parsed.GetValue(name)?.Split('/');
             var scope = parsed.GetValue(space) ?? wanted?[0];
-            var report = await PodReport.ReadAsync(api, scope, wanted?[^1], shared.WithinOf(parsed), now, cancellation)
-                .ConfigureAwait(false);
+            var report = await PodReport.ReadAsync(api, scope, wanted?[^1], shared.WithinOf(parsed), now, cancellation);
             if (report.Problem is { } problem)
             {
-                await Running.WriteLineAsync(console.Error, $"{Running.Prefix}warning: {problem}")
-                    .ConfigureAwait(false);
+                await Running.WriteLineAsync(console.Error, $"{Running.Prefix}warning: {problem}");
             }
 
             if (wanted is not null && report is { Pod: null, Late: [] })
             {
-                return await Running.FailAsync(console, $"There is no pod {scope}/{wanted[^1]}.").ConfigureAwait(false);
+                return await Running.FailAsync(console, $"There is no pod {scope}/{wanted[^1]}.");
             }
 
             if (parsed.GetValue(isJson))
             {
-                await Running.WriteLineAsync(console.Output, JsonOf(report)).ConfigureAwait(false);
+                await Running.WriteLineAsync(console.Output, JsonOf(report));
             }
             else if (report.Pod is { } pod)
             {
-                await Running.WriteLineAsync(console.Output, $"{pod.FullName} {StateOf(pod, report.Late)}.")
-                    .ConfigureAwait(false);
+                await Running.WriteLineAsync(console.Output, $"{pod.FullName} {StateOf(pod, report.Late)}.");
                 WriteDetails(console.Output, pod, report.Warnings, now);
             }
             else if (report.Late.Count > 0)
@@ -66,8 +63,7 @@ internal static class PodsCommand
             }
             else
             {
-                await Running.WriteLineAsync(console.Output, $"No pod is late ({report.Count} checked).")
-                    .ConfigureAwait(false);
+                await Running.WriteLineAsync(console.Output, $"No pod is late ({report.Count} checked).");
             }
 
             return report.Late.Count > 0 ? Running.Failed : 0;

@@ -127,11 +127,11 @@ internal sealed class PodsFollowCommand
             () => follower.Problem,
             () => _connection.HasEndpoints(parsed.CommandResult)
                 ? _connection.RunAsync(parsed, cluster => FollowAsync(cluster.Connection), logger)
-                : FollowAsync(null)).ConfigureAwait(false);
+                : FollowAsync(null));
 
         async Task<int> FollowAsync(EtcdConnection? cluster)
         {
-            await follower.RunAsync(cluster, stop).ConfigureAwait(false);
+            await follower.RunAsync(cluster, stop);
             return 0;
         }
     }

@@ -28,8 +28,7 @@ internal sealed class MemberCalls
     /// <summary>Reads the members.</summary>
     public async Task ReadAsync()
     {
-        var list = await CallAsync<MemberListRequest, MemberListResponse>(new MemberListRequest())
-            .ConfigureAwait(false);
+        var list = await CallAsync<MemberListRequest, MemberListResponse>(new MemberListRequest());
         (Members, Answering) = ([.. list.Members], list.Header?.MemberId ?? 0);
     }
 

@@ -140,35 +140,33 @@ internal static class MemberCommand
             {
                 var (regions, hasPlacement) = (0, false);
                 var isChecked = !parsed.GetValue(isForced)
-                    && await connection.IsRunningAsync(parsed, found, cancellation).ConfigureAwait(false);
+                    && await connection.IsRunningAsync(parsed, found, cancellation);
                 await connection.RunClientAsync(parsed, async client =>
                 {
-                    hasPlacement = await MemberRegions.HasPlacementAsync(client, cancellation).ConfigureAwait(false);
+                    hasPlacement = await MemberRegions.HasPlacementAsync(client, cancellation);
                     regions = isChecked && hasPlacement
-                        ? await MemberRegions.CountAsync(client, found, cancellation).ConfigureAwait(false)
+                        ? await MemberRegions.CountAsync(client, found, cancellation)
                         : 0;
                     return 0;
-                }).ConfigureAwait(false);
+                });
                 if (regions > 0)
                 {
                     return await Running.FailAsync(
                         parsed.InvocationConfiguration,
                         $"{Text(found)} still has {RegionRows.Count(regions)}. `sampan member drain {found.Name}` "
                         + "moves them to other members; --force removes the member now, and leaves the regions with "
-                        + "fewer replicas for a while.")
-                        .ConfigureAwait(false);
+                        + "fewer replicas for a while.");
                 }
 
                 await calls.CallAsync<MemberRemoveRequest, MemberRemoveResponse>(
-                    new MemberRemoveRequest { ID = found.ID }).ConfigureAwait(false);
+                    new MemberRemoveRequest { ID = found.ID });
                 return await connection.RunClientAsync(parsed, async client => await SayAsync(
                     parsed.InvocationConfiguration,
                     !hasPlacement
-                    || await MemberRegions.WaitForRemovalAsync(client, found, cancellation).ConfigureAwait(false)
+                    || await MemberRegions.WaitForRemovalAsync(client, found, cancellation)
                         ? $"{Text(found)} was removed. Delete its data directory."
                         : $"{Text(found)} was removed, but the key-value store may need its vote. Keep its data "
-                            + "directory until `sampan group placement status` no longer lists it.")
-                    .ConfigureAwait(false)).ConfigureAwait(false);
+                            + "directory until `sampan group placement status` no longer lists it."));
             },
             cancellation));
         return command;
@@ -181,7 +179,7 @@ internal static class MemberCommand
         async (calls, member) =>
         {
             await calls.CallAsync<MemberPromoteRequest, MemberPromoteResponse>(
-                new MemberPromoteRequest { ID = member.ID }).ConfigureAwait(false);
+                new MemberPromoteRequest { ID = member.ID });
             return $"{Text(member)} is a voter.";
         });
 
@@ -198,10 +196,8 @@ internal static class MemberCommand
             async (calls, found) =>
             {
                 await calls.CallAsync<MemberUpdateRequest, MemberUpdateResponse>(
-                    new MemberUpdateRequest { ID = found.ID, PeerURLs = { parsed.GetValue(urls) ?? [] } })
-                    .ConfigureAwait(false);
-                return await SayAsync(parsed.InvocationConfiguration, $"{Text(found)} has a new URL.")
-                    .ConfigureAwait(false);
+                    new MemberUpdateRequest { ID = found.ID, PeerURLs = { parsed.GetValue(urls) ?? [] } });
+                return await SayAsync(parsed.InvocationConfiguration, $"{Text(found)} has a new URL.");
             },
             cancellation));
         return command;
@@ -223,20 +219,18 @@ internal static class MemberCommand
                 var name = lost.Name.Length > 0 ? lost.Name : "NAME";
                 var next = parsed.GetValue(urls) is { Length: > 0 } given ? given : [.. lost.PeerURLs];
                 var obstacle = await ReplacementCheck.FindObstacleAsync(
-                    calls.Members, lost, next, other => connection.IsRunningAsync(parsed, other, cancellation))
-                    .ConfigureAwait(false);
+                    calls.Members, lost, next, other => connection.IsRunningAsync(parsed, other, cancellation));
                 if (obstacle is not null)
                 {
-                    return await Running.FailAsync(console, $"{Text(lost)} was not replaced. {obstacle}")
-                        .ConfigureAwait(false);
+                    return await Running.FailAsync(console, $"{Text(lost)} was not replaced. {obstacle}");
                 }
 
                 await calls.CallAsync<MemberRemoveRequest, MemberRemoveResponse>(
-                    new MemberRemoveRequest { ID = lost.ID }).ConfigureAwait(false);
-                await SayAsync(console, $"{Text(lost)} was removed.").ConfigureAwait(false);
+                    new MemberRemoveRequest { ID = lost.ID });
+                await SayAsync(console, $"{Text(lost)} was removed.");
                 try
                 {
-                    return await AddAsync(calls, name, next, lost.IsLearner, console).ConfigureAwait(false);
+                    return await AddAsync(calls, name, next, lost.IsLearner, console);
                 }
                 catch (RpcException exception)
                 {
@@ -245,7 +239,7 @@ internal static class MemberCommand
                         console,
                         $"{MemberRuns.Explain(exception).TrimEnd('.')}. To complete the replacement, run "
                         + $"`sampan member add {name} --peer-urls {string.Join(',', next)}"
-                        + $"{(lost.IsLearner ? " --learner" : "")}`.").ConfigureAwait(false);
+                        + $"{(lost.IsLearner ? " --learner" : "")}`.");
                 }
             },
             cancellation,
@@ -263,7 +257,7 @@ internal static class MemberCommand
             parsed,
             member,
             async (calls, found) => await SayAsync(
-                parsed.InvocationConfiguration, await change(calls, found).ConfigureAwait(false)).ConfigureAwait(false),
+                parsed.InvocationConfiguration, await change(calls, found)),
             cancellation));
         return command;
     }
@@ -280,11 +274,11 @@ internal static class MemberCommand
             {
                 var text = parsed.GetValue(argument) ?? string.Empty;
                 return calls.Find(text) is { } member
-                    ? await run(calls, member).ConfigureAwait(false)
+                    ? await run(calls, member)
                     : await Running.FailAsync(
                         parsed.InvocationConfiguration,
                         $"MEMBER is '{text}'; it must be the name or the ID of one member: "
-                        + $"{string.Join(", ", calls.Members.Select(Text))}.").ConfigureAwait(false);
+                        + $"{string.Join(", ", calls.Members.Select(Text))}.");
             },
             cancellation,
             leaving);
@@ -293,7 +287,7 @@ internal static class MemberCommand
         MemberCalls calls, string name, string[] urls, bool isLearner, InvocationConfiguration console)
     {
         var added = await calls.CallAsync<MemberAddRequest, MemberAddResponse>(
-            new MemberAddRequest { PeerURLs = { urls }, IsLearner = isLearner }).ConfigureAwait(false);
+            new MemberAddRequest { PeerURLs = { urls }, IsLearner = isLearner });
         var id = Printing.Id(added.Member.ID);
         var cluster = added.Members.SelectMany(member => member.PeerURLs.Select(url => $"{NameOf(member)}={url}"));
         return await SayAsync(
@@ -304,7 +298,7 @@ internal static class MemberCommand
               initial-advertise-peer-urls: {string.Join(',', urls)}
               initial-cluster: {string.Join(',', cluster)}
               initial-cluster-state: existing
-            """).ConfigureAwait(false);
+            """);
 
         // A member has no name until it has started.
         string NameOf(Member member) =>
@@ -313,7 +307,7 @@ internal static class MemberCommand
 
     private static async Task<int> SayAsync(InvocationConfiguration console, string text)
     {
-        await Running.WriteLineAsync(console.Output, text).ConfigureAwait(false);
+        await Running.WriteLineAsync(console.Output, text);
         return 0;
     }
 

@@ -40,7 +40,7 @@ internal static class MemberRuns
             MemberCalls calls;
             try
             {
-                calls = await OpenAsync(connection, channel, parsed, cancellation).ConfigureAwait(false);
+                calls = await OpenAsync(connection, channel, parsed, cancellation);
             }
             catch (RpcException exception) when (exception.StatusCode
                 is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
@@ -50,7 +50,7 @@ internal static class MemberRuns
             }
             catch (RpcException exception)
             {
-                return await Running.FailAsync(console, GrpcClient.ReasonOf(exception)).ConfigureAwait(false);
+                return await Running.FailAsync(console, GrpcClient.ReasonOf(exception));
             }
 
             if (leaving is not null && calls.Find(leaving)?.ID == calls.Answering)
@@ -66,16 +66,15 @@ internal static class MemberRuns
 
             try
             {
-                return await run(calls).ConfigureAwait(false);
+                return await run(calls);
             }
             catch (RpcException exception)
             {
-                return await Running.FailAsync(console, Explain(exception)).ConfigureAwait(false);
+                return await Running.FailAsync(console, Explain(exception));
             }
         }
 
-        return await Running.FailAsync(console, $"No endpoint answers. {string.Join(' ', failures)}")
-            .ConfigureAwait(false);
+        return await Running.FailAsync(console, $"No endpoint answers. {string.Join(' ', failures)}");
     }
 
     /// <summary>
@@ -91,8 +90,7 @@ internal static class MemberRuns
             {
                 var status = await channel.CallAsync<StatusRequest, StatusResponse>(
                     new StatusRequest(),
-                    new CallOptions([], (_time.GetUtcNow() + _probeTimeout).UtcDateTime, cancellation))
-                    .ConfigureAwait(false);
+                    new CallOptions([], (_time.GetUtcNow() + _probeTimeout).UtcDateTime, cancellation));
                 return status.Leader != 0;
             }
             catch (RpcException exception) when (exception.StatusCode
@@ -120,7 +118,7 @@ internal static class MemberRuns
             var calls = new MemberCalls(channel, () => OptionsOf([], cancellation));
             try
             {
-                await calls.ReadAsync().ConfigureAwait(false);
+                await calls.ReadAsync();
                 return calls.Members.FirstOrDefault(member => member.ID == id);
             }
             catch (RpcException)
@@ -158,9 +156,9 @@ internal static class MemberRuns
     private static async Task<MemberCalls> OpenAsync(
         ConnectionOptions connection, GrpcChannel channel, ParseResult parsed, CancellationToken cancellation)
     {
-        var headers = await connection.LogInAsync(channel, parsed, OptionsOf([], cancellation)).ConfigureAwait(false);
+        var headers = await connection.LogInAsync(channel, parsed, OptionsOf([], cancellation));
         var calls = new MemberCalls(channel, () => OptionsOf(headers, cancellation));
-        await calls.ReadAsync().ConfigureAwait(false);
+        await calls.ReadAsync();
         return calls;
     }
 

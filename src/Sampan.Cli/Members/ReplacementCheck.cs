@@ -41,7 +41,7 @@ internal static class ReplacementCheck
         // removal too. So the answers matter only if a majority can answer while another voter does not.
         var majority = MajorityOf(voters.Length);
         var answers = started.Length > majority
-            ? await Task.WhenAll(started.Select(isRunning)).ConfigureAwait(false)
+            ? await Task.WhenAll(started.Select(isRunning))
             : [];
         return answers.Count(answer => answer) >= majority && Array.IndexOf(answers, false) is >= 0 and var silent
             ? $"{started[silent].Name} does not answer, and the cluster adds no member while a voter is down. Start "

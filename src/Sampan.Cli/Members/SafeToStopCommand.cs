@@ -30,16 +30,16 @@ internal static class SafeToStopCommand
         var (console, time, shown) = (parsed.InvocationConfiguration, new BootTimeProvider(), string.Empty);
         while (true)
         {
-            var (status, text) = await AskAsync(connection, parsed, member, cancellation).ConfigureAwait(false);
+            var (status, text) = await AskAsync(connection, parsed, member, cancellation);
             if (status != HttpStatusCode.OK && !(waits && status == HttpStatusCode.ServiceUnavailable))
             {
-                return await Running.FailAsync(console, text).ConfigureAwait(false);
+                return await Running.FailAsync(console, text);
             }
 
             if (!string.Equals(text, shown, StringComparison.Ordinal))
             {
                 shown = text;
-                await Running.WriteLineAsync(console.Output, text).ConfigureAwait(false);
+                await Running.WriteLineAsync(console.Output, text);
             }
 
             if (status == HttpStatusCode.OK)
@@ -47,7 +47,7 @@ internal static class SafeToStopCommand
                 return 0;
             }
 
-            await Task.Delay(_interval, time, cancellation).ConfigureAwait(false);
+            await Task.Delay(_interval, time, cancellation);
         }
     }
 
@@ -62,8 +62,8 @@ internal static class SafeToStopCommand
             using var http = MemberRuns.OpenHttp(endpoint, connection.TlsOf(parsed), MemberRuns.CallTimeout);
             try
             {
-                using var answer = await http.GetAsync(path, cancellation).ConfigureAwait(false);
-                var body = await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
+                using var answer = await http.GetAsync(path, cancellation);
+                var body = await answer.Content.ReadAsStringAsync(cancellation);
                 var (status, text) = (answer.StatusCode, PlainText.Line(body.Trim()));
                 if (status == HttpStatusCode.OK && text.EndsWith(" is safe to stop.", StringComparison.Ordinal))
                 {

@@ -30,7 +30,7 @@ internal static class StatusAlarms
         try
         {
             using var connection = new EtcdConnection(options);
-            var alarms = await new ClusterAlarms(connection).ReadAsync(cancellation).ConfigureAwait(false);
+            var alarms = await new ClusterAlarms(connection).ReadAsync(cancellation);
             lines = alarms.OrderBy(alarm => alarm.Acknowledgement is not null).Take(AlarmsMax).Select(AlarmText.Line);
             if (alarms.Count > AlarmsMax)
             {
@@ -44,7 +44,7 @@ internal static class StatusAlarms
 
         foreach (var line in lines)
         {
-            await Running.WriteLineAsync(output, line).ConfigureAwait(false);
+            await Running.WriteLineAsync(output, line);
         }
     }
 }

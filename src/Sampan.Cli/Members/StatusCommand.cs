@@ -65,8 +65,7 @@ internal static class StatusCommand
     {
         var (endpoints, tls) = (connection.EndpointsOf(parsed), connection.TlsOf(parsed));
         var (user, console) = (connection.UserOf(parsed), parsed.InvocationConfiguration);
-        var rows = await Task.WhenAll(endpoints.Select(endpoint => RowAsync(endpoint, tls, LogInAsync, cancellation)))
-            .ConfigureAwait(false);
+        var rows = await Task.WhenAll(endpoints.Select(endpoint => RowAsync(endpoint, tls, LogInAsync, cancellation)));
 
         // A member that is cut off takes all others for stopped.
         var listing = Array.Exists(rows, row => row.HasLeader) ? rows.Where(row => row.HasLeader) : rows;
@@ -74,25 +73,25 @@ internal static class StatusCommand
             .DistinctBy(one => (one.Code, one.Subject)).ToArray();
         if (isJson)
         {
-            await Running.WriteLineAsync(console.Output, JsonOf(rows, problems)).ConfigureAwait(false);
+            await Running.WriteLineAsync(console.Output, JsonOf(rows, problems));
         }
         else
         {
             Printing.WriteFitting(console.Output, _columns, [.. rows.Select(row => row.Cells)], _dispensable);
             foreach (var problem in problems)
             {
-                await Running.WriteLineAsync(console.Output, problem.Line).ConfigureAwait(false);
+                await Running.WriteLineAsync(console.Output, problem.Line);
             }
 
             if (endpoints.Where((_, i) => rows[i].HasLeader).ToArray() is [_, ..] readable)
             {
-                await StatusAlarms.WriteAsync(console.Output, readable, tls, user, cancellation).ConfigureAwait(false);
+                await StatusAlarms.WriteAsync(console.Output, readable, tls, user, cancellation);
             }
         }
 
         foreach (var row in rows.Where(row => row.Failure.Length > 0))
         {
-            await Running.FailAsync(console, $"{row["endpoint"]}: {row.Failure}").ConfigureAwait(false);
+            await Running.FailAsync(console, $"{row["endpoint"]}: {row.Failure}");
         }
 
         return Array.TrueForAll(rows, row => row.Failure.Length == 0) ? 0 : Running.Failed;
@@ -131,13 +130,12 @@ internal static class StatusCommand
         using var lists = MemberRuns.OpenHttp(endpoint, tls, MemberRuns.CallTimeout);
         try
         {
-            var headers = await logIn(channel).ConfigureAwait(false);
+            var headers = await logIn(channel);
             CallOptions Options() => OptionsOf(headers, cancellation);
-            var status = await channel.CallAsync<StatusRequest, StatusResponse>(new StatusRequest(), Options())
-                .ConfigureAwait(false);
+            var status = await channel.CallAsync<StatusRequest, StatusResponse>(new StatusRequest(), Options());
             var members = await channel.CallAsync<MemberListRequest, MemberListResponse>(
-                new MemberListRequest(), Options()).ConfigureAwait(false);
-            var problem = await ProblemAsync(channel, http, Options()).ConfigureAwait(false);
+                new MemberListRequest(), Options());
+            var problem = await ProblemAsync(channel, http, Options());
             if (problem.Length == 0 && status.Errors.Count > 0)
             {
                 problem = string.Join("; ", status.Errors.Select(WithIds));
@@ -146,7 +144,7 @@ internal static class StatusCommand
             var id = status.Header.MemberId;
             var name = members.Members.FirstOrDefault(member => member.ID == id)?.Name ?? string.Empty;
             var others = members.Members.Where(member => member.ID != id).Select(member => member.Name);
-            var problems = await StatusProblem.ReadAsync(lists, cancellation).ConfigureAwait(false);
+            var problems = await StatusProblem.ReadAsync(lists, cancellation);
             if (problem.Length == 0 && Array.Find(
                 problems, one => one.IsCritical && !others.Contains(one.Subject, StringComparer.Ordinal)) is { } own)
             {
@@ -163,7 +161,7 @@ internal static class StatusCommand
         {
             return new Row(
                 [endpoint.Authority, .. _columns[2..].Select(_ => string.Empty), "no"],
-                await ReasonAsync(http, exception, cancellation).ConfigureAwait(false),
+                await ReasonAsync(http, exception, cancellation),
                 []);
         }
     }
@@ -175,7 +173,7 @@ internal static class StatusCommand
         try
         {
             var range = new RangeRequest { Key = ByteString.CopyFromUtf8("health") };
-            await channel.CallAsync<RangeRequest, RangeResponse>(range, options).ConfigureAwait(false);
+            await channel.CallAsync<RangeRequest, RangeResponse>(range, options);
             return string.Empty;
         }
         catch (RpcException exception) when (exception.StatusCode == StatusCode.PermissionDenied)
@@ -185,7 +183,7 @@ internal static class StatusCommand
         }
         catch (RpcException exception)
         {
-            return await ReasonAsync(http, exception, options.CancellationToken).ConfigureAwait(false);
+            return await ReasonAsync(http, exception, options.CancellationToken);
         }
     }
 
@@ -196,8 +194,8 @@ internal static class StatusCommand
         try
         {
             var health = new Uri("/health", UriKind.Relative);
-            using var answer = await http.GetAsync(health, cancellation).ConfigureAwait(false);
-            var text = await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
+            using var answer = await http.GetAsync(health, cancellation);
+            var text = await answer.Content.ReadAsStringAsync(cancellation);
             using var parsed = JsonDocument.Parse(text);
             if (parsed.RootElement.TryGetProperty("reason", out var reason)
                 && reason.GetString() is { Length: > 0 } sentence)

@@ -29,8 +29,7 @@ internal sealed class StatusProblem(JsonObject json)
     {
         try
         {
-            var text = await member.GetStringAsync(new Uri("/problems", UriKind.Relative), cancellation)
-                .ConfigureAwait(false);
+            var text = await member.GetStringAsync(new Uri("/problems", UriKind.Relative), cancellation);
             var items = (JsonNode.Parse(text) as JsonObject)?["problems"] as JsonArray ?? [];
             return [.. items.OfType<JsonObject>().Select(item => new StatusProblem(item))];
         }

@@ -50,45 +50,43 @@ internal sealed class UpgradeCommand(
 
     private async Task<int> HoldAsync()
     {
-        if (await ReadFeaturesAsync().ConfigureAwait(false) is not { } features)
+        if (await ReadFeaturesAsync() is not { } features)
         {
             return 1;
         }
 
         // The revision 0 leaves an earlier hold as it is.
         var usable = string.Join(',', features.Where(one => one.Obstacle is null).Select(one => one.Name));
-        await cluster.WriteAsync(new EtcdTransaction().Put(Key, usable, revision: 0), cancellation)
-            .ConfigureAwait(false);
-        return await ShowAsync().ConfigureAwait(false);
+        await cluster.WriteAsync(new EtcdTransaction().Put(Key, usable, revision: 0), cancellation);
+        return await ShowAsync();
     }
 
     private async Task<int> FinishAsync()
     {
-        if (await ReadHoldRevisionAsync().ConfigureAwait(false) is { } revision)
+        if (await ReadHoldRevisionAsync() is { } revision)
         {
-            await cluster.WriteAsync(new EtcdTransaction().Delete(Key, revision), cancellation).ConfigureAwait(false);
+            await cluster.WriteAsync(new EtcdTransaction().Delete(Key, revision), cancellation);
         }
 
-        return await ShowAsync().ConfigureAwait(false);
+        return await ShowAsync();
     }
 
     private async Task<int> ShowAsync()
     {
         var output = parsed.InvocationConfiguration.Output;
-        var isHeld = await ReadHoldRevisionAsync().ConfigureAwait(false) is not null;
-        await Running.WriteLineAsync(output, isHeld ? Held : Allowed).ConfigureAwait(false);
-        var features = await ReadFeaturesAsync().ConfigureAwait(false);
+        var isHeld = await ReadHoldRevisionAsync() is not null;
+        await Running.WriteLineAsync(output, isHeld ? Held : Allowed);
+        var features = await ReadFeaturesAsync();
         foreach (var (name, obstacle) in features ?? [])
         {
-            await Running.WriteLineAsync(output, PlainText.Line($"{name}: {obstacle ?? "allowed"}"))
-                .ConfigureAwait(false);
+            await Running.WriteLineAsync(output, PlainText.Line($"{name}: {obstacle ?? "allowed"}"));
         }
 
         return features is null ? 1 : 0;
     }
 
     private async Task<long?> ReadHoldRevisionAsync() =>
-        (await cluster.ReadAsync(EtcdRange.Key(Key), cancellation).ConfigureAwait(false)).Find(Key)?.ModRevision;
+        (await cluster.ReadAsync(EtcdRange.Key(Key), cancellation)).Find(Key)?.ModRevision;
 
     // Returns null after it has reported that no endpoint answers. An earlier release lists no features.
     private async Task<(string Name, string? Obstacle)[]?> ReadFeaturesAsync()
@@ -99,8 +97,7 @@ internal sealed class UpgradeCommand(
             using var http = MemberRuns.OpenHttp(endpoint, connection.TlsOf(parsed), MemberRuns.CallTimeout);
             try
             {
-                var json = await http.GetStringAsync(new Uri(endpoint, "/features"), cancellation)
-                    .ConfigureAwait(false);
+                var json = await http.GetStringAsync(new Uri(endpoint, "/features"), cancellation);
                 var features = (JsonNode.Parse(json) as JsonArray ?? []).OfType<JsonObject>();
                 return [.. features.Select(one => ($"{one["name"]}", one["obstacle"]?.ToString()))];
             }
@@ -115,8 +112,7 @@ internal sealed class UpgradeCommand(
             }
         }
 
-        await Running.FailAsync(parsed.InvocationConfiguration, $"No endpoint answers. {string.Join(' ', failures)}")
-            .ConfigureAwait(false);
+        await Running.FailAsync(parsed.InvocationConfiguration, $"No endpoint answers. {string.Join(' ', failures)}");
         return null;
     }
 }

@@ -65,8 +65,8 @@ internal static class UsersCommand
     private static async Task<int> ApplyAsync(
         MemberCalls calls, List<(string Name, string Password)> users, InvocationConfiguration console)
     {
-        var status = await calls.CallAsync<AuthStatusRequest, AuthStatusResponse>(new()).ConfigureAwait(false);
-        var known = await calls.CallAsync<AuthUserListRequest, AuthUserListResponse>(new()).ConfigureAwait(false);
+        var status = await calls.CallAsync<AuthStatusRequest, AuthStatusResponse>(new());
+        var known = await calls.CallAsync<AuthUserListRequest, AuthUserListResponse>(new());
         foreach (var (name, password) in users)
         {
             var outcome = "is unchanged";
@@ -74,27 +74,27 @@ internal static class UsersCommand
             {
                 outcome = "was added";
                 await calls.CallAsync<AuthUserAddRequest, AuthUserAddResponse>(
-                    new() { Name = name, Password = password }).ConfigureAwait(false);
+                    new() { Name = name, Password = password });
             }
-            else if (!status.Enabled || !await CanLogInAsync(calls, name, password).ConfigureAwait(false))
+            else if (!status.Enabled || !await CanLogInAsync(calls, name, password))
             {
                 // Even a change to the same password would end the user's logins.
                 outcome = "has a new password";
                 await calls.CallAsync<AuthUserChangePasswordRequest, AuthUserChangePasswordResponse>(
-                    new() { Name = name, Password = password }).ConfigureAwait(false);
+                    new() { Name = name, Password = password });
             }
 
-            await Running.WriteLineAsync(console.Output, $"{PlainText.Name(name)} {outcome}.").ConfigureAwait(false);
+            await Running.WriteLineAsync(console.Output, $"{PlainText.Name(name)} {outcome}.");
         }
 
         if (!status.Enabled)
         {
             await calls.CallAsync<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
-                new() { User = Root, Role = Root }).ConfigureAwait(false);
-            await calls.CallAsync<AuthEnableRequest, AuthEnableResponse>(new()).ConfigureAwait(false);
+                new() { User = Root, Role = Root });
+            await calls.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
         }
 
-        await Running.WriteLineAsync(console.Output, "Authentication is enabled.").ConfigureAwait(false);
+        await Running.WriteLineAsync(console.Output, "Authentication is enabled.");
         return 0;
     }
 
@@ -102,8 +102,8 @@ internal static class UsersCommand
     {
         try
         {
-            await calls.CallAsync<AuthenticateRequest, AuthenticateResponse>(new() { Name = name, Password = password })
-                .ConfigureAwait(false);
+            await calls.CallAsync<AuthenticateRequest, AuthenticateResponse>(
+                new() { Name = name, Password = password });
             return true;
         }
         catch (RpcException refusal) when (refusal.StatusCode == StatusCode.InvalidArgument)

@@ -53,12 +53,12 @@ internal static class ConsumersCommand
 
     private static async Task<int> ShowAsync(ParseResult parsed, QueueAccess queue, string? name)
     {
-        var all = await queue.ReadTopicsAsync().ConfigureAwait(false);
-        var groups = all.Length == 0 ? [] : await queue.ReadConsumersAsync(name).ConfigureAwait(false);
+        var all = await queue.ReadTopicsAsync();
+        var groups = all.Length == 0 ? [] : await queue.ReadConsumersAsync(name);
         if (groups.Length == 0)
         {
             return name is null
-                ? await RegionCommand.SayAsync(parsed, "There are no consumer groups.").ConfigureAwait(false)
+                ? await RegionCommand.SayAsync(parsed, "There are no consumer groups.")
                 : throw Unknown(name);
         }
 
@@ -67,11 +67,11 @@ internal static class ConsumersCommand
             .ToHashSet(StringComparer.Ordinal);
         var topics = all.Where(topic => read.Contains(topic.Name))
             .ToDictionary(topic => topic.Name, StringComparer.Ordinal);
-        await queue.ReadPartitionsAsync(topics.Values).ConfigureAwait(false);
+        await queue.ReadPartitionsAsync(topics.Values);
         Printing.Console(parsed.InvocationConfiguration.Output).Write(name is null
             ? TotalsOf(groups, topics, queue)
-            : await ReadTableAsync(groups[0], topics, queue).ConfigureAwait(false));
-        return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+            : await ReadTableAsync(groups[0], topics, queue));
+        return await queue.FinishAsync(parsed.InvocationConfiguration);
     }
 
     private static Table TotalsOf(ConsumerGroupSummary[] groups, Dictionary<string, Topic> topics, QueueAccess queue)
@@ -106,8 +106,7 @@ internal static class ConsumersCommand
             {
                 var (status, committed) = (queue.Find(topic, partition), offsets.GetValueOrDefault(partition));
                 var lag = status is { } known ? LagOf(committed, known) : default(long?);
-                var age = await queue.FindAgeAsync(topic, status ?? default, committed?.Offset ?? 0, Durations.Now)
-                    .ConfigureAwait(false);
+                var age = await queue.FindAgeAsync(topic, status ?? default, committed?.Offset ?? 0, Durations.Now);
                 table.AddTexts(
                     topic.Name,
                     QueueAccess.Number(partition),
@@ -157,30 +156,29 @@ internal static class ConsumersCommand
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var (queue, consumers) = (new QueueAccess(client, cancellation), parsed.GetRequiredValue(group));
-            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
-            await queue.ReadPartitionsAsync([topic]).ConfigureAwait(false);
+            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name));
+            await queue.ReadPartitionsAsync([topic]);
             var position = new ResetPosition("--to", parsed.GetRequiredValue(to), Durations.Now);
             var (offsets, lag) = (new List<CommittedOffset>(), 0L);
             foreach (var partition in PartitionsOf(topic, parsed.GetValue(only)))
             {
                 if (queue.Find(topic, partition) is not { } status)
                 {
-                    return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+                    return await queue.FinishAsync(parsed.InvocationConfiguration);
                 }
 
-                var offset = await position.FindAsync(queue, topic, partition, status).ConfigureAwait(false);
+                var offset = await position.FindAsync(queue, topic, partition, status);
                 offsets.Add(new(partition, offset, string.Empty));
                 lag += LagOf(offsets[^1], status);
             }
 
-            var isNew = (await queue.ReadConsumersAsync(consumers).ConfigureAwait(false)).Length == 0;
+            var isNew = (await queue.ReadConsumersAsync(consumers)).Length == 0;
             ResetPosition.Require(await queue.ProposeAsync(
-                new CommitOffsets(consumers, Generation: -1, [new(topic.Name, [.. offsets])])).ConfigureAwait(false));
+                new CommitOffsets(consumers, Generation: -1, [new(topic.Name, [.. offsets])])));
             var place = parsed.GetValue(only) is { } one ? $"partition {one} of {topic.Name}" : topic.Name;
             var done = isNew ? "Created the consumer group" : "Reset";
             return await RegionCommand.SayAsync(
-                parsed, $"{done} {PlainText.Line(consumers)}. Its lag in {place} is {QueueAccess.Number(lag)}.")
-                .ConfigureAwait(false);
+                parsed, $"{done} {PlainText.Line(consumers)}. Its lag in {place} is {QueueAccess.Number(lag)}.");
         }));
         return command;
     }
@@ -197,24 +195,23 @@ internal static class ConsumersCommand
         {
             // A command would create a queue that was never used.
             var (queue, name) = (new QueueAccess(client, cancellation), parsed.GetRequiredValue(group));
-            var isUnused = (await queue.ReadTopicsAsync().ConfigureAwait(false)).Length == 0;
+            var isUnused = (await queue.ReadTopicsAsync()).Length == 0;
             if (parsed.GetValue(isPrefix))
             {
-                var all = isUnused ? [] : await queue.ReadConsumersAsync(name: null).ConfigureAwait(false);
+                var all = isUnused ? [] : await queue.ReadConsumersAsync(name: null);
                 return await DeleteAllAsync(
-                    parsed, queue, all.Where(one => one.Name.StartsWith(name, StringComparison.Ordinal)))
-                    .ConfigureAwait(false);
+                    parsed, queue, all.Where(one => one.Name.StartsWith(name, StringComparison.Ordinal)));
             }
 
             var error = isUnused
                 ? ConsumerError.GroupIdNotFound
-                : (await queue.ProposeAsync(new DeleteConsumerGroup(name)).ConfigureAwait(false)).Error;
+                : (await queue.ProposeAsync(new DeleteConsumerGroup(name))).Error;
             return await RegionCommand.SayAsync(parsed, error switch
             {
                 ConsumerError.None => $"Deleted the consumer group {PlainText.Line(name)}.",
                 ConsumerError.GroupIdNotFound => throw Unknown(name),
                 _ => throw new CommandException("Nothing was changed: the group has members. Stop them first"),
-            }).ConfigureAwait(false);
+            });
         }));
         return command;
     }
@@ -226,8 +223,7 @@ internal static class ConsumersCommand
         foreach (var some in groups.Chunk(DeletionsMax))
         {
             var results = await Task.WhenAll(
-                some.Select(one => queue.ProposeAsync(new DeleteConsumerGroup(one.Name)).AsTask()))
-                .ConfigureAwait(false);
+                some.Select(one => queue.ProposeAsync(new DeleteConsumerGroup(one.Name)).AsTask()));
             deleted += results.Count(result => result.Error == ConsumerError.None);
             kept += results.Count(result => result.Error == ConsumerError.NonEmptyGroup);
         }
@@ -235,7 +231,7 @@ internal static class ConsumersCommand
         return await RegionCommand.SayAsync(
             parsed,
             $"Deleted {deleted} consumer {(deleted == 1 ? "group" : "groups")}."
-                + (kept > 0 ? $" Kept {kept} with members." : null)).ConfigureAwait(false);
+                + (kept > 0 ? $" Kept {kept} with members." : null));
     }
 
     private static CommandException Unknown(string name) =>

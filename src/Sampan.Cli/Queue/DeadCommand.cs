@@ -46,31 +46,30 @@ internal static class DeadCommand
             if (parsed.GetValue(topic) is not { } name)
             {
                 return parsed.GetValue(id) is null
-                    ? await ListAsync(parsed, queue).ConfigureAwait(false)
+                    ? await ListAsync(parsed, queue)
                     : throw new CommandException("--id needs the topic and the consumer group");
             }
 
             var consumers = parsed.GetValue(group)
                 ?? throw new CommandException("Name the consumer group too. `sampan dead` lists all");
-            var dead = await queue.ReadTopicAsync(DeadLetters.TopicOf(name, consumers)).ConfigureAwait(false);
+            var dead = await queue.ReadTopicAsync(DeadLetters.TopicOf(name, consumers));
             if (parsed.GetValue(action) is not { } chosen)
             {
                 var all = Enumerable.Range(0, dead.Partitions);
                 var search = new MessageSearch(queue, dead) { Id = parsed.GetValue(id) };
-                return await MessageLines.PrintAsync(parsed, queue, search, all, start: 0, parsed.GetValue(limit))
-                    .ConfigureAwait(false);
+                return await MessageLines.PrintAsync(parsed, queue, search, all, start: 0, parsed.GetValue(limit));
             }
 
             var retry = chosen is Retry
-                ? await queue.ReadTopicAsync(DeadLetters.RetryTopicOf(name, consumers)).ConfigureAwait(false)
+                ? await queue.ReadTopicAsync(DeadLetters.RetryTopicOf(name, consumers))
                 : null;
             if (parsed.GetValue(id) is { } only)
             {
-                await new DeadLetterMoves(queue, dead).RemoveAsync(only, retry).ConfigureAwait(false);
-                return await SayRemovedAsync(parsed, 1, retry).ConfigureAwait(false);
+                await new DeadLetterMoves(queue, dead).RemoveAsync(only, retry);
+                return await SayRemovedAsync(parsed, 1, retry);
             }
 
-            return await RemoveAsync(parsed, queue, dead, retry).ConfigureAwait(false);
+            return await RemoveAsync(parsed, queue, dead, retry);
         }));
         connection.AddTo(command);
         return command;
@@ -82,8 +81,8 @@ internal static class DeadCommand
     private static async Task<int> ListAsync(ParseResult parsed, QueueAccess queue)
     {
         var topics = Array.FindAll(
-            await queue.ReadTopicsAsync().ConfigureAwait(false), topic => DeadLetters.IsTopic(topic.Name));
-        await queue.ReadPartitionsAsync(topics).ConfigureAwait(false);
+            await queue.ReadTopicsAsync(), topic => DeadLetters.IsTopic(topic.Name));
+        await queue.ReadPartitionsAsync(topics);
         var table = Printing.Table("topic", "consumer group", "dead letters");
         foreach (var dead in topics)
         {
@@ -96,41 +95,41 @@ internal static class DeadCommand
 
         if (table.Rows.Count == 0)
         {
-            return await RegionCommand.SayAsync(parsed, "There are no dead letters.").ConfigureAwait(false);
+            return await RegionCommand.SayAsync(parsed, "There are no dead letters.");
         }
 
         Printing.Console(parsed.InvocationConfiguration.Output).Write(table);
-        return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+        return await queue.FinishAsync(parsed.InvocationConfiguration);
     }
 
     // Later dead letters stay. Otherwise, a handler that is still broken would keep a retry from ending.
     private static async Task<int> RemoveAsync(ParseResult parsed, QueueAccess queue, Topic dead, Topic? retry)
     {
-        await queue.ReadPartitionsAsync([dead]).ConfigureAwait(false);
+        await queue.ReadPartitionsAsync([dead]);
         var (count, moves) = (0L, new DeadLetterMoves(queue, dead));
         for (var partition = 0; partition < dead.Partitions; partition++)
         {
             var status = queue.Find(dead, partition).GetValueOrDefault();
             if (retry is not null)
             {
-                await moves.RetryAsync(status, retry).ConfigureAwait(false);
+                await moves.RetryAsync(status, retry);
             }
             else if (status.StartOffset < status.EndOffset)
             {
                 var trim = QueueCommands.Trim(new PartitionTrim(status.Partition, status.EndOffset));
-                await queue.ProposeAsync(dead.Regions[partition], trim).ConfigureAwait(false);
+                await queue.ProposeAsync(dead.Regions[partition], trim);
             }
 
             count += status.CountFrom(0);
         }
 
-        await SayRemovedAsync(parsed, count, retry).ConfigureAwait(false);
-        var code = await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
-        if (code == 0 && retry is null && (await queue.ReadStatusesAsync(dead).ConfigureAwait(false))
+        await SayRemovedAsync(parsed, count, retry);
+        var code = await queue.FinishAsync(parsed.InvocationConfiguration);
+        if (code == 0 && retry is null && (await queue.ReadStatusesAsync(dead))
             .Sum(status => status.CountFrom(0)) is > 0 and var left)
         {
             var note = $"Kept {MessageLines.Count(left, Noun)} that arrived meanwhile, or that another command moved.";
-            await RegionCommand.SayAsync(parsed, note).ConfigureAwait(false);
+            await RegionCommand.SayAsync(parsed, note);
         }
 
         return code;

@@ -19,20 +19,20 @@ internal static class MessageLines
     public static async Task<int> PrintAsync(
         ParseResult parsed, QueueAccess queue, MessageSearch search, IEnumerable<int> partitions, long start, int limit)
     {
-        await queue.ReadPartitionsAsync([search.Topic]).ConfigureAwait(false);
+        await queue.ReadPartitionsAsync([search.Topic]);
         var (shown, readable, count) = (0, 0, 0L);
         foreach (var partition in partitions)
         {
             var status = queue.Find(search.Topic, partition).GetValueOrDefault();
             count += status.CountFrom(start);
-            var offset = await search.FindStartAsync(status, start).ConfigureAwait(false);
+            var offset = await search.FindStartAsync(status, start);
             while (offset < status.EndOffset && shown < limit)
             {
-                (offset, var found) = await search.ReadAsync(status, offset, limit - shown).ConfigureAwait(false);
+                (offset, var found) = await search.ReadAsync(status, offset, limit - shown);
                 foreach (var message in found)
                 {
                     var lines = message.Describe((text, lengthMax) => PlainText.Line(text, lengthMax));
-                    await RegionCommand.SayAsync(parsed, lines).ConfigureAwait(false);
+                    await RegionCommand.SayAsync(parsed, lines);
                     shown++;
                     readable += message.Damage is null ? 1 : 0;
                 }
@@ -41,9 +41,8 @@ internal static class MessageLines
 
         var more = shown == limit && count > shown ? " --limit shows more." : string.Empty;
         var (verb, sum) = search.FindsAll ? ("Showed", shown) : ("Found", readable);
-        await RegionCommand.SayAsync(parsed, $"{verb} {QueueAccess.Number(sum)} of {Count(count, "message")}.{more}")
-            .ConfigureAwait(false);
-        return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+        await RegionCommand.SayAsync(parsed, $"{verb} {QueueAccess.Number(sum)} of {Count(count, "message")}.{more}");
+        return await queue.FinishAsync(parsed.InvocationConfiguration);
     }
 
     /// <summary>Returns a number with its noun.</summary>

@@ -36,20 +36,20 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
     {
         try
         {
-            await _catalog.ReadStatusAsync(cancellation).ConfigureAwait(false);
+            await _catalog.ReadStatusAsync(cancellation);
         }
         catch (RaftException exception) when (exception is { Code: RaftErrorCode.UnknownGroup, IsFinal: false })
         {
             return [];
         }
 
-        return await _catalog.ReadAsync(new ListTopics(), cancellation).ConfigureAwait(false);
+        return await _catalog.ReadAsync(new ListTopics(), cancellation);
     }
 
     /// <summary>Reads a topic, which must exist.</summary>
     public async Task<Topic> ReadTopicAsync(string name) =>
         Array.Find(
-            await ReadTopicsAsync().ConfigureAwait(false),
+            await ReadTopicsAsync(),
             topic => string.Equals(topic.Name, name, StringComparison.Ordinal))
         ?? throw new CommandException($"There is no topic {PlainText.Line(name)}. `sampan topics` lists all");
 
@@ -59,8 +59,7 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
         var (groups, after) = (new List<ConsumerGroupSummary>(), string.Empty);
         while (true)
         {
-            var page = await _catalog.ReadAsync(new ListConsumerGroups(name, after), cancellation)
-                .ConfigureAwait(false);
+            var page = await _catalog.ReadAsync(new ListConsumerGroups(name, after), cancellation);
             var known = groups.Count;
             groups.AddRange(page.Where(group => string.CompareOrdinal(group.Name, after) > 0));
             if (name is not null || groups.Count == known)
@@ -76,8 +75,8 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
     public async ValueTask<ulong[]> ReadReadyRegionsAsync()
     {
         var placement = PlacementAccess.GroupOf(client);
-        var learners = await PlacementAccess.ReadLearnersAsync(placement, cancellation).ConfigureAwait(false);
-        return await placement.ReadAsync(new ListReadyQueueRegions(learners), cancellation).ConfigureAwait(false);
+        var learners = await PlacementAccess.ReadLearnersAsync(placement, cancellation);
+        return await placement.ReadAsync(new ListReadyQueueRegions(learners), cancellation);
     }
 
     /// <summary>Sends a command. The first one makes the cluster create the catalog and the queue regions.</summary>
@@ -86,15 +85,15 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
 
     /// <inheritdoc/>
     public override async Task<ReadOnlyMemory<byte>> QueryAsync(ulong region, byte[] query) =>
-        await client.Group(region).ReadAsync(query, cancellation).ConfigureAwait(false);
+        await client.Group(region).ReadAsync(query, cancellation);
 
     /// <inheritdoc/>
     public override async Task<ReadOnlyMemory<byte>> ProposeAsync(ulong region, byte[] command) =>
-        await client.Group(region).ProposeAsync(command, cancellation).ConfigureAwait(false);
+        await client.Group(region).ProposeAsync(command, cancellation);
 
     /// <summary>Sends a command for a topic, and returns the topic. A refusal throws.</summary>
     public async Task<Topic> ChangeAsync(ICommand<CatalogState, TopicResult> command) =>
-        Require(await ProposeAsync(command).ConfigureAwait(false));
+        Require(await ProposeAsync(command));
 
     /// <summary>Returns the topic of a result. A refusal throws.</summary>
     public static Topic Require(TopicResult result) => result is { Status: TopicStatus.Done, Topic: { } topic }
@@ -111,7 +110,7 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
         {
             try
             {
-                foreach (var status in QueueQueries.ParsePartitions((await answer.ConfigureAwait(false)).Span))
+                foreach (var status in QueueQueries.ParsePartitions((await answer).Span))
                 {
                     _partitions[status.Partition] = status;
                 }

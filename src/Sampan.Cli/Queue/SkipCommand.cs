@@ -31,18 +31,17 @@ internal static class SkipCommand
                 throw new CommandException($"--timeout is {time}; it must be at most 1d");
             }
 
-            await RequireHandlerAsync(new QueueAccess(client, cancellation), group, topic).ConfigureAwait(false);
+            await RequireHandlerAsync(new QueueAccess(client, cancellation), group, topic);
             return await connection.RunAsync(parsed, async cluster =>
             {
                 using var limit = new CancellationTokenSource(time, cluster.Time);
                 using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
                 try
                 {
-                    if (await SkipRequests.RequestAsync(cluster.Connection, group, topic, message, end.Token)
-                        .ConfigureAwait(false))
+                    if (await SkipRequests.RequestAsync(cluster.Connection, group, topic, message, end.Token))
                     {
                         var done = $"The message is a dead letter. `sampan dead {topic} {group}` shows it.";
-                        return await RegionCommand.SayAsync(parsed, done).ConfigureAwait(false);
+                        return await RegionCommand.SayAsync(parsed, done);
                     }
                 }
                 catch (OperationCanceledException) when (limit.IsCancellationRequested)
@@ -54,14 +53,14 @@ internal static class SkipCommand
                     $"No handler has confirmed the message {PlainText.Line(message)}, so the request is withdrawn. "
                     + "Check the ID, and that a current version of Sampan.Messages runs with permission for "
                     + SkipRequests.PrefixOf(group));
-            }).ConfigureAwait(false);
+            });
         }));
         return command;
     }
 
     private static async Task RequireHandlerAsync(QueueAccess queue, string group, string topic)
     {
-        var topics = await queue.ReadTopicsAsync().ConfigureAwait(false);
+        var topics = await queue.ReadTopicsAsync();
         if (!topics.Any(one => one.Name.Equals(DeadLetters.RetryTopicOf(topic, group), StringComparison.Ordinal)))
         {
             throw new CommandException(

@@ -55,13 +55,13 @@ internal static class TopicsCommand
 
     private static async Task<int> ListAsync(ParseResult parsed, QueueAccess queue)
     {
-        var topics = await queue.ReadTopicsAsync().ConfigureAwait(false);
+        var topics = await queue.ReadTopicsAsync();
         if (topics.Length == 0)
         {
-            return await RegionCommand.SayAsync(parsed, "There are no topics.").ConfigureAwait(false);
+            return await RegionCommand.SayAsync(parsed, "There are no topics.");
         }
 
-        await queue.ReadPartitionsAsync(topics).ConfigureAwait(false);
+        await queue.ReadPartitionsAsync(topics);
         var table = Printing.Table("topic", "partitions", "messages", "size", "settings");
         foreach (var topic in topics)
         {
@@ -74,7 +74,7 @@ internal static class TopicsCommand
         }
 
         Printing.Console(parsed.InvocationConfiguration.Output).Write(table);
-        return await queue.FinishAsync(parsed.InvocationConfiguration).ConfigureAwait(false);
+        return await queue.FinishAsync(parsed.InvocationConfiguration);
     }
 
     private static Command Add(ConnectionOptions connection)
@@ -94,12 +94,10 @@ internal static class TopicsCommand
                 Regions: [0],
                 IsDryRun: true);
             QueueAccess.Require(
-                trial.Check() ?? await queue.ProposeAsync(trial.InOldestFormat()).ConfigureAwait(false));
-            var regions = await queue.ReadReadyRegionsAsync().ConfigureAwait(false);
-            var topic = await queue.ChangeAsync((trial with { Regions = regions, IsDryRun = false }).InOldestFormat())
-                .ConfigureAwait(false);
-            return await RegionCommand.SayAsync(parsed, $"Created the topic {topic.Name} with {Describe(topic)}.")
-                .ConfigureAwait(false);
+                trial.Check() ?? await queue.ProposeAsync(trial.InOldestFormat()));
+            var regions = await queue.ReadReadyRegionsAsync();
+            var topic = await queue.ChangeAsync((trial with { Regions = regions, IsDryRun = false }).InOldestFormat());
+            return await RegionCommand.SayAsync(parsed, $"Created the topic {topic.Name} with {Describe(topic)}.");
         }));
         return command;
     }
@@ -126,20 +124,19 @@ internal static class TopicsCommand
             }
 
             var queue = new QueueAccess(client, cancellation);
-            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
+            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name));
             var change = new ChangeSettings(topic.Name, [.. changed.Select(ChangeOf)]);
             QueueAccess.Require(change.Preview(topic, TopicSettings.All));
             if (count is { } wanted && wanted != topic.Partitions)
             {
                 // Partitions cannot be removed again, so the settings are checked before.
-                await queue.ChangeAsync((change with { IsDryRun = true }).InOldestFormat(topic)).ConfigureAwait(false);
-                var regions = await queue.ReadReadyRegionsAsync().ConfigureAwait(false);
-                await queue.ChangeAsync(new AddPartitions(topic.Name, wanted, regions)).ConfigureAwait(false);
+                await queue.ChangeAsync((change with { IsDryRun = true }).InOldestFormat(topic));
+                var regions = await queue.ReadReadyRegionsAsync();
+                await queue.ChangeAsync(new AddPartitions(topic.Name, wanted, regions));
             }
 
-            topic = await queue.ChangeAsync(change.InOldestFormat(topic)).ConfigureAwait(false);
-            return await RegionCommand.SayAsync(parsed, $"The topic {topic.Name} has {Describe(topic)}.")
-                .ConfigureAwait(false);
+            topic = await queue.ChangeAsync(change.InOldestFormat(topic));
+            return await RegionCommand.SayAsync(parsed, $"The topic {topic.Name} has {Describe(topic)}.");
         }));
         return command;
     }
@@ -151,9 +148,9 @@ internal static class TopicsCommand
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var queue = new QueueAccess(client, cancellation);
-            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
-            await queue.ChangeAsync(new DeleteTopic(topic.Name, topic.Id)).ConfigureAwait(false);
-            return await RegionCommand.SayAsync(parsed, $"Deleted the topic {topic.Name}.").ConfigureAwait(false);
+            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name));
+            await queue.ChangeAsync(new DeleteTopic(topic.Name, topic.Id));
+            return await RegionCommand.SayAsync(parsed, $"Deleted the topic {topic.Name}.");
         }));
         return command;
     }
@@ -195,7 +192,7 @@ internal static class TopicsCommand
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var queue = new QueueAccess(client, cancellation);
-            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name)).ConfigureAwait(false);
+            var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name));
             var partitions = ConsumersCommand.PartitionsOf(topic, parsed.GetValue(only));
             var search = new MessageSearch(queue, topic)
             {
@@ -206,8 +203,7 @@ internal static class TopicsCommand
                     : null,
             };
             return await MessageLines.PrintAsync(
-                parsed, queue, search, partitions, parsed.GetValue(offset), parsed.GetValue(limit))
-                .ConfigureAwait(false);
+                parsed, queue, search, partitions, parsed.GetValue(offset), parsed.GetValue(limit));
         }));
         return command;
     }

@@ -22,21 +22,19 @@ internal static class MemberRegions
         InvocationConfiguration console,
         CancellationToken cancellation)
     {
-        var placement = await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false);
+        var placement = await PlacementAccess.FindAsync(client, cancellation);
         if (placement is not null)
         {
             if (FindObstacle(placement, member.ID) is { } obstacle)
             {
-                return await Running.FailAsync(console, obstacle).ConfigureAwait(false);
+                return await Running.FailAsync(console, obstacle);
             }
 
-            await placement.ProposeAsync(new DrainStore(member.ID, IsDraining: true), cancellation)
-                .ConfigureAwait(false);
-            await placement.WaitUntilEmptyAsync(member.ID, console.Output, cancellation).ConfigureAwait(false);
+            await placement.ProposeAsync(new DrainStore(member.ID, IsDraining: true), cancellation);
+            await placement.WaitUntilEmptyAsync(member.ID, console.Output, cancellation);
         }
 
-        await Running.WriteLineAsync(console.Output, $"{member.Name} has no regions. `sampan {removal}` removes it.")
-            .ConfigureAwait(false);
+        await Running.WriteLineAsync(console.Output, $"{member.Name} has no regions. `sampan {removal}` removes it.");
         return 0;
     }
 
@@ -44,12 +42,11 @@ internal static class MemberRegions
     public static async Task<int> EndDrainingAsync(
         SampanClient client, Member member, InvocationConfiguration console, CancellationToken cancellation)
     {
-        var placement = await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false);
+        var placement = await PlacementAccess.FindAsync(client, cancellation);
         var wasDraining = placement is not null && await placement.ProposeAsync(
-            new DrainStore(member.ID, IsDraining: false), cancellation).ConfigureAwait(false);
+            new DrainStore(member.ID, IsDraining: false), cancellation);
         await Running.WriteLineAsync(
-            console.Output, $"{member.Name} {(wasDraining ? "gets regions again" : "was not draining")}.")
-            .ConfigureAwait(false);
+            console.Output, $"{member.Name} {(wasDraining ? "gets regions again" : "was not draining")}.");
         return 0;
     }
 
@@ -60,7 +57,7 @@ internal static class MemberRegions
     {
         try
         {
-            var placement = await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false);
+            var placement = await PlacementAccess.FindAsync(client, cancellation);
             return placement?.FindRegionsOn(member.ID).Count() ?? 0;
         }
         catch (RaftException)
@@ -74,7 +71,7 @@ internal static class MemberRegions
     {
         try
         {
-            await client.Group(RegionNumber.Placement.Value).ReadStatusAsync(cancellation).ConfigureAwait(false);
+            await client.Group(RegionNumber.Placement.Value).ReadStatusAsync(cancellation);
             return true;
         }
         catch (RaftException)
@@ -95,13 +92,13 @@ internal static class MemberRegions
         {
             for (var begun = time.GetTimestamp(); time.GetElapsedTime(begun) < TimeSpan.FromSeconds(30);)
             {
-                var status = await group.ReadStatusAsync(cancellation).ConfigureAwait(false);
+                var status = await group.ReadStatusAsync(cancellation);
                 if (status.Configuration.Members.ToArray().All(other => other.Store.Value != member.ID))
                 {
                     return true;
                 }
 
-                await Task.Delay(TimeSpan.FromMilliseconds(100), time, cancellation).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), time, cancellation);
             }
 
             return false;

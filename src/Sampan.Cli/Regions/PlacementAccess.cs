@@ -51,43 +51,43 @@ internal sealed class PlacementAccess
         try
         {
             // Unlike this question, a query creates the store.
-            await client.Group(RegionNumber.Placement.Value).ReadStatusAsync(cancellation).ConfigureAwait(false);
+            await client.Group(RegionNumber.Placement.Value).ReadStatusAsync(cancellation);
         }
         catch (RaftException exception) when (exception is { Code: RaftErrorCode.UnknownGroup, IsFinal: false })
         {
             return null;
         }
 
-        return await OpenAsync(client, cancellation).ConfigureAwait(false);
+        return await OpenAsync(client, cancellation);
     }
 
     /// <summary>Reads the members and the regions. Creates the key-value store if it was never used.</summary>
     public static async Task<PlacementAccess> OpenAsync(SampanClient client, CancellationToken cancellation)
     {
         var placement = new PlacementAccess(client);
-        await placement.ReadAsync(cancellation).ConfigureAwait(false);
+        await placement.ReadAsync(cancellation);
         for (var begun = _time.GetTimestamp(); _time.GetElapsedTime(begun) < placement.FindTimeForReports();)
         {
-            await Task.Delay(_interval / 5, _time, cancellation).ConfigureAwait(false);
-            await placement.ReadAsync(cancellation).ConfigureAwait(false);
+            await Task.Delay(_interval / 5, _time, cancellation);
+            await placement.ReadAsync(cancellation);
         }
 
-        placement.Learners = await ReadLearnersAsync(placement._group, cancellation).ConfigureAwait(false);
+        placement.Learners = await ReadLearnersAsync(placement._group, cancellation);
         return placement;
     }
 
     /// <summary>Reads the members that do not vote.</summary>
     public static async Task<ulong[]> ReadLearnersAsync(
         RemoteGroup<PlacementState> group, CancellationToken cancellation) =>
-        MemberStores.FindLearners((await group.ReadStatusAsync(cancellation).ConfigureAwait(false)).Configuration);
+        MemberStores.FindLearners((await group.ReadStatusAsync(cancellation)).Configuration);
 
     /// <summary>Reads the members and the regions again.</summary>
     public async Task ReadAsync(CancellationToken cancellation)
     {
-        _stores = await _group.ReadAsync(new ListStores(WithRemoved: true), cancellation).ConfigureAwait(false);
+        _stores = await _group.ReadAsync(new ListStores(WithRemoved: true), cancellation);
         var regions = new List<KnownRegion>();
         var page = new ListRegions();
-        while (await _group.ReadAsync(page, cancellation).ConfigureAwait(false) is { Length: > 0 } next)
+        while (await _group.ReadAsync(page, cancellation) is { Length: > 0 } next)
         {
             regions.AddRange(next);
             page = new ListRegions(next[^1].Region);
@@ -109,14 +109,13 @@ internal sealed class PlacementAccess
     public async Task<bool> SetRuleAsync(PlacementRule rule, TextWriter warnings, CancellationToken cancellation)
     {
         var change = await RuleChange.MakeAsync(
-            rule, command => ProposeAsync(command, cancellation), () => ReadAsync(new ListRules(), cancellation))
-            .ConfigureAwait(false);
+            rule, command => ProposeAsync(command, cancellation), () => ReadAsync(new ListRules(), cancellation));
         if (change.Obstacle is { } obstacle)
         {
             await Running.WriteLineAsync(
                 warnings,
                 $"The rule of {RuleCommand.TextOf(rule.Prefix)} does not follow changes of its enclosing rule until "
-                + $"you set it again: {obstacle.TrimEnd('.')}.").ConfigureAwait(false);
+                + $"you set it again: {obstacle.TrimEnd('.')}.");
         }
 
         return change.IsNew;
@@ -152,52 +151,46 @@ internal sealed class PlacementAccess
         if (goal.Voters?.Except(region.Voters).Intersect(Learners).ToArray() is [var learner, ..])
         {
             return await Running.FailAsync(
-                console, $"{NameOf(learner)} is a learner, so it cannot vote in a region. Promote it first.")
-                .ConfigureAwait(false);
+                console, $"{NameOf(learner)} is a learner, so it cannot vote in a region. Promote it first.");
         }
 
         ulong[] down = [.. _stores.Where(store => store.IsDown).Select(store => store.Report.Store)];
-        var number = await _group.ProposeAsync(Decide.For(region, goal, Requester, down), cancellation)
-            .ConfigureAwait(false);
+        var number = await _group.ProposeAsync(Decide.For(region, goal, Requester, down), cancellation);
         var (name, isTold) = (RegionNumber.NameOf(region.Region), false);
         while (true)
         {
-            var decisions = await _group.ReadAsync(new ListDecisions(region.Region), cancellation)
-                .ConfigureAwait(false);
+            var decisions = await _group.ReadAsync(new ListDecisions(region.Region), cancellation);
             if (Array.Find(decisions, one => one.Number == number) is not { } decision)
             {
-                return await Running.FailAsync(console, $"Region {name} has many newer decisions.")
-                    .ConfigureAwait(false);
+                return await Running.FailAsync(console, $"Region {name} has many newer decisions.");
             }
 
             if (!isTold)
             {
-                await Running.WriteLineAsync(console.Output, $"Region {name}: {decision.Text} ...")
-                    .ConfigureAwait(false);
+                await Running.WriteLineAsync(console.Output, $"Region {name}: {decision.Text} ...");
                 isTold = true;
             }
 
             if (decision.EndTime is { } end)
             {
-                return await ReportAsync(decision, end - decision.Time, console).ConfigureAwait(false);
+                return await ReportAsync(decision, end - decision.Time, console);
             }
 
-            await Task.Delay(_interval, _time, cancellation).ConfigureAwait(false);
+            await Task.Delay(_interval, _time, cancellation);
         }
     }
 
     /// <summary>Begins a rescue, and writes its steps until it has ended. Returns the exit code.</summary>
     public async Task<int> RescueAsync(InvocationConfiguration console, CancellationToken cancellation)
     {
-        var number = await _group.ProposeAsync(new BeginRescue(Requester), cancellation).ConfigureAwait(false);
+        var number = await _group.ProposeAsync(new BeginRescue(Requester), cancellation);
         var written = new HashSet<string>(StringComparer.Ordinal);
         Decision? rescue;
         do
         {
-            await Task.Delay(_interval, _time, cancellation).ConfigureAwait(false);
-            var decisions = await _group.ReadAsync(new ListDecisions(Count: int.MaxValue), cancellation)
-                .ConfigureAwait(false);
-            var warnings = await _group.ReadAsync(new ListWarnings(), cancellation).ConfigureAwait(false);
+            await Task.Delay(_interval, _time, cancellation);
+            var decisions = await _group.ReadAsync(new ListDecisions(Count: int.MaxValue), cancellation);
+            var warnings = await _group.ReadAsync(new ListWarnings(), cancellation);
             rescue = Array.Find(decisions, one => one.Number == number);
             var lines = Enumerable.Reverse(decisions)
                 .Where(one => one.Number > number && !(one.Time >= rescue?.EndTime))
@@ -205,7 +198,7 @@ internal sealed class PlacementAccess
                 .Concat(warnings.Where(one => one.StartsWith("the rescue", StringComparison.Ordinal)));
             foreach (var line in lines.Where(written.Add))
             {
-                await Running.WriteLineAsync(console.Output, line).ConfigureAwait(false);
+                await Running.WriteLineAsync(console.Output, line);
             }
         }
         while (rescue is { EndTime: null });
@@ -213,13 +206,11 @@ internal sealed class PlacementAccess
         return rescue is not { Failure: null }
             ? await Running.FailAsync(
                 console, $"The rescue failed: {rescue?.Failure ?? "the history has no result"}.")
-                .ConfigureAwait(false)
-            : await SayAsync(written.Count == 0 ? "No region was lost." : "All regions are available again.")
-                .ConfigureAwait(false);
+            : await SayAsync(written.Count == 0 ? "No region was lost." : "All regions are available again.");
 
         async Task<int> SayAsync(string line)
         {
-            await Running.WriteLineAsync(console.Output, line).ConfigureAwait(false);
+            await Running.WriteLineAsync(console.Output, line);
             return 0;
         }
     }
@@ -234,19 +225,18 @@ internal sealed class PlacementAccess
         {
             if (count != written)
             {
-                await Running.WriteLineAsync(output, $"{RegionRows.Count(count)} left on {NameOf(member)}")
-                    .ConfigureAwait(false);
+                await Running.WriteLineAsync(output, $"{RegionRows.Count(count)} left on {NameOf(member)}");
                 written = count;
             }
 
-            var warnings = await _group.ReadAsync(new ListWarnings(), cancellation).ConfigureAwait(false);
+            var warnings = await _group.ReadAsync(new ListWarnings(), cancellation);
             foreach (var warning in warnings.Where(warned.Add))
             {
-                await Running.WriteLineAsync(output, $"Warning: {warning}.").ConfigureAwait(false);
+                await Running.WriteLineAsync(output, $"Warning: {warning}.");
             }
 
-            await Task.Delay(_interval, _time, cancellation).ConfigureAwait(false);
-            await ReadAsync(cancellation).ConfigureAwait(false);
+            await Task.Delay(_interval, _time, cancellation);
+            await ReadAsync(cancellation);
         }
     }
 
@@ -264,12 +254,10 @@ internal sealed class PlacementAccess
         if (decision.Failure is { } failure)
         {
             return await Running.FailAsync(
-                console, $"Region {RegionNumber.NameOf(decision.Region)}: {failure.TrimEnd('.')}.")
-                .ConfigureAwait(false);
+                console, $"Region {RegionNumber.NameOf(decision.Region)}: {failure.TrimEnd('.')}.");
         }
 
-        await Running.WriteLineAsync(console.Output, $"Done after {RegionRows.Seconds(time)}.")
-            .ConfigureAwait(false);
+        await Running.WriteLineAsync(console.Output, $"Done after {RegionRows.Seconds(time)}.");
         return 0;
     }
 }

@@ -67,35 +67,33 @@ internal static class RegionCommand
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var output = parsed.InvocationConfiguration.Output;
-            var placement = await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false);
+            var placement = await PlacementAccess.FindAsync(client, cancellation);
             if (parsed.GetValue(format) is "json")
             {
-                await RegionJson.WriteAsync(placement, output, cancellation).ConfigureAwait(false);
+                await RegionJson.WriteAsync(placement, output, cancellation);
                 return 0;
             }
 
             if (placement is null)
             {
-                return await SayAsync(parsed, NeverUsed).ConfigureAwait(false);
+                return await SayAsync(parsed, NeverUsed);
             }
 
             RegionRows.Write(placement, output);
             var draining = placement.Members.Where(member => member.IsDraining).Select(member => member.Name).ToArray();
             if (draining.Length > 0)
             {
-                await Running.WriteLineAsync(output, $"Draining: {string.Join(' ', draining)}")
-                    .ConfigureAwait(false);
+                await Running.WriteLineAsync(output, $"Draining: {string.Join(' ', draining)}");
             }
 
-            if (await placement.ReadAsync(new ReadPause(), cancellation).ConfigureAwait(false) is { } end)
+            if (await placement.ReadAsync(new ReadPause(), cancellation) is { } end)
             {
-                await Running.WriteLineAsync(output, $"Only repairs until {RegionRows.Time(end)} UTC.")
-                    .ConfigureAwait(false);
+                await Running.WriteLineAsync(output, $"Only repairs until {RegionRows.Time(end)} UTC.");
             }
 
-            foreach (var warning in await placement.ReadAsync(new ListWarnings(), cancellation).ConfigureAwait(false))
+            foreach (var warning in await placement.ReadAsync(new ListWarnings(), cancellation))
             {
-                await Running.WriteLineAsync(output, $"Warning: {warning}.").ConfigureAwait(false);
+                await Running.WriteLineAsync(output, $"Warning: {warning}.");
             }
 
             return 0;
@@ -114,15 +112,14 @@ internal static class RegionCommand
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
-            var placement = await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false);
+            var placement = await PlacementAccess.FindAsync(client, cancellation);
             var decisions = placement is null
                 ? []
                 : await placement.ReadAsync(
-                    new ListDecisions(parsed.GetValue(region), parsed.GetValue(limit)), cancellation)
-                    .ConfigureAwait(false);
+                    new ListDecisions(parsed.GetValue(region), parsed.GetValue(limit)), cancellation);
             if (decisions.Length == 0)
             {
-                return await SayAsync(parsed, "There were no decisions.").ConfigureAwait(false);
+                return await SayAsync(parsed, "There were no decisions.");
             }
 
             RegionRows.Write(decisions, parsed.InvocationConfiguration.Output);
@@ -195,17 +192,16 @@ internal static class RegionCommand
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var console = parsed.InvocationConfiguration;
-            var placement = await PlacementAccess.OpenAsync(client, cancellation).ConfigureAwait(false);
+            var placement = await PlacementAccess.OpenAsync(client, cancellation);
             var (id, problem) = Find(parsed, from, placement);
             var member = new Protocol.Etcd.Member { ID = id, Name = placement.NameOf(id) };
             return await (problem is not null ? Running.FailAsync(console, problem)
                 : parsed.GetValue(isEnd) ? MemberRegions.EndDrainingAsync(client, member, console, cancellation)
                 : MemberRegions.DrainAsync(
-                    client, member, await FindRemovalAsync().ConfigureAwait(false), console, cancellation))
-                .ConfigureAwait(false);
+                    client, member, await FindRemovalAsync(), console, cancellation));
 
             async Task<string> FindRemovalAsync() =>
-                await connection.FindMemberAsync(parsed, id, cancellation).ConfigureAwait(false) is { } found
+                await connection.FindMemberAsync(parsed, id, cancellation) is { } found
                     ? $"member remove {found.Name}"
                     : $"group placement remove {id}";
         }));
@@ -234,11 +230,10 @@ internal static class RegionCommand
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var end = Durations.Now + (parsed.GetValue(time) ?? TimeSpan.FromHours(1));
-            var placement = await PlacementAccess.OpenAsync(client, cancellation).ConfigureAwait(false);
-            await placement.ProposeAsync(new PauseDecisions(end), cancellation).ConfigureAwait(false);
+            var placement = await PlacementAccess.OpenAsync(client, cancellation);
+            await placement.ProposeAsync(new PauseDecisions(end), cancellation);
             return await SayAsync(
-                parsed, $"Only repairs until {RegionRows.Time(end)} UTC. `sampan region resume` ends this.")
-                .ConfigureAwait(false);
+                parsed, $"Only repairs until {RegionRows.Time(end)} UTC. `sampan region resume` ends this.");
         }));
         return command;
     }
@@ -248,9 +243,9 @@ internal static class RegionCommand
         var command = new Command("resume", "Resumes automatic splits, merges and moves.");
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
-            var placement = await PlacementAccess.OpenAsync(client, cancellation).ConfigureAwait(false);
-            await placement.ProposeAsync(new PauseDecisions(null), cancellation).ConfigureAwait(false);
-            return await SayAsync(parsed, "The cluster splits, merges and moves regions again.").ConfigureAwait(false);
+            var placement = await PlacementAccess.OpenAsync(client, cancellation);
+            await placement.ProposeAsync(new PauseDecisions(null), cancellation);
+            return await SayAsync(parsed, "The cluster splits, merges and moves regions again.");
         }));
         return command;
     }
@@ -278,21 +273,21 @@ internal static class RegionCommand
         command.Add(dryRun);
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
-            if (await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false) is not { } placement)
+            if (await PlacementAccess.FindAsync(client, cancellation) is not { } placement)
             {
-                return await SayAsync(parsed, NeverUsed).ConfigureAwait(false);
+                return await SayAsync(parsed, NeverUsed);
             }
 
-            var losses = await RescuePreview.ReadAsync(client, placement, cancellation).ConfigureAwait(false);
+            var losses = await RescuePreview.ReadAsync(client, placement, cancellation);
             foreach (var loss in losses)
             {
-                await SayAsync(parsed, loss).ConfigureAwait(false);
+                await SayAsync(parsed, loss);
             }
 
             var summary = losses.Length == 0 ? "No region with data is known to be lost." : "Nothing was changed.";
             return parsed.GetValue(dryRun)
-                ? await SayAsync(parsed, summary).ConfigureAwait(false)
-                : await placement.RescueAsync(parsed.InvocationConfiguration, cancellation).ConfigureAwait(false);
+                ? await SayAsync(parsed, summary)
+                : await placement.RescueAsync(parsed.InvocationConfiguration, cancellation);
         }));
         return command;
     }
@@ -307,23 +302,20 @@ internal static class RegionCommand
         command.Add(number);
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
-            var placement = await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false);
+            var placement = await PlacementAccess.FindAsync(client, cancellation);
             var region = placement?.Regions.FirstOrDefault(one => one.Region == parsed.GetValue(number))?.Report;
             if (placement is null || region is null)
             {
                 return await Running.FailAsync(
                     parsed.InvocationConfiguration,
                     $"There is no region {RegionNumber.NameOf(parsed.GetValue(number))}. `sampan region list` shows "
-                    + "all.")
-                    .ConfigureAwait(false);
+                    + "all.");
             }
 
             var (goal, problem) = find(parsed, placement, region);
             return goal is null
                 ? await Running.FailAsync(parsed.InvocationConfiguration, problem ?? string.Empty)
-                    .ConfigureAwait(false)
-                : await placement.DecideAsync(region, goal, parsed.InvocationConfiguration, cancellation)
-                    .ConfigureAwait(false);
+                : await placement.DecideAsync(region, goal, parsed.InvocationConfiguration, cancellation);
         }));
         return command;
     }
@@ -349,7 +341,7 @@ internal static class RegionCommand
     /// <summary>Writes a line, and returns the exit code.</summary>
     public static async Task<int> SayAsync(ParseResult parsed, string line)
     {
-        await Running.WriteLineAsync(parsed.InvocationConfiguration.Output, line).ConfigureAwait(false);
+        await Running.WriteLineAsync(parsed.InvocationConfiguration.Output, line);
         return 0;
     }
 }

@@ -20,12 +20,12 @@ internal static class RegionJson
             ["draining"] = ListOf(members.Where(member => member.IsDraining).Select(member => member.Name)),
             ["pausedUntil"] = placement is null
                 ? null
-                : await placement.ReadAsync(new ReadPause(), cancellation).ConfigureAwait(false),
+                : await placement.ReadAsync(new ReadPause(), cancellation),
             ["warnings"] = ListOf(placement is null
                 ? []
-                : await placement.ReadAsync(new ListWarnings(), cancellation).ConfigureAwait(false)),
+                : await placement.ReadAsync(new ListWarnings(), cancellation)),
         };
-        await output.WriteLineAsync(all.ToString()).ConfigureAwait(false);
+        await output.WriteLineAsync(all.ToString());
 
         JsonObject Describe(KnownRegion region) => new()
         {

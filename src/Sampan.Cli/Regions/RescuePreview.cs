@@ -14,8 +14,7 @@ internal static class RescuePreview
     {
         var members = placement.Members.Select(member => member.Report.Store).ToHashSet();
         var regions = placement.Regions.Select(region => region.Report).OfType<ReportedRegion>();
-        var lines = await Task.WhenAll(regions.Where(region => region.HasContents).Select(DescribeAsync))
-            .ConfigureAwait(false);
+        var lines = await Task.WhenAll(regions.Where(region => region.HasContents).Select(DescribeAsync));
         return [.. lines.OfType<string>()];
 
         async Task<string?> DescribeAsync(ReportedRegion region)
@@ -37,7 +36,7 @@ internal static class RescuePreview
 
             // The placement group learns of a removal a moment later. A queue region is also lost if its voters are
             // members, but have no checkpoint.
-            return !await AnswersAsync(client, region, cancellation).ConfigureAwait(false)
+            return !await AnswersAsync(client, region, cancellation)
                 ? $"{name} does not answer. If no replica is usable, a rescue loses {all}."
                 : null;
         }
@@ -49,7 +48,7 @@ internal static class RescuePreview
         try
         {
             await client.Group(RegionNumber.ToGroup(region.Region).Value)
-                .ReadAsync(ReadOnlyMemory<byte>.Empty, cancellation).ConfigureAwait(false);
+                .ReadAsync(ReadOnlyMemory<byte>.Empty, cancellation);
             return true;
         }
         catch (RaftException failure)

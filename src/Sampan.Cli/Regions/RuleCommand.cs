@@ -108,15 +108,15 @@ internal static class RuleCommand
         var console = parsed.InvocationConfiguration;
         if (rule.FindProblem() is { } problem)
         {
-            return await Running.FailAsync(console, $"--{problem}.").ConfigureAwait(false);
+            return await Running.FailAsync(console, $"--{problem}.");
         }
 
-        var placement = await PlacementAccess.OpenAsync(client, cancellation).ConfigureAwait(false);
-        var rules = await placement.ReadAsync(new ListRules(), cancellation).ConfigureAwait(false);
-        var isNew = await placement.SetRuleAsync(rule, console.Error, cancellation).ConfigureAwait(false);
+        var placement = await PlacementAccess.OpenAsync(client, cancellation);
+        var rules = await placement.ReadAsync(new ListRules(), cancellation);
+        var isNew = await placement.SetRuleAsync(rule, console.Error, cancellation);
         var lack = LackOf(rule.InheritFrom(rules), placement);
         return await RegionCommand.SayAsync(
-            parsed, $"{(isNew ? "Set" : "Replaced")} the rule of {TextOf(rule.Prefix)}.{lack}").ConfigureAwait(false);
+            parsed, $"{(isNew ? "Set" : "Replaced")} the rule of {TextOf(rule.Prefix)}.{lack}");
     }
 
     // Members can be added later, so such a rule is accepted.
@@ -136,10 +136,10 @@ internal static class RuleCommand
         var command = new Command("list", "Lists the placement rules.");
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
-            var placement = await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false);
+            var placement = await PlacementAccess.FindAsync(client, cancellation);
             var rules = placement is null
                 ? []
-                : await placement.ReadAsync(new ListRules(), cancellation).ConfigureAwait(false);
+                : await placement.ReadAsync(new ListRules(), cancellation);
             var table = Printing.Table("prefix", "voters", "leader", "learners", "keep together", "inherits");
             foreach (var rule in rules is [{ Prefix: [] }, ..] ? rules : rules.Prepend(PlacementRule.Default))
             {
@@ -165,14 +165,13 @@ internal static class RuleCommand
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var bytes = parsed.GetValue(prefix).Memory.ToArray();
-            var placement = await PlacementAccess.FindAsync(client, cancellation).ConfigureAwait(false);
+            var placement = await PlacementAccess.FindAsync(client, cancellation);
             return placement is not null && await placement.ProposeAsync(
-                new RemoveRule { Prefix = bytes }, cancellation).ConfigureAwait(false)
+                new RemoveRule { Prefix = bytes }, cancellation)
                     ? await RegionCommand.SayAsync(parsed, $"Removed the rule of {TextOf(bytes)}.")
-                        .ConfigureAwait(false)
                     : await Running.FailAsync(
                         parsed.InvocationConfiguration,
-                        $"There is no rule of {TextOf(bytes)}. `sampan rule list` shows all.").ConfigureAwait(false);
+                        $"There is no rule of {TextOf(bytes)}. `sampan rule list` shows all.");
         }));
         return command;
     }

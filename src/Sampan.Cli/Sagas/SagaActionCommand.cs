@@ -53,23 +53,22 @@ internal static class SagaActionCommand
                 : words.Length == 0 ? "Required argument 'ID' missing. To select several sagas, use --name." : null;
             if (mistake is not null)
             {
-                return await Running.FailAsync(console, mistake).ConfigureAwait(false);
+                return await Running.FailAsync(console, mistake);
             }
 
             if (filter.IsUsed(parsed))
             {
-                var sagas = await filter.ReadAsync(parsed, cluster.Connection, cancellation).ConfigureAwait(false);
+                var sagas = await filter.ReadAsync(parsed, cluster.Connection, cancellation);
                 return await SagaBatch.RunAsync(
                     console, sagas, one => RequestAsync(cluster, one, request, $"{one.Path}: ", cancellation),
-                    cancellation).ConfigureAwait(false);
+                    cancellation);
             }
 
-            var (found, problem) = await SagaChoice.FindAsync(cluster.Connection, words, cancellation)
-                .ConfigureAwait(false);
+            var (found, problem) = await SagaChoice.FindAsync(cluster.Connection, words, cancellation);
             var report = found is null
                 ? (1, problem)
-                : await RequestAsync(cluster, found, request, string.Empty, cancellation).ConfigureAwait(false);
-            return await SagaBatch.PrintAsync(console, report).ConfigureAwait(false);
+                : await RequestAsync(cluster, found, request, string.Empty, cancellation);
+            return await SagaBatch.PrintAsync(console, report);
         }));
         return command;
     }
@@ -149,7 +148,7 @@ internal static class SagaActionCommand
         // An interruption must not hide whether the request was written.
         var requests = new SagaRequests(cluster);
         request = request with { Call = saga.Open?.Call };
-        var revision = await requests.WriteAsync(saga, request, CancellationToken.None).ConfigureAwait(false);
+        var revision = await requests.WriteAsync(saga, request, CancellationToken.None);
         if (revision is null)
         {
             return (
@@ -158,21 +157,21 @@ internal static class SagaActionCommand
 
         var reader = new SagaReader(cluster.Connection);
         var instances = await reader.ReadInstancesAsync(
-            new SagaKeys(cluster.Connection.Root, saga.Name), CancellationToken.None).ConfigureAwait(false);
+            new SagaKeys(cluster.Connection.Root, saga.Name), CancellationToken.None);
         if (instances.Count == 0)
         {
             return (0, $"{label}No instance of the application is running. The request is stored, and the next "
                 + "instance carries it out.");
         }
 
-        if (!await requests.UntilDoneAsync(saga, revision.Value, _patience, cancellation).ConfigureAwait(false))
+        if (!await requests.UntilDoneAsync(saga, revision.Value, _patience, cancellation))
         {
             return (
                 cancellation.IsCancellationRequested ? SagaBatch.InterruptedCode : 0,
                 $"{label}The request is stored until {PlainText.Name(saga.Owner ?? "an instance")} carries it out.");
         }
 
-        var found = await reader.FindAsync(saga.Name, saga.Id, CancellationToken.None).ConfigureAwait(false);
+        var found = await reader.FindAsync(saga.Name, saga.Id, CancellationToken.None);
         return ReportOf(found is [var now] ? now : saga, request);
     }
 

@@ -19,8 +19,7 @@ internal static class SagaBatch
     {
         if (sagas.Count == 0)
         {
-            return await Running.FailAsync(console, "No open saga matches. `sampan sagas` shows all.")
-                .ConfigureAwait(false);
+            return await Running.FailAsync(console, "No open saga matches. `sampan sagas` shows all.");
         }
 
         var codes = new List<int>();
@@ -32,15 +31,14 @@ internal static class SagaBatch
             await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             foreach (var done in acting.Where(one => one.IsCompletedSuccessfully))
             {
-                codes.Add(await PrintAsync(console, await done.ConfigureAwait(false)).ConfigureAwait(false));
+                codes.Add(await PrintAsync(console, await done));
             }
 
-            await all.ConfigureAwait(false);
+            await all;
         }
 
         await Running.WriteLineAsync(
-            console.Output, $"The command was accepted for {codes.Count(code => code != 1)} of {sagas.Count} sagas.")
-            .ConfigureAwait(false);
+            console.Output, $"The command was accepted for {codes.Count(code => code != 1)} of {sagas.Count} sagas.");
         return codes.Count < sagas.Count ? InterruptedCode : codes.Max();
     }
 
@@ -50,7 +48,7 @@ internal static class SagaBatch
         var printing = report.Code == 1
             ? Running.FailAsync(console, report.Line)
             : Running.WriteLineAsync(console.Output, report.Line);
-        await printing.ConfigureAwait(false);
+        await printing;
         return report.Code;
     }
 }

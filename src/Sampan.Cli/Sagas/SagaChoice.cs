@@ -22,7 +22,7 @@ internal static class SagaChoice
             return (null, $"There is no saga {typed}: {(SagaKeys.IsId(id) ? SagaKeys.NameRule : SagaKeys.IdRule)}.");
         }
 
-        var found = await new SagaReader(connection).FindAsync(name, id, cancellation).ConfigureAwait(false);
+        var found = await new SagaReader(connection).FindAsync(name, id, cancellation);
         return found switch
         {
             [var only] => (only, string.Empty),

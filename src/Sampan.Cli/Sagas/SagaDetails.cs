@@ -23,8 +23,7 @@ internal static class SagaDetails
     {
         if (isJson)
         {
-            await Running.WriteLineAsync(output, SagasTable.ToJson(writer => Write(writer, saga)))
-                .ConfigureAwait(false);
+            await Running.WriteLineAsync(output, SagasTable.ToJson(writer => Write(writer, saga)));
             return;
         }
 
@@ -53,8 +52,8 @@ internal static class SagaDetails
         }
 
         console.Write(steps);
-        await Running.WriteLineAsync(output, "Input:").ConfigureAwait(false);
-        await Running.WriteLineAsync(output, PlainText.Lines(TextOf(open.Input), InputLengthMax)).ConfigureAwait(false);
+        await Running.WriteLineAsync(output, "Input:");
+        await Running.WriteLineAsync(output, PlainText.Lines(TextOf(open.Input), InputLengthMax));
     }
 
     private static IEnumerable<(string Name, string? Text)> Rows(StoredSaga saga, DateTimeOffset now)

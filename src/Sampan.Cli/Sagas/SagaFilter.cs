@@ -65,8 +65,8 @@ internal sealed class SagaFilter
         var (reader, state, step) = (new SagaReader(connection), parsed.GetValue(_state), parsed.GetValue(Step));
         var names = parsed.GetValue(Name) is { } name
             ? [name]
-            : await reader.ReadNamesAsync(cancellation).ConfigureAwait(false);
-        var sagas = await Task.WhenAll(names.Select(one => reader.ReadAsync(one, cancellation))).ConfigureAwait(false);
+            : await reader.ReadNamesAsync(cancellation);
+        var sagas = await Task.WhenAll(names.Select(one => reader.ReadAsync(one, cancellation)));
         return [.. sagas.SelectMany(one => one).Where(IsSelected).OrderBy(saga => saga.Rank)];
 
         bool IsSelected(StoredSaga saga) => saga.Open is { } open && SagaKeys.IsId(saga.Id)

@@ -23,8 +23,7 @@ internal sealed class SagaReader(EtcdConnection connection)
         var names = new List<string>();
         while (true)
         {
-            var response = await connection.CallAsync(EtcdMethods.Range, request, connection.Limits, cancellation)
-                .ConfigureAwait(false);
+            var response = await connection.CallAsync(EtcdMethods.Range, request, connection.Limits, cancellation);
             if (response.Kvs.Count == 0)
             {
                 return names;
@@ -53,12 +52,11 @@ internal sealed class SagaReader(EtcdConnection connection)
         // A saga that ends between the two reads is found by both. Its result counts.
         var keys = new SagaKeys(connection.Root, name);
         var open = await connection.ReadAsync(
-            EtcdRange.Prefix(keys.Open), ConnectedCluster.PageKeysMax, connection.Limits, cancellation)
-            .ConfigureAwait(false);
+            EtcdRange.Prefix(keys.Open), ConnectedCluster.PageKeysMax, connection.Limits, cancellation);
         var results = await connection.ReadNewestAsync(
-            EtcdRange.Prefix(keys.Ended), createRevision: 0, RecentMax, cancellation).ConfigureAwait(false);
-        var instances = await ReadInstancesAsync(keys, cancellation).ConfigureAwait(false);
-        var requests = await connection.ReadAsync(EtcdRange.Prefix(keys.Requests), cancellation).ConfigureAwait(false);
+            EtcdRange.Prefix(keys.Ended), createRevision: 0, RecentMax, cancellation);
+        var instances = await ReadInstancesAsync(keys, cancellation);
+        var requests = await connection.ReadAsync(EtcdRange.Prefix(keys.Requests), cancellation);
         var ended = results.All.Values.Select(key => EndedOf(keys, key)).OrderByDescending(saga => saga.At).ToList();
         var known = ended.Where(saga => saga.Ended is not null).Select(saga => saga.Id)
             .ToHashSet(StringComparer.Ordinal);
@@ -79,8 +77,8 @@ internal sealed class SagaReader(EtcdConnection connection)
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public async Task<IReadOnlyList<StoredSaga>> FindAsync(string? name, string id, CancellationToken cancellation)
     {
-        var names = name is null ? await ReadAllowedNamesAsync(id, cancellation).ConfigureAwait(false) : [name];
-        var found = await Task.WhenAll(names.Select(one => FindOneAsync(one, id, cancellation))).ConfigureAwait(false);
+        var names = name is null ? await ReadAllowedNamesAsync(id, cancellation) : [name];
+        var found = await Task.WhenAll(names.Select(one => FindOneAsync(one, id, cancellation)));
         return [.. found.OfType<StoredSaga>()];
     }
 
@@ -89,7 +87,7 @@ internal sealed class SagaReader(EtcdConnection connection)
     public async Task<IReadOnlyDictionary<string, string>> ReadInstancesAsync(
         SagaKeys keys, CancellationToken cancellation)
     {
-        var found = await connection.ReadAsync(EtcdRange.Prefix(keys.Instances), cancellation).ConfigureAwait(false);
+        var found = await connection.ReadAsync(EtcdRange.Prefix(keys.Instances), cancellation);
         return found.All.Values.ToDictionary(
             key => key.Key[keys.Instances.Length..], key => key.Text, StringComparer.Ordinal);
     }
@@ -119,7 +117,7 @@ internal sealed class SagaReader(EtcdConnection connection)
     {
         try
         {
-            return await ReadNamesAsync(cancellation).ConfigureAwait(false);
+            return await ReadNamesAsync(cancellation);
         }
         catch (EtcdException exception) when (exception.Code == StatusCode.PermissionDenied)
         {
@@ -131,16 +129,15 @@ internal sealed class SagaReader(EtcdConnection connection)
     private async Task<StoredSaga?> FindOneAsync(string name, string id, CancellationToken cancellation)
     {
         var keys = new SagaKeys(connection.Root, name);
-        var open = await connection.ReadAsync(EtcdRange.Key($"{keys.Open}{id}"), cancellation).ConfigureAwait(false);
+        var open = await connection.ReadAsync(EtcdRange.Key($"{keys.Open}{id}"), cancellation);
         if (open.All.Count > 0)
         {
-            var instances = await ReadInstancesAsync(keys, cancellation).ConfigureAwait(false);
-            var requests = await connection.ReadAsync(EtcdRange.Key($"{keys.Requests}{id}"), cancellation)
-                .ConfigureAwait(false);
+            var instances = await ReadInstancesAsync(keys, cancellation);
+            var requests = await connection.ReadAsync(EtcdRange.Key($"{keys.Requests}{id}"), cancellation);
             return OpenOf(keys, open.All.Values.Single(), instances, requests);
         }
 
-        var ended = await connection.ReadAsync(EtcdRange.Key($"{keys.Ended}{id}"), cancellation).ConfigureAwait(false);
+        var ended = await connection.ReadAsync(EtcdRange.Key($"{keys.Ended}{id}"), cancellation);
         return ended.All.Values.Select(key => EndedOf(keys, key)).SingleOrDefault();
     }
 }

@@ -19,7 +19,7 @@ internal sealed class SagaRequests(ClusterAccess cluster)
             new EtcdTransaction()
                 .Put(key, value, saga.RequestRevision)
                 .Require($"{keys.Open}{saga.Id}", saga.Revision),
-            cancellation).ConfigureAwait(false);
+            cancellation);
         return written.IsApplied ? written.Found.Find(key)?.ModRevision ?? written.Revision : null;
     }
 
@@ -33,11 +33,10 @@ internal sealed class SagaRequests(ClusterAccess cluster)
         var key = $"{new SagaKeys(cluster.Connection.Root, saga.Name).Requests}{saga.Id}";
         using var late = new CancellationTokenSource(limit, cluster.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        var cache = new KeyRangeCache(cluster.Connection, EtcdRange.Key(key));
-        await using var end = cache.ConfigureAwait(false);
+        await using var cache = new KeyRangeCache(cluster.Connection, EtcdRange.Key(key));
         try
         {
-            while ((await cache.ReadNextAsync(either.Token).ConfigureAwait(false)).Keys.Find(key)?.ModRevision
+            while ((await cache.ReadNextAsync(either.Token)).Keys.Find(key)?.ModRevision
                 == revision)
             {
                 // The owner has not followed the request yet.

@@ -28,7 +28,7 @@ internal static class SagaSignalCommand
                 : null;
             if (mistake is not null)
             {
-                return await Running.FailAsync(console, mistake).ConfigureAwait(false);
+                return await Running.FailAsync(console, mistake);
             }
 
             var signal = new SagaSignal
@@ -39,17 +39,16 @@ internal static class SagaSignalCommand
             };
             if (parsed.GetValue(filter.Step) is { } step)
             {
-                var sagas = await filter.ReadAsync(parsed, cluster.Connection, cancellation).ConfigureAwait(false);
+                var sagas = await filter.ReadAsync(parsed, cluster.Connection, cancellation);
                 return await SagaBatch.RunAsync(
-                    console, sagas, one => SendAsync(cluster, one, step, signal), cancellation).ConfigureAwait(false);
+                    console, sagas, one => SendAsync(cluster, one, step, signal), cancellation);
             }
 
-            var (saga, problem) = await SagaChoice.FindAsync(cluster.Connection, words[..^1], cancellation)
-                .ConfigureAwait(false);
+            var (saga, problem) = await SagaChoice.FindAsync(cluster.Connection, words[..^1], cancellation);
             var report = saga is null
                 ? (1, problem)
-                : await SendAsync(cluster, saga, words[^1], signal).ConfigureAwait(false);
-            return await SagaBatch.PrintAsync(console, report).ConfigureAwait(false);
+                : await SendAsync(cluster, saga, words[^1], signal);
+            return await SagaBatch.PrintAsync(console, report);
         }));
         return command;
     }
@@ -65,7 +64,7 @@ internal static class SagaSignalCommand
 
         var keys = new SagaKeys(cluster.Connection.Root, saga.Name);
         var outcome = await new SignalSender(new ConnectedCluster(cluster.Connection), keys)
-            .SendAsync(saga.Id, step, signal with { Uuid = uuid }, CancellationToken.None).ConfigureAwait(false);
+            .SendAsync(saga.Id, step, signal with { Uuid = uuid }, CancellationToken.None);
         var waits = (saga.Open?.Steps ?? []).Where(one => one.Wait is not null).Select(one => one.Name);
         var name = PlainText.Name(step);
         var (kind, opposite) = signal.Refusal is null ? ("signal", "refused") : ("refusal", "accepted");

@@ -77,28 +77,27 @@ internal static class SagasCommand
             var words = parsed.GetValue(typed) ?? [];
             if (filter.IsUsed(parsed) && filter.FindMistake(parsed, words) is { } mistake)
             {
-                return await Running.FailAsync(parsed.InvocationConfiguration, mistake).ConfigureAwait(false);
+                return await Running.FailAsync(parsed.InvocationConfiguration, mistake);
             }
 
             var sagas = filter.IsUsed(parsed)
-                ? await filter.ReadAsync(parsed, cluster.Connection, cancellation).ConfigureAwait(false)
+                ? await filter.ReadAsync(parsed, cluster.Connection, cancellation)
                 : words.Length < 2
-                ? await ReadAsync(new SagaReader(cluster.Connection), words, cancellation).ConfigureAwait(false)
+                ? await ReadAsync(new SagaReader(cluster.Connection), words, cancellation)
                 : [];
             if (words.Length == 0 || sagas.Count > 0)
             {
-                await SagasTable.WriteAsync(output, sagas, cluster.Time.GetUtcNow(), isJson).ConfigureAwait(false);
+                await SagasTable.WriteAsync(output, sagas, cluster.Time.GetUtcNow(), isJson);
                 return 0;
             }
 
-            var (saga, problem) = await SagaChoice.FindAsync(cluster.Connection, words, cancellation)
-                .ConfigureAwait(false);
+            var (saga, problem) = await SagaChoice.FindAsync(cluster.Connection, words, cancellation);
             if (saga is null)
             {
-                return await Running.FailAsync(parsed.InvocationConfiguration, problem).ConfigureAwait(false);
+                return await Running.FailAsync(parsed.InvocationConfiguration, problem);
             }
 
-            await SagaDetails.WriteAsync(output, saga, cluster.Time.GetUtcNow(), isJson).ConfigureAwait(false);
+            await SagaDetails.WriteAsync(output, saga, cluster.Time.GetUtcNow(), isJson);
             return 0;
         }));
     }
@@ -108,9 +107,9 @@ internal static class SagasCommand
         SagaReader reader, string[] words, CancellationToken cancellation)
     {
         var names = words.Length == 0
-            ? await reader.ReadNamesAsync(cancellation).ConfigureAwait(false)
+            ? await reader.ReadNamesAsync(cancellation)
             : words.Where(SagaKeys.IsName);
-        var sagas = await Task.WhenAll(names.Select(one => reader.ReadAsync(one, cancellation))).ConfigureAwait(false);
+        var sagas = await Task.WhenAll(names.Select(one => reader.ReadAsync(one, cancellation)));
         return [.. sagas.SelectMany(one => one).OrderBy(saga => saga.Rank)];
     }
 }

@@ -39,13 +39,13 @@ internal static class SagasTable
                 }
 
                 writer.WriteEndArray();
-            })).ConfigureAwait(false);
+            }));
             return;
         }
 
         if (sagas.Count == 0)
         {
-            await Running.WriteLineAsync(output, "There is no saga.").ConfigureAwait(false);
+            await Running.WriteLineAsync(output, "There is no saga.");
             return;
         }
 
@@ -67,13 +67,13 @@ internal static class SagasTable
         var problem = ColumnOf("problem");
         foreach (var row in rows.Where(row => row[problem].Length > 0 && !shown.Contains(problem)))
         {
-            await Running.WriteLineAsync(output, $"{row[0]} {row[1]}: {row[problem]}").ConfigureAwait(false);
+            await Running.WriteLineAsync(output, $"{row[0]} {row[1]}: {row[problem]}");
         }
 
         if (sagas.Count > RowsMax)
         {
             var more = string.Create(CultureInfo.InvariantCulture, $"{sagas.Count - RowsMax:N0} more");
-            await Running.WriteLineAsync(output, $"{more}. `sampan sagas -w json` shows all.").ConfigureAwait(false);
+            await Running.WriteLineAsync(output, $"{more}. `sampan sagas -w json` shows all.");
         }
     }
 

@@ -57,7 +57,7 @@ internal static class DiscoveryCommand
             return await connection.RunAsync(
                 parsed,
                 cluster => RunAsync(cluster, addresses, parsed.InvocationConfiguration, logs, stopping),
-                logs.CreateLogger("sampan")).ConfigureAwait(false);
+                logs.CreateLogger("sampan"));
         });
         return command;
     }
@@ -76,10 +76,10 @@ internal static class DiscoveryCommand
         var targets = new PrometheusTargets(registry, time);
         var consul = new ConsulApi(cluster.Connection, time, logger);
         var webs = new WebServers(logs);
-        await using (registry.ConfigureAwait(false))
-        await using (dns.ConfigureAwait(false))
-        await using (consul.ConfigureAwait(false))
-        await using (webs.ConfigureAwait(false))
+        await using (registry)
+        await using (dns)
+        await using (consul)
+        await using (webs)
         {
             // The address that is used next, for an error.
             var (endpoint, flag) = (addresses.Dns, DnsFlag);
@@ -90,8 +90,7 @@ internal static class DiscoveryCommand
                 {
                     (endpoint, flag) = (given, ConsulFlag);
                     await webs.StartAsync(
-                        given, ConsulApi.ConnectionsMax, web => web.Run(consul.AnswerAsync), stopping)
-                        .ConfigureAwait(false);
+                        given, ConsulApi.ConnectionsMax, web => web.Run(consul.AnswerAsync), stopping);
                     consul.Start();
                     Log.ServesConsul(logger, $"http://{given}");
                 }
@@ -101,15 +100,15 @@ internal static class DiscoveryCommand
                     endpoint,
                     DnsServer.ConnectionsMax,
                     web => web.Map(PrometheusTargets.Path, branch => branch.Run(targets.AnswerAsync)),
-                    stopping).ConfigureAwait(false);
+                    stopping);
             }
             catch (SocketException exception)
             {
-                return await ListenOption.FailAsync(console, endpoint, flag, exception).ConfigureAwait(false);
+                return await ListenOption.FailAsync(console, endpoint, flag, exception);
             }
             catch (IOException exception)
             {
-                return await ListenOption.FailAsync(console, endpoint, flag, exception).ConfigureAwait(false);
+                return await ListenOption.FailAsync(console, endpoint, flag, exception);
             }
 
             dns.Start();

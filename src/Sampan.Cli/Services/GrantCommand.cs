@@ -76,25 +76,21 @@ internal static class GrantCommand
         CancellationToken stop)
     {
         var role = rights.Service;
-        var users = await CallAsync("UserList", new AuthUserListRequest(), AuthUserListResponse.Parser)
-            .ConfigureAwait(false);
+        var users = await CallAsync("UserList", new AuthUserListRequest(), AuthUserListResponse.Parser);
         var mistake = FindMistake(rights) ?? (users.Users.Contains(user) ? null
             : $"There is no user {PlainText.Name(user)}. Create it with `etcdctl user add`, or give --to.");
         if (mistake is not null)
         {
-            return await Running.FailAsync(console, mistake).ConfigureAwait(false);
+            return await Running.FailAsync(console, mistake);
         }
 
-        var roles = await CallAsync("RoleList", new AuthRoleListRequest(), AuthRoleListResponse.Parser)
-            .ConfigureAwait(false);
+        var roles = await CallAsync("RoleList", new AuthRoleListRequest(), AuthRoleListResponse.Parser);
         if (!roles.Roles.Contains(role))
         {
-            await CallAsync("RoleAdd", new AuthRoleAddRequest { Name = role }, AuthRoleAddResponse.Parser)
-                .ConfigureAwait(false);
+            await CallAsync("RoleAdd", new AuthRoleAddRequest { Name = role }, AuthRoleAddResponse.Parser);
         }
 
-        var before = await CallAsync("RoleGet", new AuthRoleGetRequest { Role = role }, AuthRoleGetResponse.Parser)
-            .ConfigureAwait(false);
+        var before = await CallAsync("RoleGet", new AuthRoleGetRequest { Role = role }, AuthRoleGetResponse.Parser);
         foreach (var (key, isPrefix, type) in rights.List())
         {
             // A grant replaces the permission for the same range.
@@ -106,14 +102,14 @@ internal static class GrantCommand
                 Key = range.Begin, RangeEnd = range.End, PermType = isOther ? Permission.Types.Type.Readwrite : type,
             };
             var grant = new AuthRoleGrantPermissionRequest { Name = role, Perm = permission };
-            await CallAsync("RoleGrantPermission", grant, AuthRoleGrantPermissionResponse.Parser).ConfigureAwait(false);
+            await CallAsync("RoleGrantPermission", grant, AuthRoleGrantPermissionResponse.Parser);
         }
 
         var membership = new AuthUserGrantRoleRequest { User = user, Role = role };
-        await CallAsync("UserGrantRole", membership, AuthUserGrantRoleResponse.Parser).ConfigureAwait(false);
+        await CallAsync("UserGrantRole", membership, AuthUserGrantRoleResponse.Parser);
         await Running.WriteLineAsync(
-            console.Output, $"The user {PlainText.Name(user)} has the role {role}. `etcdctl role get {role}` shows it.")
-            .ConfigureAwait(false);
+            console.Output,
+            $"The user {PlainText.Name(user)} has the role {role}. `etcdctl role get {role}` shows it.");
         return 0;
 
         Task<TResponse> CallAsync<TRequest, TResponse>(string method, TRequest request, MessageParser<TResponse> parser)

@@ -47,9 +47,8 @@ internal static class ServicesCommand
             async cluster =>
             {
                 var name = parsed.GetValue(service);
-                var instances = await new RegistryEditor(cluster.Connection).ReadAsync(name, cancellation)
-                    .ConfigureAwait(false);
-                await ShowAsync(parsed.InvocationConfiguration.Output, name, instances).ConfigureAwait(false);
+                var instances = await new RegistryEditor(cluster.Connection).ReadAsync(name, cancellation);
+                await ShowAsync(parsed.InvocationConfiguration.Output, name, instances);
                 return 0;
             }));
         return command;
@@ -60,8 +59,7 @@ internal static class ServicesCommand
         if (instances.Count == 0)
         {
             await Running.WriteLineAsync(
-                output, service is null ? "No service is registered." : NoInstanceOf(service))
-                .ConfigureAwait(false);
+                output, service is null ? "No service is registered." : NoInstanceOf(service));
             return;
         }
 
@@ -104,18 +102,18 @@ internal static class ServicesCommand
                 var console = parsed.InvocationConfiguration;
                 var registry = new RegistryEditor(cluster.Connection);
                 var (ofService, wanted) = (parsed.GetValue(service) ?? string.Empty, parsed.GetValue(instance));
-                var known = await registry.ReadAsync(ofService, cancellation).ConfigureAwait(false);
+                var known = await registry.ReadAsync(ofService, cancellation);
                 var found = known.FirstOrDefault(one => string.Equals(one.Name, wanted, StringComparison.Ordinal));
                 if (found is null)
                 {
                     var names = string.Join(", ", known.Select(one => one.Name));
                     return await Running.FailAsync(console, known.Count == 0
                         ? NoInstanceOf(ofService)
-                        : $"{ofService} has no instance {wanted}; it has {names}.").ConfigureAwait(false);
+                        : $"{ofService} has no instance {wanted}; it has {names}.");
                 }
 
-                var result = await change(registry, found, cluster, cancellation).ConfigureAwait(false);
-                await Running.WriteLineAsync(console.Output, result).ConfigureAwait(false);
+                var result = await change(registry, found, cluster, cancellation);
+                await Running.WriteLineAsync(console.Output, result);
                 return 0;
             }));
         return command;
@@ -126,14 +124,13 @@ internal static class ServicesCommand
     {
         var disabling = new Disabling(cluster.Author, cluster.Time.GetUtcNow());
         return await registry.DisableAsync(instance.Service, instance.Name, disabling, cancellation)
-            .ConfigureAwait(false)
             ? $"{instance.Name} gets no new requests, until `sampan services enable` is called."
             : $"{instance.Name} is already disabled.";
     }
 
     private static async Task<string> EnableAsync(
         RegistryEditor registry, InstanceStatus instance, ClusterAccess cluster, CancellationToken cancellation) =>
-        await registry.EnableAsync(instance.Service, instance.Name, cancellation).ConfigureAwait(false)
+        await registry.EnableAsync(instance.Service, instance.Name, cancellation)
             ? $"{instance.Name} gets requests again."
             : $"{instance.Name} is not disabled.";
 

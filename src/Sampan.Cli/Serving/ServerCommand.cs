@@ -113,12 +113,12 @@ internal static class ServerCommand
     {
         try
         {
-            var settings = await GatherAsync(flags, file).WaitAsync(stopping).ConfigureAwait(false);
-            return await RunAsync(settings, console, stopping).ConfigureAwait(false);
+            var settings = await GatherAsync(flags, file).WaitAsync(stopping);
+            return await RunAsync(settings, console, stopping);
         }
         catch (SettingException exception)
         {
-            return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+            return await Running.FailAsync(console, exception.Message);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -146,9 +146,8 @@ internal static class ServerCommand
             }
 
             var time = new BootTimeProvider();
-            options = await new JoiningMember(options, new OsFileSystem(), time, logger).FitAsync(stopping)
-                .ConfigureAwait(false);
-            return await ServeAsync(options, time, logs, console, stopping).ConfigureAwait(false);
+            options = await new JoiningMember(options, new OsFileSystem(), time, logger).FitAsync(stopping);
+            return await ServeAsync(options, time, logs, console, stopping);
         }
         catch (ServerFailedException exception)
         {
@@ -159,7 +158,7 @@ internal static class ServerCommand
             var comparison = isOfOther
                 ? " " + StoredMembers.Compare(options, settings["initial-cluster-token"])
                 : string.Empty;
-            var code = await Running.FailAsync(console, exception.Message + comparison).ConfigureAwait(false);
+            var code = await Running.FailAsync(console, exception.Message + comparison);
             return exception.IsRemoved ? Running.Removed : code;
         }
     }
@@ -175,12 +174,11 @@ internal static class ServerCommand
         {
             using var restart = new CancellationTokenSource();
             var server = new StoreServer(options, time, logs) { OwnsProcess = true, Restart = restart.Cancel };
-            await using (server.ConfigureAwait(false))
+            await using (server)
             {
-                await server.StartAsync(stopping).ConfigureAwait(false);
+                await server.StartAsync(stopping);
                 using var export = StoreExport.Start();
-                var code = await Running.ServeAsync(server, console, time, stopping, restart.Token)
-                    .ConfigureAwait(false);
+                var code = await Running.ServeAsync(server, console, time, stopping, restart.Token);
                 if (code != 0 || !restart.IsCancellationRequested || stopping.IsCancellationRequested)
                 {
                     return code;

@@ -43,8 +43,7 @@ internal sealed class ServiceNotifier
         {
             await Running.WriteLineAsync(
                 _errors,
-                $"{Running.Prefix}Cannot notify the service manager ({state}): {Variable} is '{_address}': {reason}.")
-                .ConfigureAwait(false);
+                $"{Running.Prefix}Cannot notify the service manager ({state}): {Variable} is '{_address}': {reason}.");
         }
     }
 

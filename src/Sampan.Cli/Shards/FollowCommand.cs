@@ -112,8 +112,7 @@ internal sealed class FollowCommand
         }
         catch (FormatException exception)
         {
-            return await Running.FailAsync(parsed.InvocationConfiguration, exception.Message)
-                .ConfigureAwait(false);
+            return await Running.FailAsync(parsed.InvocationConfiguration, exception.Message);
         }
 
         using var logs = Running.Logs(LogLevel.Information);
@@ -123,10 +122,10 @@ internal sealed class FollowCommand
             async cluster =>
             {
                 using var follower = new MapFollower(options, cluster, logger);
-                await follower.RunAsync(stop).ConfigureAwait(false);
+                await follower.RunAsync(stop);
                 return 0;
             },
-            logger).ConfigureAwait(false);
+            logger);
     }
 
     private FollowOptions OptionsOf(ParseResult parsed)

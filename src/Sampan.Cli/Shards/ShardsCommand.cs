@@ -173,11 +173,11 @@ internal sealed class ShardsCommand
         {
             var names = parsed.GetValue(map) is { } one
                 ? [one]
-                : await MapDocument.ListAsync(cluster.Connection, cancellation).ConfigureAwait(false);
+                : await MapDocument.ListAsync(cluster.Connection, cancellation);
             var (rows, failures) = (new List<ShardRow>(), new List<string>());
             foreach (var run in names.Select(name => RunOf(parsed, cluster, name, cancellation)))
             {
-                await ListAsync(run, rows, failures).ConfigureAwait(false);
+                await ListAsync(run, rows, failures);
             }
 
             Action<TextWriter, List<ShardRow>> write =
@@ -219,13 +219,13 @@ internal sealed class ShardsCommand
         return With(command, async (parsed, run) =>
         {
             run = ForMoves(parsed, run);
-            var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
+            var map = await run.Document.ReadAsync(run.Cancellation);
             await new ShardMove(
                 run,
                 map,
                 ShardsRun.ShardOf(map, parsed.GetRequiredValue(_shard)),
                 ShardsRun.ServerOf(map, "--to", parsed.GetRequiredValue(to)),
-                parsed.GetValue(_online)).RunAsync().ConfigureAwait(false);
+                parsed.GetValue(_online)).RunAsync();
         });
     }
 
@@ -253,7 +253,7 @@ internal sealed class ShardsCommand
         return With(command, async (parsed, run) =>
         {
             run = ForMoves(parsed, run);
-            var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
+            var map = await run.Document.ReadAsync(run.Cancellation);
             var drain = new ServerDrain(run, ShardsRun.ServerOf(map, "SERVER", parsed.GetRequiredValue(server)));
             var target = parsed.GetValue(to) is { } name ? ShardsRun.ServerOf(map, "--to", name) : null;
             if (parsed.GetValue(undo)
@@ -262,8 +262,7 @@ internal sealed class ShardsCommand
                 throw new ShardsException("--undo moves no shards; omit --to, --online, --strict and --reserve-name.");
             }
 
-            await (parsed.GetValue(undo) ? drain.UndoAsync() : drain.RunAsync(target, parsed.GetValue(_online)))
-                .ConfigureAwait(false);
+            await (parsed.GetValue(undo) ? drain.UndoAsync() : drain.RunAsync(target, parsed.GetValue(_online)));
         });
     }
 
@@ -277,9 +276,9 @@ internal sealed class ShardsCommand
         };
         return With(command, async (parsed, run) =>
         {
-            var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
+            var map = await run.Document.ReadAsync(run.Cancellation);
             await new ServerDrain(run, ShardsRun.ServerOf(map, "SERVER", parsed.GetRequiredValue(server)))
-                .RetireAsync(map).ConfigureAwait(false);
+                .RetireAsync(map);
         });
     }
 
@@ -323,11 +322,11 @@ internal sealed class ShardsCommand
         command.Add(name);
         return With(command, async (parsed, run) =>
         {
-            var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
+            var map = await run.Document.ReadAsync(run.Cancellation);
             var tenant = ShardsRun.ShardOf(map, parsed.GetRequiredValue(name));
-            var release = await change(run, tenant).ConfigureAwait(false);
-            var warning = await TenantChanges.ConfirmAsync(run, release).ConfigureAwait(false);
-            await run.SayAsync($"Tenant {tenant} of {map.Name} {outcome}. {warning}".TrimEnd()).ConfigureAwait(false);
+            var release = await change(run, tenant);
+            var warning = await TenantChanges.ConfirmAsync(run, release);
+            await run.SayAsync($"Tenant {tenant} of {map.Name} {outcome}. {warning}".TrimEnd());
         });
     }
 
@@ -342,10 +341,9 @@ internal sealed class ShardsCommand
         },
         async (parsed, run) =>
         {
-            var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
+            var map = await run.Document.ReadAsync(run.Cancellation);
             await run.SayAsync(
-                await MoveAbort.RunAsync(run, map, ShardsRun.ShardOf(map, parsed.GetRequiredValue(_shard)))
-                .ConfigureAwait(false)).ConfigureAwait(false);
+                await MoveAbort.RunAsync(run, map, ShardsRun.ShardOf(map, parsed.GetRequiredValue(_shard))));
         });
 
     private ExplainedCommand Check()
@@ -367,7 +365,7 @@ internal sealed class ShardsCommand
         };
         return With(command, (parsed, run) => InspectAsync(run, async (inspection, _) =>
         {
-            if (!await inspection.CheckAsync(parsed.GetValue(fix)).ConfigureAwait(false))
+            if (!await inspection.CheckAsync(parsed.GetValue(fix)))
             {
                 throw new ShardsException($"{run.Document.Name} has problems.");
             }
@@ -392,7 +390,7 @@ internal sealed class ShardsCommand
         return With(command, (parsed, run) => Durations.TryParse(parsed.GetRequiredValue(age)) is { } time
             ? InspectAsync(run, async (inspection, servers) =>
             {
-                await inspection.CleanAsync(time).ConfigureAwait(false);
+                await inspection.CleanAsync(time);
                 if (servers.Failures.Count > 0)
                 {
                     throw new ShardsException(string.Join(' ', servers.Failures.Values));
@@ -409,9 +407,9 @@ internal sealed class ShardsCommand
         {
             await InspectAsync(run, async (inspection, servers) =>
             {
-                rows.AddRange(await inspection.ListAsync().ConfigureAwait(false));
+                rows.AddRange(await inspection.ListAsync());
                 failures.AddRange(servers.Failures.Values);
-            }).ConfigureAwait(false);
+            });
         }
         catch (ShardsException exception)
         {
@@ -430,10 +428,9 @@ internal sealed class ShardsCommand
 
     private static async Task InspectAsync(ShardsRun run, Func<MapInspection, MapServers, Task> inspect)
     {
-        var map = await run.Document.ReadAsync(run.Cancellation).ConfigureAwait(false);
-        var servers = await MapServers.ConnectAsync(run, map).ConfigureAwait(false);
-        await using var closing = servers.ConfigureAwait(false);
-        await inspect(new MapInspection(run, servers), servers).ConfigureAwait(false);
+        var map = await run.Document.ReadAsync(run.Cancellation);
+        await using var servers = await MapServers.ConnectAsync(run, map);
+        await inspect(new MapInspection(run, servers), servers);
     }
 
     private static string ReadSchema(string path)
@@ -514,25 +511,24 @@ internal sealed class ShardsCommand
             var console = parsed.InvocationConfiguration;
             try
             {
-                await run(cluster).ConfigureAwait(false);
+                await run(cluster);
                 return 0;
             }
             catch (ShardsException exception)
             {
-                return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+                return await Running.FailAsync(console, exception.Message);
             }
             catch (ShardNotFoundException exception)
             {
-                return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+                return await Running.FailAsync(console, exception.Message);
             }
             catch (FormatException exception)
             {
-                return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+                return await Running.FailAsync(console, exception.Message);
             }
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
             {
-                return await Running.FailAsync(console, "The command was stopped; it can be run again.")
-                    .ConfigureAwait(false);
+                return await Running.FailAsync(console, "The command was stopped; it can be run again.");
             }
         });
 }

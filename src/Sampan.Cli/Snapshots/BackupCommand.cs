@@ -50,10 +50,9 @@ internal static class BackupCommand
         command.SetAction(async (parsed, stop) =>
         {
             var (path, console) = (parsed.GetValue(file) ?? string.Empty, parsed.InvocationConfiguration);
-            var failure = await BackupPipes.UseAsync(path, read => Show(path, read, console.Output), stop)
-                .ConfigureAwait(false);
+            var failure = await BackupPipes.UseAsync(path, read => Show(path, read, console.Output), stop);
             return failure is not null
-                ? await Running.FailAsync(console, failure).ConfigureAwait(false)
+                ? await Running.FailAsync(console, failure)
                 : 0;
         });
         return command;

@@ -43,7 +43,7 @@ internal sealed class BackupOutput(Stream output) : IDisposable
         Follow(body.Span);
 
         // A full pipe ignores the token.
-        await output.WriteAsync(body, cancellation).AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+        await output.WriteAsync(body, cancellation).AsTask().WaitAsync(cancellation);
     }
 
     /// <summary>Writes the checksum, or throws a <see cref="StorageDamagedException"/>.</summary>

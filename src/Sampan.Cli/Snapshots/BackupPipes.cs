@@ -40,10 +40,10 @@ internal static class BackupPipes
         {
             copy = Path.GetTempFileName();
             var (input, file) = (Console.OpenStandardInput(), File.OpenWrite(copy));
-            await using (file.ConfigureAwait(false))
+            await using (file)
             {
                 // The stream ignores the token while it waits.
-                await input.CopyToAsync(file, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
+                await input.CopyToAsync(file, cancellation).WaitAsync(cancellation);
             }
 
             return DirectoryFailures.Of(copy, () => use(copy))?.Replace(copy, "the input", StringComparison.Ordinal);

@@ -55,23 +55,21 @@ internal static class BackupSaveCommand
             if (path is BackupPipes.Name && (parsed.GetValue(keep) is not null || !Console.IsOutputRedirected))
             {
                 var mistake = parsed.GetValue(keep) is null ? BackupPipes.NoPipe : "--keep needs a FILE other than -.";
-                return await Running.FailAsync(console, mistake).ConfigureAwait(false);
+                return await Running.FailAsync(console, mistake);
             }
 
             var save = new Request(path, parsed.GetValue(messages), parsed.GetValue(keep));
-            var code = await connection.RunClientAsync(parsed, client => SaveAsync(client, save, console, cancellation))
-                .ConfigureAwait(false);
+            var code = await connection.RunClientAsync(
+                parsed, client => SaveAsync(client, save, console, cancellation));
             if (parsed.GetValue(alarm) is not { } limit)
             {
                 return code;
             }
 
             var reported = await connection
-                .RunAsync(parsed, cluster => ReportAsync(cluster.Connection, code == 0, save.Omissions, limit))
-                .ConfigureAwait(false);
+                .RunAsync(parsed, cluster => ReportAsync(cluster.Connection, code == 0, save.Omissions, limit));
             return reported == 0 || code != 0 ? code : await Running.FailAsync(
-                console, "The backup is saved, but --alarm-after had no effect. It needs members of `sampan server`.")
-                .ConfigureAwait(false);
+                console, "The backup is saved, but --alarm-after had no effect. It needs members of `sampan server`.");
         });
         return command;
     }
@@ -93,11 +91,10 @@ internal static class BackupSaveCommand
             {
                 await (save.Path is BackupPipes.Name
                     ? PipeAsync(client, save, console.Error, cancellation)
-                    : WriteFileAsync(client, save, console.Output, cancellation)).ConfigureAwait(false);
+                    : WriteFileAsync(client, save, console.Output, cancellation));
                 foreach (var omission in save.Omissions)
                 {
-                    await Running.WriteLineAsync(console.Error, $"Warning: the backup lacks messages of {omission}.")
-                        .ConfigureAwait(false);
+                    await Running.WriteLineAsync(console.Error, $"Warning: the backup lacks messages of {omission}.");
                 }
 
                 return 0;
@@ -125,7 +122,7 @@ internal static class BackupSaveCommand
                 reason = $"The member has sent nothing for {_silenceMax.TotalMinutes} minutes.";
             }
 
-            return await Running.FailAsync(console, reason).ConfigureAwait(false);
+            return await Running.FailAsync(console, reason);
         }
     }
 
@@ -150,27 +147,24 @@ internal static class BackupSaveCommand
                 var messages = new SavedMessages(backup);
                 save.Check(messages.HasAll, messages.Omissions ?? []);
                 note = backup.Find(RecordKind.Etcd) is null ? note : messages.Describe()[0];
-            }).ConfigureAwait(false);
-        await Running.WriteLineAsync(output, $"Saved {path}: {Amounts.Bytes(new FileInfo(path).Length)}. {note}")
-            .ConfigureAwait(false);
+            });
+        await Running.WriteLineAsync(output, $"Saved {path}: {Amounts.Bytes(new FileInfo(path).Length)}. {note}");
         if (save.Kept is { } kept)
         {
             DatedBackups.Trim(save.Path, path, kept);
-            await Running.WriteLineAsync(output, DatedBackups.Describe(save.Path)).ConfigureAwait(false);
+            await Running.WriteLineAsync(output, DatedBackups.Describe(save.Path));
         }
     }
 
     private static async Task PipeAsync(SampanClient client, Request save, TextWriter error, CancellationToken stop)
     {
-        var stream = BackupPipes.OpenOutput();
-        await using var closing = stream.ConfigureAwait(false);
+        await using var stream = BackupPipes.OpenOutput();
         using var backup = new BackupOutput(stream);
-        await ReceiveAsync(client, save.HasMessages, WriteAsync, stop).ConfigureAwait(false);
+        await ReceiveAsync(client, save.HasMessages, WriteAsync, stop);
         save.Check(backup.HasAllMessages, backup.Omissions);
-        await backup.CompleteAsync(stop).ConfigureAwait(false);
+        await backup.CompleteAsync(stop);
         var note = save.HasMessages ? string.Empty : " Ordinary messages and consumer offsets need `save --messages`.";
-        await Running.WriteLineAsync(error, $"Wrote {Amounts.Bytes(backup.LengthBytes)} to standard output.{note}")
-            .ConfigureAwait(false);
+        await Running.WriteLineAsync(error, $"Wrote {Amounts.Bytes(backup.LengthBytes)} to standard output.{note}");
 
         Task WriteAsync(ReadOnlyMemory<byte> part)
         {
@@ -185,10 +179,10 @@ internal static class BackupSaveCommand
         using var silence = new CancellationTokenSource(_silenceMax, new BootTimeProvider());
         using var either = CancellationTokenSource.CreateLinkedTokenSource(silence.Token, cancellation);
         var parts = client.Group(0).ReadClusterAsync(hasMessages, either.Token);
-        await foreach (var part in parts.ConfigureAwait(false))
+        await foreach (var part in parts)
         {
             silence.CancelAfter(Timeout.InfiniteTimeSpan);
-            await write(part).ConfigureAwait(false);
+            await write(part);
             silence.CancelAfter(_silenceMax);
         }
     }
@@ -201,24 +195,23 @@ internal static class BackupSaveCommand
         if (!hasSucceeded)
         {
             var text = $"`sampan backup save` has failed on {Environment.MachineName}. Its output has the reason.";
-            await alarms.RaiseAsync(BackupContents.Alarm, text, Failed).ConfigureAwait(false);
+            await alarms.RaiseAsync(BackupContents.Alarm, text, Failed);
             return 0;
         }
 
         var due = (Durations.Now + limit).ToString("u", CultureInfo.InvariantCulture);
-        var known = await cluster.ReadAsync(EtcdRange.Key(BackupContents.DueKey), default).ConfigureAwait(false);
+        var known = await cluster.ReadAsync(EtcdRange.Key(BackupContents.DueKey), default);
         var revision = known.Find(BackupContents.DueKey)?.ModRevision ?? 0;
 
         // If the revision has changed, another backup has just set the time.
         var change = limit == TimeSpan.Zero
             ? new EtcdTransaction().Delete(BackupContents.DueKey, revision)
             : new EtcdTransaction().Put(BackupContents.DueKey, due, revision);
-        await cluster.WriteAsync(change, CancellationToken.None).ConfigureAwait(false);
-        await alarms.EndAllAsync(BackupContents.Alarm).ConfigureAwait(false);
+        await cluster.WriteAsync(change, CancellationToken.None);
+        await alarms.EndAllAsync(BackupContents.Alarm);
         if (omissions is [var omission, ..])
         {
-            await alarms.RaiseAsync(BackupContents.Alarm, $"The last backup lacks messages of {omission}.", Failed)
-                .ConfigureAwait(false);
+            await alarms.RaiseAsync(BackupContents.Alarm, $"The last backup lacks messages of {omission}.", Failed);
         }
 
         return 0;

@@ -64,7 +64,7 @@ internal static class SnapshotCommand
             });
             return failure is null
                 ? 0
-                : await Running.FailAsync(parsed.InvocationConfiguration, failure).ConfigureAwait(false);
+                : await Running.FailAsync(parsed.InvocationConfiguration, failure);
         });
         return command;
     }

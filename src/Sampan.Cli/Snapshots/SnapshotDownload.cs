@@ -18,7 +18,7 @@ internal static class SnapshotDownload
     public static async Task<long> RunAsync(GrpcChannel channel, CallOptions options, IFileSystem files, string path)
     {
         using var file = new NewBackup(files, Path.GetFullPath(path));
-        var revision = await ReceiveAsync(channel, options, file).ConfigureAwait(false);
+        var revision = await ReceiveAsync(channel, options, file);
         file.Complete(check: _ => { });
         return revision;
     }
@@ -29,7 +29,7 @@ internal static class SnapshotDownload
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var revision = 0L;
         ReadOnlyMemory<byte> last = default;
-        while (await call.ResponseStream.MoveNext(options.CancellationToken).ConfigureAwait(false))
+        while (await call.ResponseStream.MoveNext(options.CancellationToken))
         {
             // The last part is the hash of all others.
             hash.AppendData(last.Span);

@@ -144,37 +144,35 @@ internal static class SnapshotRestoreCommand
             if (from.IsOnce && (settings["initial-cluster-state"] is "existing"
                 || (failure is not null && FirstState.OriginIn(new OsFileSystem(), restore.Member.DataPath) is { })))
             {
-                await console.Output.WriteLineAsync("Nothing was restored, because this is not the first start.")
-                    .ConfigureAwait(false);
+                await console.Output.WriteLineAsync("Nothing was restored, because this is not the first start.");
                 return 0;
             }
 
             failure ??= from.IsBackup
                 ? await BackupPipes.UseAsync(from.Path, path => done = RestoreBackup(restore, path, bump), stop)
-                    .ConfigureAwait(false)
                 : DirectoryFailures.Of(
                     from.Path, () => done = RestoreSnapshot(restore, from.Path, from.Groups, bump, isTrusted));
             if (failure is not null)
             {
-                return await Running.FailAsync(console, failure).ConfigureAwait(false);
+                return await Running.FailAsync(console, failure);
             }
 
             var others = restore.Member.Members.Where(member => member != restore.Member.Self).ToArray();
-            await console.Output.WriteLineAsync(done).ConfigureAwait(false);
+            await console.Output.WriteLineAsync(done);
             foreach (var note in restore.Notes)
             {
-                await Running.WriteLineAsync(console.Output, note).ConfigureAwait(false);
+                await Running.WriteLineAsync(console.Output, note);
             }
 
             await console.Output.WriteLineAsync(others.Length == 0
                 ? "Start it with the same settings."
                 : $"Restore {string.Join(" and ", others.Select(member => member.Name))} from the same file, then "
-                    + "start all with the same settings.").ConfigureAwait(false);
+                    + "start all with the same settings.");
             return 0;
         }
         catch (SettingException exception)
         {
-            return await Running.FailAsync(console, exception.Message).ConfigureAwait(false);
+            return await Running.FailAsync(console, exception.Message);
         }
     }
 }

@@ -55,14 +55,12 @@ internal static class SnapshotSaveCommand
             {
                 var limit = (_time.GetUtcNow() + _loginTimeout).UtcDateTime;
                 var headers = await connection
-                    .LogInAsync(channel, parsed, new CallOptions(null, limit, cancellation)).ConfigureAwait(false);
+                    .LogInAsync(channel, parsed, new CallOptions(null, limit, cancellation));
                 var options = new CallOptions(headers, cancellationToken: cancellation);
-                var revision = await SnapshotDownload.RunAsync(channel, options, new OsFileSystem(), path)
-                    .ConfigureAwait(false);
+                var revision = await SnapshotDownload.RunAsync(channel, options, new OsFileSystem(), path);
                 await console.Output.WriteLineAsync(
-                    revision > 0 ? $"Saved {path}, revision {revision}." : $"Saved {path}.").ConfigureAwait(false);
-                await connection.RunClientAsync(parsed, client => WarnAsync(client, console), only: endpoint)
-                    .ConfigureAwait(false);
+                    revision > 0 ? $"Saved {path}, revision {revision}." : $"Saved {path}.");
+                await connection.RunClientAsync(parsed, client => WarnAsync(client, console), only: endpoint);
                 return 0;
             }
             catch (RpcException exception) when (exception.StatusCode
@@ -72,35 +70,34 @@ internal static class SnapshotSaveCommand
             }
             catch (RpcException exception)
             {
-                return await Running.FailAsync(console, Explain(exception)).ConfigureAwait(false);
+                return await Running.FailAsync(console, Explain(exception));
             }
             catch (FileSystemException exception)
             {
-                return await Running.FailAsync(console, $"{exception.Message.TrimEnd('.')}.").ConfigureAwait(false);
+                return await Running.FailAsync(console, $"{exception.Message.TrimEnd('.')}.");
             }
             catch (StorageDamagedException exception)
             {
-                return await Running.FailAsync(console, $"{exception.Message}.").ConfigureAwait(false);
+                return await Running.FailAsync(console, $"{exception.Message}.");
             }
         }
 
-        return await Running.FailAsync(console, $"No endpoint answers. {string.Join(' ', failures)}")
-            .ConfigureAwait(false);
+        return await Running.FailAsync(console, $"No endpoint answers. {string.Join(' ', failures)}");
     }
 
     // Otherwise an administrator would learn this only when the backup is needed.
     private static async Task<int> WarnAsync(SampanClient client, InvocationConfiguration console)
     {
         // The message queue also uses the placement group.
-        var warning = await ExistsAsync(client, CatalogAccess.Id.Value).ConfigureAwait(false)
+        var warning = await ExistsAsync(client, CatalogAccess.Id.Value)
             ? "The snapshot does not contain the message queue. Back up the queue and the key-value store with "
                 + "`sampan backup save --messages`."
-            : await ExistsAsync(client, RegionNumber.Placement.Value).ConfigureAwait(false)
+            : await ExistsAsync(client, RegionNumber.Placement.Value)
             ? "The snapshot does not contain the key-value store. Back it up with `sampan backup save`."
             : null;
         if (warning is not null)
         {
-            await console.Error.WriteLineAsync(warning).ConfigureAwait(false);
+            await console.Error.WriteLineAsync(warning);
         }
 
         return 0;
@@ -110,7 +107,7 @@ internal static class SnapshotSaveCommand
     {
         try
         {
-            await client.Group(group).ReadStatusAsync().ConfigureAwait(false);
+            await client.Group(group).ReadStatusAsync();
             return true;
         }
         catch (RaftException)
