@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 
 namespace Sampan.Queue.Machine;
@@ -31,13 +32,13 @@ internal static class QueueCommands
         }
 
         var command = GC.AllocateUninitializedArray<byte>(length);
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.Append);
         foreach (var batch in batches)
         {
             writer.Partition(batch.Partition);
             writer.Int32(batch.Batch.Length);
-            writer.Bytes(batch.Batch.Span);
+            writer.Raw(batch.Batch.Span);
         }
 
         return command;
@@ -55,7 +56,7 @@ internal static class QueueCommands
     public static byte[] Trim(params ReadOnlySpan<PartitionTrim> trims)
     {
         var command = new byte[1 + (trims.Length * TrimBytes)];
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.Trim);
         foreach (var trim in trims)
         {
@@ -71,7 +72,7 @@ internal static class QueueCommands
     public static byte[] Drop(long topic)
     {
         var command = new byte[9];
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.Drop);
         writer.Int64(topic);
         return command;
@@ -84,7 +85,7 @@ internal static class QueueCommands
     public static byte[] Move(PartitionId source, long start, long end, params IReadOnlyList<PartitionBatch> batches)
     {
         var command = new byte[29 + batches.Sum(batch => BatchOverheadBytes + batch.Batch.Length)];
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.Move);
         writer.Partition(source);
         writer.Int64(start);
@@ -93,7 +94,7 @@ internal static class QueueCommands
         {
             writer.Partition(batch.Partition);
             writer.Int32(batch.Batch.Length);
-            writer.Bytes(batch.Batch.Span);
+            writer.Raw(batch.Batch.Span);
         }
 
         return command;
@@ -107,7 +108,7 @@ internal static class QueueCommands
     public static byte[] Deliver(PartitionId source, params IReadOnlyList<DeliveredBatch> batches)
     {
         var command = new byte[13 + batches.Sum(batch => DeliveryOverheadBytes + batch.Batch.Length)];
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.Deliver);
         writer.Partition(source);
         foreach (var batch in batches)
@@ -116,7 +117,7 @@ internal static class QueueCommands
             writer.Int64(batch.StartOffset);
             writer.Int64(batch.EndOffset);
             writer.Int32(batch.Batch.Length);
-            writer.Bytes(batch.Batch.Span);
+            writer.Raw(batch.Batch.Span);
         }
 
         return command;
@@ -132,7 +133,7 @@ internal static class QueueCommands
     public static byte[] Skip(long lastProducer, long firstOffset, params IReadOnlyList<PartitionId> partitions)
     {
         var command = new byte[17 + (partitions.Count * 12)];
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.Skip);
         writer.Int64(lastProducer);
         writer.Int64(firstOffset);
@@ -156,7 +157,7 @@ internal static class QueueCommands
     public static byte[] BeginAtClock(params IReadOnlyList<PartitionId> partitions)
     {
         var command = new byte[1 + (partitions.Count * 12)];
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.BeginAtClock);
         foreach (var partition in partitions)
         {
@@ -170,7 +171,7 @@ internal static class QueueCommands
     public static byte[] Forget(long topic, long beforeTicks)
     {
         var command = new byte[17];
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.Forget);
         writer.Int64(topic);
         writer.Int64(beforeTicks);
@@ -180,7 +181,7 @@ internal static class QueueCommands
     /// <summary>Returns the result for the batch or trim at this position of its command.</summary>
     public static PartitionResult ResultAt(ReadOnlySpan<byte> result, int position)
     {
-        var reader = new FieldReader(result.Slice(position * ResultBytes, ResultBytes));
+        var reader = ByteReader.OfSpan(result.Slice(position * ResultBytes, ResultBytes));
         return new PartitionResult((QueueOutcome)reader.Byte(), reader.Int64(), reader.Int64());
     }
 

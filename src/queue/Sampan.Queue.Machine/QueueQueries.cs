@@ -28,7 +28,7 @@ internal static class QueueQueries
     public static byte[] Partitions(long topic)
     {
         var query = new byte[9];
-        var writer = new FieldWriter(query);
+        var writer = ByteWriter.Into(query);
         writer.Byte(PartitionsKind);
         writer.Int64(topic);
         return query;
@@ -38,7 +38,7 @@ internal static class QueueQueries
     public static byte[] Timestamp(PartitionId partition, long timestamp, long fromOffset)
     {
         var query = new byte[29];
-        var writer = new FieldWriter(query);
+        var writer = ByteWriter.Into(query);
         writer.Byte(TimestampKind);
         writer.Partition(partition);
         writer.Int64(timestamp);
@@ -52,7 +52,7 @@ internal static class QueueQueries
     /// <summary>Decodes the answer to <see cref="Partitions"/>.</summary>
     public static PartitionStatus[] ParsePartitions(ReadOnlySpan<byte> answer)
     {
-        var reader = new FieldReader(answer);
+        var reader = ByteReader.OfSpan(answer);
         var statuses = new List<PartitionStatus>(answer.Length / StatusBytes);
         for (var left = answer.Length / StatusBytes; left > 0; left--)
         {
@@ -78,7 +78,7 @@ internal static class QueueQueries
     public static byte[] Batches(PartitionId partition, long offset, int maxBytes)
     {
         var query = new byte[25];
-        var writer = new FieldWriter(query);
+        var writer = ByteWriter.Into(query);
         writer.Byte(BatchesKind);
         writer.Partition(partition);
         writer.Int64(offset);
@@ -99,14 +99,14 @@ internal static class QueueQueries
         }
 
         batches = answer[..^ReadBytes];
-        var reader = new FieldReader(answer.Span[^ReadBytes..]);
+        var reader = ByteReader.OfSpan(answer.Span[^ReadBytes..]);
         return new((QueueOutcome)reader.Byte(), batches.Length, reader.Int64(), reader.Int64(), reader.Int64());
     }
 
     /// <summary>Answers a query. Throws <see cref="InvalidDataException"/> if it is not valid.</summary>
     public static ReadOnlyMemory<byte> Answer(QueueMachine machine, ReadOnlySpan<byte> query)
     {
-        var reader = new FieldReader(query);
+        var reader = ByteReader.OfSpan(query);
         return (reader.Byte(), query.Length) switch
         {
             (_, 0) => ReadOnlyMemory<byte>.Empty,
@@ -134,7 +134,7 @@ internal static class QueueQueries
                 .Prepend(status))
             .ToArray();
         var answer = new byte[statuses.Length * StatusBytes];
-        var writer = new FieldWriter(answer);
+        var writer = ByteWriter.Into(answer);
         foreach (var status in statuses)
         {
             writer.Partition(status.Partition);
@@ -168,12 +168,12 @@ internal static class QueueQueries
         }
         while (maxBytes is > 0 and <= RecordBatch.SizeBytesMax);
 
-        var writer = new FieldWriter(answer.GetSpan(ReadBytes));
+        var writer = new ByteWriter(ReadBytes);
         writer.Byte((byte)read.Outcome);
         writer.Int64(read.NextOffset);
         writer.Int64(read.StartOffset);
         writer.Int64(read.EndOffset);
-        answer.Advance(ReadBytes);
+        answer.Write(writer.Written);
         return answer.WrittenMemory;
     }
 }

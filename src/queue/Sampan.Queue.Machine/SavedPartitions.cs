@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.State;
 
@@ -13,7 +14,7 @@ internal static class SavedPartitions
     public static byte[] Query(IReadOnlyList<long> topics)
     {
         var query = new byte[1 + (topics.Count * 8)];
-        var writer = new FieldWriter(query);
+        var writer = ByteWriter.Into(query);
         writer.Byte(QueryKind);
         foreach (var topic in topics)
         {
@@ -24,7 +25,7 @@ internal static class SavedPartitions
     }
 
     /// <summary>Answers the query. No command is applied during the call.</summary>
-    public static byte[] Answer(QueueState state, FieldReader query)
+    public static byte[] Answer(QueueState state, ByteReader query)
     {
         var topics = new HashSet<long>();
         while (query.HasMore)

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;

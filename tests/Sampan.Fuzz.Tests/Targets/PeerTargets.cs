@@ -38,7 +38,7 @@ internal static class PeerTargets
     {
         Name = "hello",
         // Only the first part of another version's hello can be decoded, and it cannot be encoded.
-        Decode = bytes => HandshakeCodec.TryReadHello(new WireReader(bytes), out var hello)
+        Decode = bytes => HandshakeCodec.TryReadHello(new ByteReader(bytes), out var hello)
             && hello.Protocol == Handshake.NewestProtocol
                 ? () => WriteHello(hello)
                 : null,
@@ -64,14 +64,14 @@ internal static class PeerTargets
     /// <summary>Encodes a message.</summary>
     public static byte[] Write(StoreMessage message)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         StoreMessageCodec.Write(writer, message);
         return writer.Written.ToArray();
     }
 
     private static byte[] WriteHello(Handshake hello)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         HandshakeCodec.Write(writer, hello);
         return writer.Written.ToArray();
     }

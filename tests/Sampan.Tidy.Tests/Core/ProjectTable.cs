@@ -19,7 +19,14 @@ internal static class ProjectTable
     /// <summary>All projects that may be in <c>src</c>.</summary>
     public static IReadOnlyList<Project> All { get; } =
     [
-        new("Base", ProjectKind.Pure, []),
+        new("Base", ProjectKind.Pure, [])
+        {
+            Friends =
+            [
+                "Fuzz.Tests", "KeyValues", "Queue", "Queue.Machine", "Regions", "Regions.Machine", "Regions.Tests",
+                "Server", "Transport", Workloads,
+            ],
+        },
         new("Protocol", ProjectKind.Async, []) { Packages = [Protobuf, "Grpc.Tools"] },
         new("Model", ProjectKind.Pure, ["Base"]),
         new("Engine", ProjectKind.Pure, ["Base"]),

@@ -39,7 +39,7 @@ public sealed class AllocationTests
     [Fact]
     public void A_received_entry_allocates_only_what_the_log_keeps()
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         StoreMessageCodec.Write(writer, StoreMessage.Of(new Message
         {
             Kind = MessageKind.Append,

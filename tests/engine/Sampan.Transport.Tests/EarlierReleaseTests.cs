@@ -66,11 +66,11 @@ public sealed class EarlierReleaseTests : IDisposable
         // Version 4 has no such message.
         _transport.Send(new StoreId(2), Heartbeat());
         _transport.Send(new StoreId(2), StoreMessage.Of(forwarded));
-        var whole = new WireWriter();
+        var whole = new ByteWriter();
         StoreMessageCodec.Write(whole, StoreMessage.Of(forwarded));
         var (kind, payload) = second.ReadFrame();
         Assert.Equal(FrameKind.Last, kind);
-        Assert.Equal(whole.Count - TermBytes, payload.Length);
+        Assert.Equal(whole.Written.Length - TermBytes, payload.Length);
         Assert.True(StoreMessageCodec.TryRead(payload, kept: null, out var read, Handshake.OldestProtocol));
         Assert.Equal("command"u8.ToArray(), read.Forward?.Command.ToArray());
     }
@@ -122,7 +122,7 @@ public sealed class EarlierReleaseTests : IDisposable
     {
         var (kind, payload) = peer.ReadFrame();
         Assert.Equal(FrameKind.Hello, kind);
-        Assert.True(HandshakeCodec.TryReadHello(new WireReader(payload.AsMemory(8)), out var hello));
+        Assert.True(HandshakeCodec.TryReadHello(new ByteReader(payload.AsMemory(8)), out var hello));
         return hello;
     }
 }

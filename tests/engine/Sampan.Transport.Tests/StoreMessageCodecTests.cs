@@ -20,7 +20,7 @@ public sealed class StoreMessageCodecTests
         {
             var bytes = Encode(seed);
             Assert.True(StoreMessageCodec.TryRead(bytes, kept: null, out var read));
-            var writer = new WireWriter();
+            var writer = new ByteWriter();
             StoreMessageCodec.Write(writer, read);
             return writer.Written.SequenceEqual(bytes);
         }).Check(Many);
@@ -54,9 +54,9 @@ public sealed class StoreMessageCodecTests
                 return true;
             }
 
-            var writer = new WireWriter();
+            var writer = new ByteWriter();
             StoreMessageCodec.Write(writer, read);
-            return writer.Count == bytes.Length || writer.Count > 0;
+            return writer.Written.Length == bytes.Length || writer.Written.Length > 0;
         }).Check(Many);
 
     [Fact]
@@ -90,40 +90,40 @@ public sealed class StoreMessageCodecTests
     [Fact]
     public void A_hello_of_another_version_is_known_by_its_beginning()
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         writer.UInt32(Handshake.NewestProtocol + 2);
         writer.UInt64(7);
         writer.UInt64(9);
         writer.UInt32(Handshake.NewestProtocol + 1);
         writer.Byte(1);
-        Assert.True(HandshakeCodec.TryReadHello(new WireReader(writer.Written.ToArray()), out var hello));
+        Assert.True(HandshakeCodec.TryReadHello(new ByteReader(writer.Written.ToArray()), out var hello));
         Assert.Equal((7UL, new StoreId(9)), (hello.ClusterId, hello.Store));
         Assert.Equal(Handshake.NewestProtocol + 1, hello.ProtocolMin);
-        Assert.False(HandshakeCodec.TryReadHello(new WireReader(writer.Written[..19].ToArray()), out _));
+        Assert.False(HandshakeCodec.TryReadHello(new ByteReader(writer.Written[..19].ToArray()), out _));
 
         // Versions before 5 have no lowest version.
         writer.Clear();
         writer.UInt32(3);
         writer.UInt64(7);
         writer.UInt64(9);
-        Assert.True(HandshakeCodec.TryReadHello(new WireReader(writer.Written.ToArray()), out hello));
+        Assert.True(HandshakeCodec.TryReadHello(new ByteReader(writer.Written.ToArray()), out hello));
         Assert.Equal((3U, new StoreId(9)), (hello.ProtocolMin, hello.Store));
     }
 
     [Fact]
     public void A_later_version_that_supports_this_one_may_append_fields_to_its_hello()
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         var later = new TestHandler(9, 90).Introduce(new StoreId(1)) with { Address = "nine:1" };
         HandshakeCodec.Write(writer, later with { Protocol = Handshake.NewestProtocol + 1 });
         writer.UInt64(1);
-        Assert.True(HandshakeCodec.TryReadHello(new WireReader(writer.Written.ToArray()), out var hello));
+        Assert.True(HandshakeCodec.TryReadHello(new ByteReader(writer.Written.ToArray()), out var hello));
         Assert.Equal("nine:1", hello.Address);
 
         writer.Clear();
         HandshakeCodec.Write(writer, later);
         writer.UInt64(1);
-        Assert.False(HandshakeCodec.TryReadHello(new WireReader(writer.Written.ToArray()), out _));
+        Assert.False(HandshakeCodec.TryReadHello(new ByteReader(writer.Written.ToArray()), out _));
     }
 
     /// <summary>
@@ -136,16 +136,16 @@ public sealed class StoreMessageCodecTests
         {
             Commands = [new CommandNames(new GroupId(1), new GroupId(2), ["add", "é"])],
         });
-        var earlier = new WireWriter();
+        var earlier = new ByteWriter();
         StoreMessageCodec.Write(earlier, facts, protocol: 7);
         Assert.True(StoreMessageCodec.TryRead(earlier.Written.ToArray(), kept: null, out var read, protocol: 7));
         Assert.Empty(read.Introduction?.Commands ?? throw new InvalidDataException());
 
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         StoreMessageCodec.Write(writer, facts, protocol: 8);
         Assert.Equal(
             "01000000" + "0100000000000000" + "0200000000000000" + "02000000" + "03000000616464" + "02000000C3A9",
-            Convert.ToHexString(writer.Written[earlier.Count..]));
+            Convert.ToHexString(writer.Written[earlier.Written.Length..]));
         Assert.True(StoreMessageCodec.TryRead(writer.Written.ToArray(), kept: null, out read));
         Assert.Equal(["add", "é"], read.Introduction?.Commands[0].Names);
     }
@@ -165,7 +165,7 @@ public sealed class StoreMessageCodecTests
         var bytes = Convert.FromHexString(
             "0406" + "0100000000000000" + "0200000000000000" + "0300000000000000" + "0400000000000000"
             + "03000000372D30");
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         StoreMessageCodec.Write(writer, request, protocol: 9);
         Assert.Equal(bytes, writer.Written.ToArray());
         Assert.True(StoreMessageCodec.TryRead(bytes, kept: null, out var read, protocol: 9));
@@ -186,7 +186,7 @@ public sealed class StoreMessageCodecTests
 
     private static byte[] Encode(int seed)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         StoreMessageCodec.Write(writer, RandomMessages.Draw(new Prng((ulong)seed)));
         return writer.Written.ToArray();
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Transport.Wire;
@@ -30,7 +31,7 @@ internal sealed class UnknownPeer : IDisposable
     /// <summary>Returns a hello as a frame.</summary>
     public static byte[] Hello(Handshake facts)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         foreach (var one in _magic)
         {
             writer.Byte(one);
@@ -52,9 +53,9 @@ internal sealed class UnknownPeer : IDisposable
     /// <summary>Returns a message as frames.</summary>
     public static byte[] Frames(StoreMessage message)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         StoreMessageCodec.Write(writer, message);
-        var frames = new byte[FrameFormat.LengthOfAll(writer.Count)];
+        var frames = new byte[FrameFormat.LengthOfAll(writer.Written.Length)];
         FrameFormat.Cut(writer.Written, PriorityClasses.Of(PriorityClasses.TrafficOf(message)), frames);
         return frames;
     }

@@ -28,7 +28,7 @@ internal sealed class PeerStream : IDisposable
     private readonly StreamWriter _writer;
     private readonly PartBuffer[] _parts = [new(), new(), new()];
     private readonly ByteChunks _kept = new();
-    private readonly Action<WireWriter, StoreMessage> _encode;
+    private readonly Action<ByteWriter, StoreMessage> _encode;
 
     /// <summary>Creates a stream on a connected socket, or on TLS, which it then opens.</summary>
     public PeerStream(Socket socket, PeerTransportOptions options, TimeProvider time, TlsConnection? tls = null)
@@ -324,7 +324,7 @@ internal sealed class PeerStream : IDisposable
 
     private void SendHello(Handshake handshake)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter();
         writer.UInt64(Magic);
         HandshakeCodec.Write(
             writer, UsesOldestHello ? handshake with { Protocol = Handshake.OldestProtocol } : handshake);
@@ -333,7 +333,7 @@ internal sealed class PeerStream : IDisposable
 
     private Handshake ReadHello()
     {
-        var reader = new WireReader(_reader.Payload);
+        var reader = new ByteReader(_reader.Payload);
         if (_reader.Kind != FrameKind.Hello || reader.UInt64() != Magic)
         {
             throw new InvalidDataException("the first frame is not the hello of a store");

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.Transport.Tls;
 using Sampan.Transport.Wire;
@@ -20,7 +21,7 @@ internal sealed class StreamWriter
     private readonly Socket _socket;
     private readonly TlsConnection? _tls;
     private readonly OutboundQueue _queue;
-    private readonly WireWriter _message = new();
+    private readonly ByteWriter _message = new(4096);
     private bool _hasWaiting;
     private bool _isStuck;
     private bool _isWriting;
@@ -45,7 +46,7 @@ internal sealed class StreamWriter
     /// <paramref name="waits"/> is whether this call requires one.
     /// </summary>
     public bool TrySend<T>(
-        Traffic traffic, GroupId group, T content, Action<WireWriter, T> encode, bool mayWait, out bool waits)
+        Traffic traffic, GroupId group, T content, Action<ByteWriter, T> encode, bool mayWait, out bool waits)
     {
         waits = false;
         lock (_gate)

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
@@ -12,7 +13,7 @@ internal static class CommandNamesCodec
     private const int NameBytesMin = 4;
 
     /// <summary>Writes the commands.</summary>
-    public static void Write(WireWriter writer, IReadOnlyList<CommandNames> commands)
+    public static void Write(ByteWriter writer, IReadOnlyList<CommandNames> commands)
     {
         writer.UInt32((uint)commands.Count);
         foreach (var range in commands)
@@ -28,7 +29,7 @@ internal static class CommandNamesCodec
     }
 
     /// <summary>Reads the commands. The reader's state shows whether they are valid.</summary>
-    public static CommandNames[] Read(ref WireReader reader)
+    public static CommandNames[] Read(ref ByteReader reader)
     {
         var commands = new CommandNames[Count(ref reader, RangeBytesMin)];
         for (var i = 0; i < commands.Length; i++)
@@ -47,7 +48,7 @@ internal static class CommandNamesCodec
     }
 
     // Never more than the received bytes can contain.
-    private static int Count(ref WireReader reader, int bytesMin)
+    private static int Count(ref ByteReader reader, int bytesMin)
     {
         var count = reader.UInt32();
         if (count <= reader.Left / bytesMin)
@@ -59,7 +60,7 @@ internal static class CommandNamesCodec
         return 0;
     }
 
-    private static string ReadName(ref WireReader reader)
+    private static string ReadName(ref ByteReader reader)
     {
         // It is only compared with the names of this program, so it needs no WireText.
         var bytes = reader.Bytes().Span;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Unicode;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
@@ -14,7 +15,7 @@ internal static class ControlCodec
     private const int StepBytesMin = 1 + 8 + 8 + 16 + 4 + 4;
 
     /// <summary>Writes a request.</summary>
-    public static void Write(WireWriter writer, ControlRequest request)
+    public static void Write(ByteWriter writer, ControlRequest request)
     {
         if (request.Query is { } query)
         {
@@ -44,7 +45,7 @@ internal static class ControlCodec
     }
 
     /// <summary>Reads a change or a transfer; null if it is invalid.</summary>
-    public static ControlRequest? Read(ref WireReader reader)
+    public static ControlRequest? Read(ref ByteReader reader)
     {
         if (reader.Byte(highest: Change) == Transfer)
         {
@@ -53,7 +54,7 @@ internal static class ControlCodec
 
         var transition = (MembershipTransition)reader.Byte((byte)MembershipTransition.JointExplicit);
         var count = reader.Byte(highest: ControlRequest.StepsMax);
-        if (reader.HasFailed || reader.Left < count * StepBytesMin)
+        if (reader.IsDamaged || reader.Left < count * StepBytesMin)
         {
             return null;
         }
@@ -71,7 +72,7 @@ internal static class ControlCodec
     }
 
     /// <summary>Writes a result.</summary>
-    public static void Write(WireWriter writer, ControlResult result)
+    public static void Write(ByteWriter writer, ControlResult result)
     {
         if (result.Answer is { } answer)
         {
@@ -87,17 +88,17 @@ internal static class ControlCodec
     }
 
     /// <summary>Reads the answer to a query.</summary>
-    public static ControlResult ReadAnswer(ref WireReader reader) =>
+    public static ControlResult ReadAnswer(ref ByteReader reader) =>
         ControlResult.Done with { Answer = new ReadResult(reader.LogId(), reader.Data(), View: null) };
 
     /// <summary>Reads another result.</summary>
-    public static ControlResult ReadResult(ref WireReader reader) => new(
+    public static ControlResult ReadResult(ref ByteReader reader) => new(
         reader.Byte(highest: 1) == 1,
         (RaftErrorCode)reader.Byte((byte)RaftErrorCode.UnknownCommand),
         (RequestOutcome)reader.Byte((byte)RequestOutcome.Unknown),
         WireText.Read(reader.Bytes().Span));
 
-    private static bool TryReadStep(ref WireReader reader, out MemberChange step)
+    private static bool TryReadStep(ref ByteReader reader, out MemberChange step)
     {
         var kind = (MemberChangeKind)reader.Byte((byte)MemberChangeKind.Promote);
         var member = new Member(
@@ -113,7 +114,7 @@ internal static class ControlCodec
         }
 
         step = new MemberChange(kind, member with { Address = text });
-        return !reader.HasFailed;
+        return !reader.IsDamaged;
     }
 
     private static bool TryReadAddress(ReadOnlySpan<byte> bytes, [MaybeNull] out string text)

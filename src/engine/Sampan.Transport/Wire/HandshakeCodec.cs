@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
@@ -15,7 +16,7 @@ internal static class HandshakeCodec
     private const int ContactBytesMin = 8 + 16 + 4;
 
     /// <summary>Writes a handshake.</summary>
-    public static void Write(WireWriter writer, Handshake handshake)
+    public static void Write(ByteWriter writer, Handshake handshake)
     {
         writer.UInt32(handshake.Protocol);
         writer.UInt64(handshake.ClusterId);
@@ -39,7 +40,7 @@ internal static class HandshakeCodec
         }
     }
 
-    private static void WriteAddresses(WireWriter writer, Handshake handshake)
+    private static void WriteAddresses(ByteWriter writer, Handshake handshake)
     {
         WriteAddress(writer, handshake.Address);
         var contacts = Math.Min(handshake.Contacts.Count, ContactsMax);
@@ -53,7 +54,7 @@ internal static class HandshakeCodec
     }
 
     /// <summary>Reads a handshake. The reader's state shows whether it is valid.</summary>
-    public static Handshake Read(ref WireReader reader)
+    public static Handshake Read(ref ByteReader reader)
     {
         var head = ReadHead(ref reader);
         var hasAddresses = head.Protocol >= Handshake.AddressProtocol;
@@ -76,7 +77,7 @@ internal static class HandshakeCodec
     /// Reads a hello. If there is no common version, only the first fields are read, which is enough to refuse it with
     /// a clear reason. The fields that a later version appended are skipped.
     /// </summary>
-    public static bool TryReadHello(WireReader reader, out Handshake handshake)
+    public static bool TryReadHello(ByteReader reader, out Handshake handshake)
     {
         var rest = reader;
         handshake = ReadHead(ref rest);
@@ -84,14 +85,14 @@ internal static class HandshakeCodec
         if (handshake.Protocol < Handshake.OldestProtocol || lowest > Handshake.NewestProtocol)
         {
             handshake = handshake with { ProtocolMin = lowest };
-            return !rest.HasFailed;
+            return !rest.IsDamaged;
         }
 
         handshake = Read(ref reader);
-        return handshake.Protocol > Handshake.NewestProtocol ? !reader.HasFailed : reader.IsDone;
+        return handshake.Protocol > Handshake.NewestProtocol ? !reader.IsDamaged : reader.IsComplete;
     }
 
-    private static Handshake ReadHead(ref WireReader reader) => new()
+    private static Handshake ReadHead(ref ByteReader reader) => new()
     {
         Protocol = reader.UInt32(),
         ClusterId = reader.UInt64(),
@@ -102,7 +103,7 @@ internal static class HandshakeCodec
         RecordedReceiver = default,
     };
 
-    private static StoreContact[] ReadContacts(ref WireReader reader)
+    private static StoreContact[] ReadContacts(ref ByteReader reader)
     {
         var count = reader.Byte();
         if (count == 0 || reader.Left < count * ContactBytesMin)
@@ -125,10 +126,10 @@ internal static class HandshakeCodec
         return contacts;
     }
 
-    private static void WriteAddress(WireWriter writer, string? address) =>
+    private static void WriteAddress(ByteWriter writer, string? address) =>
         writer.Bytes(Encoding.UTF8.GetBytes(address ?? string.Empty));
 
-    private static string? ReadAddress(ref WireReader reader)
+    private static string? ReadAddress(ref ByteReader reader)
     {
         var bytes = reader.Bytes().Span;
         if (bytes.Length == 0)

@@ -20,7 +20,7 @@ internal static class RaftMessageCodec
     private const int EntryHeaderBytes = 29;
 
     /// <summary>Writes a message.</summary>
-    public static void Write(WireWriter writer, Message message)
+    public static void Write(ByteWriter writer, Message message)
     {
         writer.Byte((byte)message.Kind);
         writer.Byte((byte)((message.Reject ? Reject : 0)
@@ -69,7 +69,7 @@ internal static class RaftMessageCodec
     }
 
     /// <summary>Reads a message.</summary>
-    public static bool TryRead(ref WireReader reader, [NotNullWhen(true)] out Message? message)
+    public static bool TryRead(ref ByteReader reader, [NotNullWhen(true)] out Message? message)
     {
         var kind = (MessageKind)reader.Byte((byte)MessageKind.Member);
         var flags = reader.Byte(AllFlags);
@@ -98,10 +98,10 @@ internal static class RaftMessageCodec
             Configuration = (flags & HasConfiguration) != 0 ? ReadConfiguration(ref reader) : null,
             Entries = ReadEntries(ref reader),
         };
-        return !reader.HasFailed;
+        return !reader.IsDamaged;
     }
 
-    private static SnapshotMeta? ReadSnapshot(ref WireReader reader)
+    private static SnapshotMeta? ReadSnapshot(ref ByteReader reader)
     {
         var last = reader.LogId();
         var time = reader.Natural();
@@ -112,7 +112,7 @@ internal static class RaftMessageCodec
             : new SnapshotMeta(last, new ConfigurationEntry(index, configuration), time);
     }
 
-    private static Configuration? ReadConfiguration(ref WireReader reader)
+    private static Configuration? ReadConfiguration(ref ByteReader reader)
     {
         if (ConfigurationCodec.TryDecode(reader.Bytes().Span, out var configuration))
         {
@@ -123,10 +123,10 @@ internal static class RaftMessageCodec
         return null;
     }
 
-    private static Entry[] ReadEntries(ref WireReader reader)
+    private static Entry[] ReadEntries(ref ByteReader reader)
     {
         var count = reader.UInt32();
-        if (reader.HasFailed || count > reader.Left / EntryHeaderBytes)
+        if (reader.IsDamaged || count > reader.Left / EntryHeaderBytes)
         {
             reader.Fail();
             return [];
@@ -139,7 +139,7 @@ internal static class RaftMessageCodec
             var (term, index, time) = (reader.UInt64(), reader.UInt64(), reader.Natural());
             var payload = reader.Data();
             // Entries must be consecutive, and terms must not decrease.
-            var isSound = !reader.HasFailed && term > 0 && index > 0
+            var isSound = !reader.IsDamaged && term > 0 && index > 0
                 && (i == 0 || (index == entries[i - 1].Index + 1 && term >= entries[i - 1].Term));
             if (!isSound)
             {

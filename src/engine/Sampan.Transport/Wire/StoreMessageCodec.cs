@@ -14,7 +14,7 @@ internal static class StoreMessageCodec
     /// <summary>
     /// Writes a message for a store that uses this version of the protocol; without one, for the newest version.
     /// </summary>
-    public static void Write(WireWriter writer, StoreMessage message, uint protocol = uint.MaxValue)
+    public static void Write(ByteWriter writer, StoreMessage message, uint protocol = uint.MaxValue)
     {
         writer.Byte((byte)message.Kind);
         switch (message)
@@ -61,7 +61,7 @@ internal static class StoreMessageCodec
         uint protocol = uint.MaxValue)
     {
         message = null;
-        var reader = new WireReader(bytes, kept);
+        var reader = new ByteReader(bytes, kept);
         var kind = (StoreMessageKind)reader.Byte();
         switch (kind)
         {
@@ -94,10 +94,10 @@ internal static class StoreMessageCodec
                 return false;
         }
 
-        return reader.IsDone;
+        return reader.IsComplete;
     }
 
-    private static StoreHeartbeat ReadHeartbeat(ref WireReader reader)
+    private static StoreHeartbeat ReadHeartbeat(ref ByteReader reader)
     {
         var heartbeat = new StoreHeartbeat
         {
@@ -115,7 +115,7 @@ internal static class StoreMessageCodec
         return heartbeat;
     }
 
-    private static void WriteForward(WireWriter writer, ForwardedProposal forward, bool hasTerm)
+    private static void WriteForward(ByteWriter writer, ForwardedProposal forward, bool hasTerm)
     {
         writer.UInt64(forward.Group.Value);
         writer.UInt64(forward.Replica.Value);
@@ -146,7 +146,7 @@ internal static class StoreMessageCodec
         }
     }
 
-    private static ForwardedProposal ReadForward(ref WireReader reader, StoreMessageKind kind, bool hasTerm)
+    private static ForwardedProposal ReadForward(ref ByteReader reader, StoreMessageKind kind, bool hasTerm)
     {
         var isAnswer = kind == StoreMessageKind.ForwardAnswer;
         var isProposal = kind == StoreMessageKind.Forward;
@@ -175,7 +175,7 @@ internal static class StoreMessageCodec
         return forward;
     }
 
-    private static void WriteSnapshot(WireWriter writer, SnapshotFrame frame)
+    private static void WriteSnapshot(ByteWriter writer, SnapshotFrame frame)
     {
         writer.Byte((byte)frame.Kind);
         writer.UInt64(frame.Group.Value);
@@ -209,7 +209,7 @@ internal static class StoreMessageCodec
         }
     }
 
-    private static bool TryReadSnapshot(ref WireReader reader, [NotNullWhen(true)] out SnapshotFrame? frame)
+    private static bool TryReadSnapshot(ref ByteReader reader, [NotNullWhen(true)] out SnapshotFrame? frame)
     {
         var kind = (SnapshotFrameKind)reader.Byte();
         var group = new GroupId(reader.UInt64());
@@ -257,16 +257,16 @@ internal static class StoreMessageCodec
             SnapshotFrameKind.Done => new SnapshotFrame { Kind = kind, Group = group, Transfer = transfer },
             _ => null,
         };
-        return frame is not null && !reader.HasFailed;
+        return frame is not null && !reader.IsDamaged;
     }
 
-    private static AttachedRange ReadRange(ref WireReader reader)
+    private static AttachedRange ReadRange(ref ByteReader reader)
     {
         var (offsetBytes, lengthBytes) = (reader.Natural(), reader.Natural());
         return new AttachedRange(WireText.Read(reader.Bytes().Span), offsetBytes, lengthBytes);
     }
 
-    private static int ReadCount(ref WireReader reader)
+    private static int ReadCount(ref ByteReader reader)
     {
         var value = reader.UInt32();
         if (value > int.MaxValue)

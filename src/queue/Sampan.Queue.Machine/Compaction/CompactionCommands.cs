@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 
 namespace Sampan.Queue.Machine.Compaction;
@@ -17,7 +18,7 @@ internal sealed class CompactionCommands(PartitionId partition, long revision)
         var writer = Begin(command, QueueCommandKind.Rewrite);
         writer.Int64(baseOffset ?? -1);
         writer.Int32(bytes.Length);
-        writer.Bytes(bytes);
+        writer.Raw(bytes);
         return command;
     }
 
@@ -32,13 +33,13 @@ internal sealed class CompactionCommands(PartitionId partition, long revision)
         writer.Int64(cleanOffset);
         writer.Int64(startOffset);
         writer.Int64(endOffset);
-        summary?.Write(ref writer);
+        summary?.Write(writer);
         return command;
     }
 
-    private FieldWriter Begin(byte[] command, QueueCommandKind kind)
+    private ByteWriter Begin(byte[] command, QueueCommandKind kind)
     {
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)kind);
         writer.Partition(partition);
         writer.Int64(Revision++);

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 
 namespace Sampan.Queue.Machine.Compaction;
@@ -18,11 +19,11 @@ internal readonly record struct FileSummary(
     public const int EncodedBytes = 40;
 
     /// <summary>Reads what <see cref="Write"/> has written.</summary>
-    public static FileSummary Read(ref FieldReader reader) =>
+    public static FileSummary Read(ref ByteReader reader) =>
         new(reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64(), reader.Int32(), reader.UInt32());
 
     /// <summary>Writes the fields.</summary>
-    public void Write(ref FieldWriter writer)
+    public void Write(ByteWriter writer)
     {
         writer.Int64(EndOffset);
         writer.Int64(MessageCount);

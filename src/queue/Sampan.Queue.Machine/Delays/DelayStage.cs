@@ -1,4 +1,5 @@
 using System.Buffers;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.Records;
@@ -126,14 +127,14 @@ internal sealed class DelayStage(PartitionId partition, int stage, Decompressor 
         // A topic that was deleted and created again can have fewer partitions.
         var number = DelayedTopic.FindPartition(due, topic.Partitions) ?? KeyPartitions.Of(due, topic.Partitions);
         var target = new byte[12];
-        new FieldWriter(target).Partition(new PartitionId(topic.Id, number));
+        ByteWriter.Into(target).Partition(new PartitionId(topic.Id, number));
         return due.Without(DelayedTopic.TopicHeader, DelayedTopic.PartitionHeader).With(TargetHeader, target);
     }
 
     // Returns a message of the due stage as its topic gets it, and the partition there.
     private static (PartitionId Target, BatchMessage Message) Unwrap(BatchMessage due)
     {
-        var reader = new FieldReader(due.FindHeader(TargetHeader).GetValueOrDefault().Span);
+        var reader = ByteReader.OfSpan(due.FindHeader(TargetHeader).GetValueOrDefault().Span);
         return (reader.Partition(), due.Without(TargetHeader));
     }
 

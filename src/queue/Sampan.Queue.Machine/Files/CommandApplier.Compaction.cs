@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Queue.Machine.Compaction;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.State;
@@ -8,7 +9,7 @@ namespace Sampan.Queue.Machine.Files;
 // valid for one revision of its partition, and raises it. So a repeated command, or one of a former leader, is refused.
 internal sealed partial class CommandApplier
 {
-    private byte[] Compact(QueueCommandKind kind, FieldReader reader)
+    private byte[] Compact(QueueCommandKind kind, ByteReader reader)
     {
         var (partition, revision) = (_state.Partitions.GetValueOrDefault(reader.Partition()), reader.Int64());
         if (partition?.Revision != revision
@@ -21,10 +22,10 @@ internal sealed partial class CommandApplier
         return [1];
     }
 
-    private bool TryRewrite(Partition partition, FieldReader reader)
+    private bool TryRewrite(Partition partition, ByteReader reader)
     {
         var baseOffset = reader.Int64();
-        var bytes = reader.Bytes(reader.Int32());
+        var bytes = reader.Raw(reader.Int32());
         var former = partition.NewFile;
         var file = baseOffset < 0 ? former : PartitionFile.Begin(partition.Id, baseOffset, partition.Revision + 1);
         if (!reader.IsComplete || bytes.IsEmpty || file is null || bytes.Length > int.MaxValue - file.LengthBytes)
@@ -44,7 +45,7 @@ internal sealed partial class CommandApplier
         return true;
     }
 
-    private bool TryReplace(Partition partition, FieldReader reader)
+    private bool TryReplace(Partition partition, ByteReader reader)
     {
         var (cleanOffset, start, end) = (reader.Int64(), reader.Int64(), reader.Int64());
         var summary = reader.HasMore ? FileSummary.Read(ref reader) : (FileSummary?)null;

@@ -13,7 +13,7 @@ internal sealed partial class CommandApplier
     private static byte[] Encode(params ReadOnlySpan<PartitionResult> results)
     {
         var bytes = new byte[results.Length * QueueCommands.ResultBytes];
-        var writer = new FieldWriter(bytes);
+        var writer = ByteWriter.Into(bytes);
         foreach (var result in results)
         {
             writer.Byte((byte)result.Outcome);
@@ -24,7 +24,7 @@ internal sealed partial class CommandApplier
         return bytes;
     }
 
-    private byte[] Move(FieldReader reader, long timeTicks)
+    private byte[] Move(ByteReader reader, long timeTicks)
     {
         var (id, start, end) = (reader.Partition(), reader.Int64(), reader.Int64());
         var isValid = start < end;
@@ -32,7 +32,7 @@ internal sealed partial class CommandApplier
         while (check.HasMore)
         {
             var target = check.Partition();
-            isValid &= IsCopy(target, check.Bytes(check.Int32())) && target.Topic == id.Topic;
+            isValid &= IsCopy(target, check.Raw(check.Int32())) && target.Topic == id.Topic;
         }
 
         if (check.IsDamaged)
@@ -49,28 +49,28 @@ internal sealed partial class CommandApplier
 
         while (reader.HasMore)
         {
-            var appended = Append(reader.Partition(), reader.Bytes(reader.Int32()), timeTicks);
+            var appended = Append(reader.Partition(), reader.Raw(reader.Int32()), timeTicks);
             Invariant.Holds(appended.Outcome == QueueOutcome.Done);
         }
 
         return Encode(Trim(id, end, closesFile: false));
     }
 
-    private byte[] Deliver(FieldReader reader, long timeTicks)
+    private byte[] Deliver(ByteReader reader, long timeTicks)
     {
         var source = reader.Partition();
         var check = reader;
         while (check.HasMore)
         {
-            check.Bytes(QueueCommands.DeliveryOverheadBytes - 4);
-            check.Bytes(check.Int32());
+            check.Raw(QueueCommands.DeliveryOverheadBytes - 4);
+            check.Raw(check.Int32());
         }
 
         var results = new List<PartitionResult>();
         while (!check.IsDamaged && reader.HasMore)
         {
             var (id, start, end) = (reader.Partition(), reader.Int64(), reader.Int64());
-            var batch = reader.Bytes(reader.Int32());
+            var batch = reader.Raw(reader.Int32());
             if (!IsCopy(id, batch) || start < 0 || end <= start)
             {
                 results.Add(new PartitionResult(QueueOutcome.Invalid, -1, -1));

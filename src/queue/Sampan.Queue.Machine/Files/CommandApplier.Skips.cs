@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.State;
@@ -7,7 +8,7 @@ namespace Sampan.Queue.Machine.Files;
 // After a restore or a lost majority, clients can know offsets and sequence numbers that this replica has never seen.
 internal sealed partial class CommandApplier
 {
-    private static SortedSet<PartitionId> ReadPartitions(ref FieldReader reader)
+    private static SortedSet<PartitionId> ReadPartitions(ref ByteReader reader)
     {
         var listed = new SortedSet<PartitionId>();
         while (reader.HasMore)
@@ -20,7 +21,7 @@ internal sealed partial class CommandApplier
 
     private bool MayExist(PartitionId id) => id.IsValid && !_state.DroppedTopics.Contains(id.Topic);
 
-    private byte[] Begin(FieldReader reader, long timeTicks)
+    private byte[] Begin(ByteReader reader, long timeTicks)
     {
         var unused = ReadPartitions(ref reader).Where(id => MayExist(id) && !_state.Partitions.ContainsKey(id));
         foreach (var id in reader.IsDamaged ? [] : unused)
@@ -31,7 +32,7 @@ internal sealed partial class CommandApplier
         return [];
     }
 
-    private byte[] Skip(FieldReader reader, long timeTicks, bool toClock)
+    private byte[] Skip(ByteReader reader, long timeTicks, bool toClock)
     {
         var (lastProducer, firstOffset) = (reader.Int64(), reader.Int64());
         var listed = ReadPartitions(ref reader);

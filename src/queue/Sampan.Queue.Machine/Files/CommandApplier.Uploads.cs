@@ -14,7 +14,7 @@ internal sealed partial class CommandApplier
     private static PartitionResult Incomplete(PartitionFile file) =>
         new(QueueOutcome.Incomplete, file.Upload, file.LengthBytes);
 
-    private PartitionResult BeginUpload(FieldReader reader, long timeTicks)
+    private PartitionResult BeginUpload(ByteReader reader, long timeTicks)
     {
         var head = UploadHead.Read(ref reader);
         var refusal = !reader.IsComplete || !head.Validate() ? Refusal(QueueOutcome.Invalid)
@@ -24,10 +24,10 @@ internal sealed partial class CommandApplier
             ?? Extend(new(head, PartitionFile.OfUpload(_state.Uploads.LastId + 1), timeTicks), head.CopyStoredHeader());
     }
 
-    private PartitionResult AddPart(FieldReader reader, long timeTicks)
+    private PartitionResult AddPart(ByteReader reader, long timeTicks)
     {
         var (id, positionBytes) = (reader.Int64(), reader.Int32());
-        var bytes = reader.Bytes(reader.Int32());
+        var bytes = reader.Raw(reader.Int32());
         if (!_state.Uploads.Open.TryGetValue(id, out var upload))
         {
             return Refusal(QueueOutcome.NoUpload);

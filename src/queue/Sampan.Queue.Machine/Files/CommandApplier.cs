@@ -38,7 +38,7 @@ internal sealed partial class CommandApplier
         ContinueAfterRestore(command.TimeTicks);
         var payload = command.Payload.Span;
         var kind = QueueCommands.KindOf(payload);
-        var reader = new FieldReader(payload.IsEmpty ? payload : payload[1..]);
+        var reader = ByteReader.OfSpan(payload.IsEmpty ? payload : payload[1..]);
         if (kind is QueueCommandKind.Move or QueueCommandKind.Deliver)
         {
             return kind == QueueCommandKind.Move ? Move(reader, command.TimeTicks) : Deliver(reader, command.TimeTicks);
@@ -79,12 +79,12 @@ internal sealed partial class CommandApplier
         }
 
         var results = isResultWanted ? new byte[count * QueueCommands.ResultBytes] : [];
-        var writer = new FieldWriter(results);
+        var writer = ByteWriter.Into(results);
         while (reader.HasMore)
         {
             var id = reader.Partition();
             var result = kind == QueueCommandKind.Append
-                ? Append(id, reader.Bytes(reader.Int32()), command.TimeTicks, resumes)
+                ? Append(id, reader.Raw(reader.Int32()), command.TimeTicks, resumes)
                 : Trim(id, reader.Int64(), reader.Flag());
             if (isResultWanted)
             {
@@ -97,7 +97,7 @@ internal sealed partial class CommandApplier
         return results;
     }
 
-    private static int? CountParts(QueueCommandKind kind, FieldReader reader)
+    private static int? CountParts(QueueCommandKind kind, ByteReader reader)
     {
         if (kind is not (QueueCommandKind.Append or QueueCommandKind.Trim or QueueCommandKind.Drop))
         {
@@ -108,8 +108,8 @@ internal sealed partial class CommandApplier
         var count = 0;
         for (; reader.HasMore; count++)
         {
-            reader.Bytes(kind == QueueCommandKind.Drop ? 8 : 12);
-            reader.Bytes(kind == QueueCommandKind.Append ? reader.Int32() : kind == QueueCommandKind.Trim ? 9 : 0);
+            reader.Raw(kind == QueueCommandKind.Drop ? 8 : 12);
+            reader.Raw(kind == QueueCommandKind.Append ? reader.Int32() : kind == QueueCommandKind.Trim ? 9 : 0);
         }
 
         return reader.IsDamaged || (kind == QueueCommandKind.Drop && count != 1) ? null : count;
@@ -270,7 +270,7 @@ internal sealed partial class CommandApplier
         Expire(_state.Partitions.Values, timeTicks - _options.ProducerLifetime.Ticks);
     }
 
-    private byte[] Forget(FieldReader reader)
+    private byte[] Forget(ByteReader reader)
     {
         var (topic, beforeTicks) = (reader.Int64(), reader.Int64());
         if (reader.IsComplete)

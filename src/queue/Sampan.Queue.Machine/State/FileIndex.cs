@@ -13,7 +13,7 @@ internal static class FileIndex
     private const int Format = 1;
 
     /// <summary>Writes the number of entries, and the entries.</summary>
-    public static void Write(ref FieldWriter writer, List<IndexEntry> index)
+    public static void Write(ByteWriter writer, List<IndexEntry> index)
     {
         writer.Int32(index.Count);
         foreach (var entry in index)
@@ -25,7 +25,7 @@ internal static class FileIndex
     }
 
     /// <summary>Reads what <see cref="Write"/> has written.</summary>
-    public static List<IndexEntry> Read(ref FieldReader reader)
+    public static List<IndexEntry> Read(ref ByteReader reader)
     {
         var count = reader.Count();
         var index = new List<IndexEntry>(count);
@@ -41,9 +41,9 @@ internal static class FileIndex
     public static byte[] EncodeTrailer(List<IndexEntry> index)
     {
         var trailer = new byte[12 + (index.Count * EntryBytes)];
-        var writer = new FieldWriter(trailer);
+        var writer = ByteWriter.Into(trailer);
         writer.Int32(Format);
-        Write(ref writer, index);
+        Write(writer, index);
         writer.UInt32(Crc32C.Of(trailer.AsSpan(..^4)));
         return trailer;
     }
@@ -56,7 +56,7 @@ internal static class FileIndex
             return null;
         }
 
-        var reader = new FieldReader(trailer[..^4]);
+        var reader = ByteReader.OfSpan(trailer[..^4]);
         var format = reader.Int32();
         var index = Read(ref reader);
         return format == Format && reader.IsComplete && index.Count > 0 ? index : null;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Base;
 using Sampan.Queue.Machine.Compaction;
 using Sampan.Queue.Machine.Format;
 
@@ -110,7 +111,7 @@ internal sealed class PartitionFile
         new(partition, baseOffset, timeTicks: 0, revision) { Index = null, EndOffset = baseOffset };
 
     /// <summary>Reads what <see cref="Write"/> has written. A stored state only names durable bytes.</summary>
-    public static PartitionFile Read(ref FieldReader reader, PartitionId partition, bool isCompacted)
+    public static PartitionFile Read(ref ByteReader reader, PartitionId partition, bool isCompacted)
     {
         var (revision, count, tombstoneMs) =
             isCompacted ? (reader.Int64(), reader.Int64(), reader.Int64()) : (0, 0, long.MaxValue);
@@ -133,7 +134,7 @@ internal sealed class PartitionFile
     }
 
     /// <summary>Writes the replicated fields.</summary>
-    public void Write(ref FieldWriter writer, bool isCompacted)
+    public void Write(ByteWriter writer, bool isCompacted)
     {
         if (isCompacted)
         {
@@ -158,7 +159,7 @@ internal sealed class PartitionFile
         writer.UInt32(Crc);
         if (Index is not null)
         {
-            FileIndex.Write(ref writer, Index);
+            FileIndex.Write(writer, Index);
         }
     }
 

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 
 namespace Sampan.Queue.Machine.State;
@@ -134,7 +135,7 @@ internal sealed class PartitionProducers
     }
 
     /// <summary>Writes the producers, ordered by ID.</summary>
-    public void Write(ref FieldWriter writer)
+    public void Write(ByteWriter writer)
     {
         writer.Int64(_highestExpired);
         writer.Int32(_producers.Count);
@@ -154,7 +155,7 @@ internal sealed class PartitionProducers
     }
 
     /// <summary>Reads what <see cref="Write"/> has written, and returns whether it is valid.</summary>
-    public bool TryRead(ref FieldReader reader)
+    public bool TryRead(ref ByteReader reader)
     {
         _highestExpired = reader.Int64();
         for (var left = reader.Count(); left > 0; left--)

@@ -83,7 +83,7 @@ internal sealed class QueueState
             return null;
         }
 
-        var reader = new FieldReader(bytes[4..^4]);
+        var reader = ByteReader.OfSpan(bytes[4..^4]);
         var format = reader.Int32();
         if (format is < Format or > FormatWithNewFiles)
         {
@@ -135,10 +135,10 @@ internal sealed class QueueState
     public static byte[] Join(List<byte[]> parts)
     {
         var bytes = new byte[parts.Sum(part => part.Length) + 4];
-        var writer = new FieldWriter(bytes);
+        var writer = ByteWriter.Into(bytes);
         foreach (var part in parts)
         {
-            writer.Bytes(part);
+            writer.Raw(part);
         }
 
         writer.UInt32(Crc32C.Of(bytes.AsSpan(..^4)));
@@ -152,8 +152,8 @@ internal sealed class QueueState
             : IsRestored || Partitions.Values.Any(partition => partition.HasDistantFiles()) ? FormatAfterLoss
             : Format;
         var head = new byte[(format >= FormatAfterLoss ? 33 : 32) + (DroppedTopics.Count * 8)];
-        var writer = new FieldWriter(head);
-        writer.Bytes(Magic);
+        var writer = ByteWriter.Into(head);
+        writer.Raw(Magic);
         writer.Int32(format);
         writer.UInt64(AppliedIndex);
         writer.Int64(NextExpiryTicks);

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 
 namespace Sampan.Queue.Machine.Uploads;
@@ -59,22 +60,22 @@ internal sealed class BatchUpload(PartitionId partition, ReadOnlyMemory<byte> ba
     private byte[] Begin()
     {
         var command = new byte[1 + UploadHead.EncodedBytes];
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.BeginUpload);
         new UploadHead(partition, batch[..RecordBatch.HeaderBytes], Resumes, Source.Partition, Source.Offset)
-            .Write(ref writer);
+            .Write(writer);
         return command;
     }
 
     private byte[] Part(int positionBytes, ReadOnlySpan<byte> bytes)
     {
         var command = GC.AllocateUninitializedArray<byte>(17 + bytes.Length);
-        var writer = new FieldWriter(command);
+        var writer = ByteWriter.Into(command);
         writer.Byte((byte)QueueCommandKind.AddPart);
         writer.Int64(_id);
         writer.Int32(positionBytes);
         writer.Int32(bytes.Length);
-        writer.Bytes(bytes);
+        writer.Raw(bytes);
         return command;
     }
 }

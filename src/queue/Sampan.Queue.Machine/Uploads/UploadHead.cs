@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 
 namespace Sampan.Queue.Machine.Uploads;
@@ -18,18 +19,18 @@ internal readonly record struct UploadHead(
     public int SizeBytes => (int)RecordBatch.SizeBytes(Header.Span);
 
     /// <summary>Reads what <see cref="Write"/> has written.</summary>
-    public static UploadHead Read(ref FieldReader reader) => new(
+    public static UploadHead Read(ref ByteReader reader) => new(
         reader.Partition(),
-        reader.Bytes(RecordBatch.HeaderBytes).ToArray(),
+        reader.Raw(RecordBatch.HeaderBytes).ToArray(),
         reader.Flag(),
         reader.Partition(),
         reader.Int64());
 
     /// <summary>Writes the fields.</summary>
-    public void Write(ref FieldWriter writer)
+    public void Write(ByteWriter writer)
     {
         writer.Partition(Partition);
-        writer.Bytes(Header.Span);
+        writer.Raw(Header.Span);
         writer.Flag(Resumes);
         writer.Partition(Source);
         writer.Int64(SourceOffset);

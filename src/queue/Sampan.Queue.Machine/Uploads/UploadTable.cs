@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.State;
 
@@ -22,7 +23,7 @@ internal sealed class UploadTable
     public IEnumerable<PartitionFile> Files => Open.Values.Select(upload => upload.File);
 
     /// <summary>Reads what <see cref="Encode"/> has returned, and returns whether it is valid.</summary>
-    public bool TryRead(ref FieldReader reader)
+    public bool TryRead(ref ByteReader reader)
     {
         LastId = reader.Int64();
         for (var left = reader.Count(); left > 0; left--)
@@ -44,13 +45,13 @@ internal sealed class UploadTable
     public byte[] Encode()
     {
         var bytes = new byte[12 + Files.Sum(file => UploadHead.EncodedBytes + file.EncodedBytes + 8)];
-        var writer = new FieldWriter(bytes);
+        var writer = ByteWriter.Into(bytes);
         writer.Int64(LastId);
         writer.Int32(Open.Count);
         foreach (var (head, file, lastTimeTicks) in Open.Values)
         {
-            head.Write(ref writer);
-            file.Write(ref writer, isCompacted: false);
+            head.Write(writer);
+            file.Write(writer, isCompacted: false);
             writer.Int64(lastTimeTicks);
         }
 

@@ -94,8 +94,8 @@ internal sealed class SavedMessages
         foreach (var record in _backup.List(_starts[partition.Id]).TakeWhile(one => one.Kind == RecordKind.Messages))
         {
             var bytes = _backup.Read(record);
-            var reader = new FieldReader(bytes);
-            var name = reader.Bytes(reader.Byte());
+            var reader = ByteReader.OfSpan(bytes);
+            var name = reader.Raw(reader.Byte());
             var position = reader.Int32();
 
             // An omitted partition can have left parts, even with the same name.

@@ -14,7 +14,7 @@ internal sealed class CoordinatorHost(CatalogAccess catalog, QueueStoreOptions o
     // Guards the two fields below.
     private readonly Lock _gate = new();
     private CoordinatorTerm? _current;
-    private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changes = new();
 
     /// <summary>The catalog.</summary>
     public CatalogAccess Catalog => catalog;
@@ -63,7 +63,7 @@ internal sealed class CoordinatorHost(CatalogAccess catalog, QueueStoreOptions o
     {
         lock (_gate)
         {
-            return (_current is { HasEnded: false } ? _current : null, _next.Task);
+            return (_current is { HasEnded: false } ? _current : null, _changes.Next);
         }
     }
 
@@ -95,8 +95,7 @@ internal sealed class CoordinatorHost(CatalogAccess catalog, QueueStoreOptions o
         lock (_gate)
         {
             _current = coordinator;
-            _next.SetResult();
-            _next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _changes.Raise();
         }
     }
 }

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Snapshots;

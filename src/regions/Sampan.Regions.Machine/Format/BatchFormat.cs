@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Sampan.Base;
 using Sampan.Regions.Machine.State;
 using Sampan.Sessions;
 

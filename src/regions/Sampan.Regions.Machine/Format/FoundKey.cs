@@ -1,3 +1,5 @@
+using Sampan.Base;
+
 namespace Sampan.Regions.Machine.Format;
 
 /// <summary>What a request found at a key.</summary>
@@ -23,6 +25,6 @@ internal readonly record struct FoundKey(
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote.</summary>
-    public static FoundKey ReadFrom(ByteReader reader) =>
+    public static FoundKey ReadFrom(ref ByteReader reader) =>
         new(reader.Bytes(), reader.UInt64(), reader.Bytes(), reader.Int32());
 }

@@ -186,7 +186,7 @@ internal static class RegionFormat
     /// <summary>Returns the operations of a write of any kind; null for other bytes.</summary>
     public static List<WriteOperation>? OperationsOf(ReadOnlyMemory<byte> command) =>
         SplitCommand(command) is var (kind, body) && IsWrite(kind)
-            ? WriteOperation.TryReadAll(new ByteReader(body), kind)
+            ? WriteOperation.TryReadAll(body, kind)
             : StepsOf(command)?.SelectMany(step => step.Operations).ToList();
 
     /// <summary>Returns the steps of a command; null for other bytes.</summary>
@@ -197,8 +197,8 @@ internal static class RegionFormat
     public static ReadOnlyMemory<byte> FirstKeyOf(ReadOnlyMemory<byte> command) => SplitCommand(command) switch
     {
         (RegionCommandKind.Steps, { Length: > sizeof(int) } body) =>
-            TransactionStep.TryRead(new ByteReader(body[sizeof(int)..]))?.FirstKey ?? default,
-        var (kind, body) => IsWrite(kind) ? WriteOperation.ReadFirstKey(new ByteReader(body)) : default,
+            TransactionStep.TryReadFirst(body)?.FirstKey ?? default,
+        var (kind, body) => IsWrite(kind) ? WriteOperation.ReadFirstKey(body) : default,
     };
 
     /// <summary>Returns the lowest and the highest key of at least one operation.</summary>

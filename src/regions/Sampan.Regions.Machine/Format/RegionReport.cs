@@ -25,12 +25,12 @@ internal readonly record struct RegionReport(
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote.</summary>
-    public static RegionReport ReadFrom(ByteReader reader) => new(
+    public static RegionReport ReadFrom(ref ByteReader reader) => new(
         reader.Range(),
         reader.UInt64(),
         reader.UInt64(),
         new GroupId(reader.UInt64()),
-        reader.Byte() == 0 ? null : OpenMove.ReadFrom(reader));
+        reader.Byte() == 0 ? null : OpenMove.ReadFrom(ref reader));
 
     /// <summary>Whether the region serves a key.</summary>
     public bool Serves(ReadOnlySpan<byte> key) =>

@@ -146,7 +146,7 @@ internal sealed class RegionResult
         var found = new List<FoundKey>(Math.Clamp(count, 0, bytes.Length / KeyFieldsBytes));
         while (found.Count < count && !reader.IsDamaged)
         {
-            found.Add(FoundKey.ReadFrom(reader));
+            found.Add(FoundKey.ReadFrom(ref reader));
         }
 
         var parts = reader.Byte();
@@ -156,8 +156,8 @@ internal sealed class RegionResult
             Revision = revision,
             Failed = failed,
             Found = found,
-            Region = (parts & 1) == 0 ? null : RegionReport.ReadFrom(reader),
-            Outcome = (parts & 2) == 0 ? null : MoveOutcome.ReadFrom(reader),
+            Region = (parts & 1) == 0 ? null : RegionReport.ReadFrom(ref reader),
+            Outcome = (parts & 2) == 0 ? null : MoveOutcome.ReadFrom(ref reader),
             Next = (parts & 4) == 0 ? default(ReadOnlyMemory<byte>?) : reader.Bytes(),
             Chunk = (parts & 8) == 0 ? null : reader.Range(),
             DeadlineTicks = (parts & HasDeadline) == 0 ? 0 : unchecked((long)reader.UInt64()),
@@ -182,7 +182,7 @@ internal sealed class RegionResult
         var reader = new ByteReader(bytes[Math.Min(HeaderBytes, bytes.Length)..]);
         for (var left = reader.Int32(); left > 0 && !reader.IsDamaged; left--)
         {
-            FoundKey.ReadFrom(reader);
+            FoundKey.ReadFrom(ref reader);
         }
 
         return (reader.Byte() & HasTimes) != 0

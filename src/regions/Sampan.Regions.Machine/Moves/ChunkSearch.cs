@@ -54,7 +54,7 @@ internal readonly record struct ChunkSearch
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote.</summary>
-    public static ChunkSearch ReadFrom(ByteReader reader)
+    public static ChunkSearch ReadFrom(ref ByteReader reader)
     {
         var flags = reader.Byte();
         return new ChunkSearch

@@ -116,7 +116,7 @@ internal sealed class IngestEntry
             return null;
         }
 
-        var rows = kind == RegionCommandKind.IngestRows ? MovingRows.TryRead(reader, chunk) : null;
+        var rows = kind == RegionCommandKind.IngestRows ? MovingRows.TryRead(ref reader, chunk) : null;
         if (kind == RegionCommandKind.IngestRows && rows is null)
         {
             return null;

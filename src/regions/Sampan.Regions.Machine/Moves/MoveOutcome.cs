@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Regions.Machine.Format;
 
 namespace Sampan.Regions.Machine.Moves;
@@ -17,6 +18,13 @@ internal readonly record struct MoveOutcome(ulong Move, bool IsMoved, ulong Vers
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote.</summary>
-    public static MoveOutcome ReadFrom(ByteReader reader) =>
+    public static MoveOutcome ReadFrom(ref ByteReader reader) =>
         new(reader.UInt64(), reader.Byte() != 0, reader.UInt64());
+
+    /// <summary>Reads an outcome from the start of these bytes.</summary>
+    public static MoveOutcome ReadFrom(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        return ReadFrom(ref reader);
+    }
 }

@@ -20,6 +20,6 @@ internal readonly record struct OpenMove(GroupId Target, ulong Version, KeyRange
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote. A missing chunk is an empty one.</summary>
-    public static OpenMove ReadFrom(ByteReader reader) =>
+    public static OpenMove ReadFrom(ref ByteReader reader) =>
         new(new GroupId(reader.UInt64()), reader.UInt64(), reader.Range() ?? KeyRange.Between(default, default));
 }

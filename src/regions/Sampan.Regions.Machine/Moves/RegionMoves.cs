@@ -38,7 +38,7 @@ internal sealed class RegionMoves
     public RegionResult Prepare(RegionState state, ReadOnlyMemory<byte> body)
     {
         var reader = new ByteReader(body);
-        var move = OpenMove.ReadFrom(reader);
+        var move = OpenMove.ReadFrom(ref reader);
         if (!reader.IsComplete || move.Chunk.IsEmpty || move.Target == _region || move.Target == default)
         {
             return Invalid();
@@ -63,7 +63,7 @@ internal sealed class RegionMoves
     public RegionResult Finish(RegionState state, ReadOnlyMemory<byte> body)
     {
         var reader = new ByteReader(body);
-        var outcome = MoveOutcome.ReadFrom(reader);
+        var outcome = MoveOutcome.ReadFrom(ref reader);
         if (!reader.IsComplete)
         {
             return Invalid();
@@ -197,7 +197,7 @@ internal sealed class RegionMoves
     // Returns the outcome of this move or of a later one from the same region.
     private MoveOutcome? Known(GroupId source, ulong version) =>
         _pending.TryRead(_keys.Outcome(source), out var stored)
-        && MoveOutcome.ReadFrom(new ByteReader(stored)) is var outcome && outcome.Move >= version
+        && MoveOutcome.ReadFrom(stored) is var outcome && outcome.Move >= version
             ? outcome
             : null;
 

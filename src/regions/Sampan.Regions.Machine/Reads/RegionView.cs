@@ -100,7 +100,7 @@ internal sealed class RegionView : IAnswer
     private RegionResult FindChunk(ByteReader body)
     {
         // During a move, this finds the chunk of the following one.
-        var search = ChunkSearch.ReadFrom(body);
+        var search = ChunkSearch.ReadFrom(ref body);
         var left = Report is { Range: { } range, Move: { } move } ? range.Without(move.Chunk) : Report.Range;
         return !body.IsComplete ? With(RegionStatus.Invalid) : new RegionResult
         {
@@ -114,8 +114,8 @@ internal sealed class RegionView : IAnswer
     // The command must not become too large. The rescue lists all unfinished writes of these keys, also omitted ones.
     private byte[] CopyChunk(ByteReader body)
     {
-        var copy = OpenMove.ReadFrom(body);
-        var search = ChunkSearch.ReadFrom(body) with { MayEmptyRegion = true };
+        var copy = OpenMove.ReadFrom(ref body);
+        var search = ChunkSearch.ReadFrom(ref body) with { MayEmptyRegion = true };
         return body.IsComplete && !copy.Chunk.IsEmpty
             && search.FindChunk(Report with { Range = copy.Chunk }, _keys, _view) is { } chunk
             ? IngestEntry.EncodeCopy(

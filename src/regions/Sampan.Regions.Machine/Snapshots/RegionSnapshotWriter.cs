@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Engine;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;

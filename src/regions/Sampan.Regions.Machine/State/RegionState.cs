@@ -113,7 +113,7 @@ internal sealed class RegionState
             Sessions = reader.Int32(),
             NextChecked = reader.UInt64(),
         };
-        var report = RegionReport.ReadFrom(reader);
+        var report = RegionReport.ReadFrom(ref reader);
         if (format >= TimedFormat)
         {
             (state.TimeTicks, state.NextExpiryTicks) = ((long)reader.UInt64(), (long)reader.UInt64());

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Regions.Machine.Format;
 
 namespace Sampan.Regions.Machine.State;

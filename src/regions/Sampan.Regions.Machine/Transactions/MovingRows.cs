@@ -32,7 +32,7 @@ internal sealed record MovingRows(IReadOnlyList<TransactionRow> Rows, long Fence
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote; null if a row is damaged or outside the chunk.</summary>
-    public static MovingRows? TryRead(ByteReader reader, KeyRange chunk)
+    public static MovingRows? TryRead(ref ByteReader reader, KeyRange chunk)
     {
         var (fence, encoded) = ((long)reader.UInt64(), reader.List());
         var rows = encoded.Select(TransactionRow.TryDecode).OfType<TransactionRow>()

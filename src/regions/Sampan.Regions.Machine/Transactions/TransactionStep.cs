@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
@@ -80,7 +81,7 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
         var steps = new TransactionStep[reader.Count(RegionLimits.OperationsMax)];
         for (var i = 0; i < steps.Length; i++)
         {
-            if (TryRead(reader) is not { } step)
+            if (TryRead(ref reader) is not { } step)
             {
                 return null;
             }
@@ -91,8 +92,15 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
         return reader.IsComplete && steps.Length > 0 ? steps : null;
     }
 
+    /// <summary>Decodes the first step in the body of a command; null if it cannot be read.</summary>
+    public static TransactionStep? TryReadFirst(ReadOnlyMemory<byte> body)
+    {
+        var reader = new ByteReader(body[sizeof(int)..]);
+        return TryRead(ref reader);
+    }
+
     /// <summary>Decodes the next step; null if it cannot be read.</summary>
-    public static TransactionStep? TryRead(ByteReader reader)
+    public static TransactionStep? TryRead(ref ByteReader reader)
     {
         var step = new TransactionStep((TransactionStepKind)reader.Byte(), reader.UInt128())
         {
@@ -107,7 +115,7 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
         };
         for (var i = 0; i < step.Operations.Length; i++)
         {
-            if (!WriteOperation.TryRead(reader, RegionCommandKind.Steps, out step.Operations[i]))
+            if (!WriteOperation.TryRead(ref reader, RegionCommandKind.Steps, out step.Operations[i]))
             {
                 return null;
             }

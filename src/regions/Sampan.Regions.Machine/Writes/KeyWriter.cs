@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
@@ -31,7 +32,7 @@ internal sealed class KeyWriter
 
     /// <summary>Executes an encoded write.</summary>
     public RegionResult Run(RegionState state, RegionCommandKind kind, ReadOnlyMemory<byte> body) =>
-        WriteOperation.TryReadAll(new ByteReader(body), kind) is not { } all
+        WriteOperation.TryReadAll(body, kind) is not { } all
             ? new RegionResult { Status = RegionStatus.Invalid }
         : all.Count > RegionLimits.OperationsMax ? new RegionResult { Status = RegionStatus.TooLarge }
         : kind == RegionCommandKind.WriteEach ? RunEach(state, CollectionsMarshal.AsSpan(all))

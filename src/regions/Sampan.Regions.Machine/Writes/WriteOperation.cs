@@ -121,13 +121,14 @@ internal readonly record struct WriteOperation
     }
 
     /// <summary>Decodes a write; null if it cannot be read.</summary>
-    public static List<WriteOperation>? TryReadAll(ByteReader reader, RegionCommandKind command)
+    public static List<WriteOperation>? TryReadAll(ReadOnlyMemory<byte> body, RegionCommandKind command)
     {
+        var reader = new ByteReader(body);
         var count = reader.Int32();
         var all = new List<WriteOperation>(Math.Clamp(count, 0, RegionLimits.OperationsMax));
         while (all.Count < count && !reader.IsDamaged)
         {
-            if (!TryRead(reader, command, out var operation))
+            if (!TryRead(ref reader, command, out var operation))
             {
                 return null;
             }
@@ -139,7 +140,7 @@ internal readonly record struct WriteOperation
     }
 
     /// <summary>Decodes an operation. Each kind of command keeps the meaning of its first release.</summary>
-    public static bool TryRead(ByteReader reader, RegionCommandKind command, out WriteOperation operation)
+    public static bool TryRead(ref ByteReader reader, RegionCommandKind command, out WriteOperation operation)
     {
         var (hasFlags, isStep) = (command != RegionCommandKind.Write, command == RegionCommandKind.Steps);
         var kind = (OperationKind)reader.Byte();
@@ -160,8 +161,9 @@ internal readonly record struct WriteOperation
     }
 
     /// <summary>Returns the key of the first operation of a write.</summary>
-    public static ReadOnlyMemory<byte> ReadFirstKey(ByteReader reader)
+    public static ReadOnlyMemory<byte> ReadFirstKey(ReadOnlyMemory<byte> body)
     {
+        var reader = new ByteReader(body);
         reader.Int32();
         reader.Byte();
         reader.Byte();

@@ -1,3 +1,4 @@
+using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -12,7 +13,7 @@ internal sealed class RegionReplicas
     private readonly Lock _gate = new();
     private PlacementState _state = new();
     private bool _hasProblem;
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changes = new();
 
     /// <summary>Completes when <see cref="State"/> is replaced. The caller takes it before it reads that.</summary>
     public Task Changed
@@ -21,7 +22,7 @@ internal sealed class RegionReplicas
         {
             lock (_gate)
             {
-                return _changed.Task;
+                return _changes.Next;
             }
         }
     }
@@ -43,8 +44,7 @@ internal sealed class RegionReplicas
             {
                 if (_state != value)
                 {
-                    _changed.SetResult();
-                    _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                    _changes.Raise();
                 }
 
                 _state = value;

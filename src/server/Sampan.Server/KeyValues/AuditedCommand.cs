@@ -1,4 +1,5 @@
 using System.Text;
+using Sampan.Base;
 using Sampan.Etcd.Users;
 using Sampan.Model;
 using Sampan.Placement;
@@ -44,7 +45,7 @@ internal sealed record AuditedCommand(string Kind, string Subject, bool IsFreque
     // A move without a batch deletes a dead letter.
     private static string? DescribeRemoval(ReadOnlySpan<byte> command, CatalogView view)
     {
-        var reader = new FieldReader(command);
+        var reader = ByteReader.OfSpan(command);
         var (kind, partition, _, end) = (reader.Byte(), reader.Partition(), reader.Int64(), reader.Int64());
         return kind == (byte)QueueCommandKind.Move && reader.IsComplete
             ? $"of {view.FindTopic(partition.Topic)?.Name}/{partition.Number} before offset {end}"
@@ -56,7 +57,7 @@ internal sealed record AuditedCommand(string Kind, string Subject, bool IsFreque
         var parts = new List<string>();
         for (; trims.Length >= QueueCommands.TrimBytes; trims = trims[QueueCommands.TrimBytes..])
         {
-            var reader = new FieldReader(trims);
+            var reader = ByteReader.OfSpan(trims);
             var (partition, offset) = (reader.Partition(), reader.Int64());
             parts.Add($"of {view.FindTopic(partition.Topic)?.Name}/{partition.Number} before offset {offset}");
         }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Format;
@@ -37,7 +38,7 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
         }
 
         _lastIndex = index;
-        var reader = new FieldReader(command.Payload.Span);
+        var reader = ByteReader.OfSpan(command.Payload.Span);
         var kind = (QueueCommandKind)reader.Byte();
         if (kind is QueueCommandKind.Rewrite or QueueCommandKind.Replace)
         {
@@ -57,7 +58,7 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
         }
 
         // The source of a delivery only serves to find duplicates, which the checker of delays does on its own.
-        reader.Bytes(kind == QueueCommandKind.Deliver ? 12 : 0);
+        reader.Raw(kind == QueueCommandKind.Deliver ? 12 : 0);
         for (var i = 0; reader.HasMore; i++)
         {
             switch (kind)
@@ -66,7 +67,7 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
                     Appended(
                         index,
                         reader.Partition(),
-                        reader.Bytes(reader.Int32()).ToArray(),
+                        reader.Raw(reader.Int32()).ToArray(),
                         QueueCommands.ResultAt(result, i));
                     break;
                 case QueueCommandKind.Trim:
@@ -77,7 +78,7 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
                     break;
                 case QueueCommandKind.Deliver:
                     var (target, _, _) = (reader.Partition(), reader.Int64(), reader.Int64());
-                    Delivered(index, target, reader.Bytes(reader.Int32()).ToArray(), QueueCommands.ResultAt(result, i));
+                    Delivered(index, target, reader.Raw(reader.Int32()).ToArray(), QueueCommands.ResultAt(result, i));
                     break;
                 default:
                     Dropped(index, reader.Int64());
@@ -173,17 +174,17 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
     }
 
     // An upload has no effect until its last part, which must have that of an append.
-    private void Uploaded(ulong index, QueueCommandKind kind, FieldReader reader, PartitionResult result)
+    private void Uploaded(ulong index, QueueCommandKind kind, ByteReader reader, PartitionResult result)
     {
         if (kind == QueueCommandKind.BeginUpload && result.Outcome == QueueOutcome.Incomplete)
         {
-            _uploads.Add(result.Offset, (reader.Partition(), reader.Bytes(RecordBatch.HeaderBytes).ToArray()));
+            _uploads.Add(result.Offset, (reader.Partition(), reader.Raw(RecordBatch.HeaderBytes).ToArray()));
         }
         else if (kind == QueueCommandKind.AddPart && result.Outcome != QueueOutcome.NoUpload)
         {
             var (id, position) = (reader.Int64(), reader.Int32());
             var (partition, bytes) = _uploads[id];
-            bytes = position == bytes.Length ? [.. bytes, .. reader.Bytes(reader.Int32())] : bytes;
+            bytes = position == bytes.Length ? [.. bytes, .. reader.Raw(reader.Int32())] : bytes;
             _uploads[id] = (partition, bytes);
             if (bytes.Length == RecordBatch.SizeBytes(bytes))
             {
@@ -197,7 +198,7 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
         }
     }
 
-    private void Moved(ulong index, FieldReader reader, PartitionResult result)
+    private void Moved(ulong index, ByteReader reader, PartitionResult result)
     {
         var (source, start, end) = (reader.Partition(), reader.Int64(), reader.Int64());
         var expected = start == this[source].StartOffset ? QueueOutcome.Done : QueueOutcome.OffsetOutOfRange;
@@ -211,7 +212,7 @@ internal sealed class MessageQueueChecker(GroupHistory history, DelayChecker del
             this[source].Trim(index, end);
             while (reader.HasMore)
             {
-                this[reader.Partition()].Append(index, reader.Bytes(reader.Int32()).ToArray());
+                this[reader.Partition()].Append(index, reader.Raw(reader.Int32()).ToArray());
             }
         }
     }

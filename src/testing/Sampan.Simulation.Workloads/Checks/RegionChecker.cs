@@ -108,7 +108,7 @@ internal sealed class RegionChecker
                 Decided(id, new GroupId(reader.UInt64()), reader.UInt64(), result);
                 break;
             case RegionCommandKind.FinishMove when result is { Status: RegionStatus.Done, Region: { } report }:
-                Finished(id, region, MoveOutcome.ReadFrom(new ByteReader(body)), report);
+                Finished(id, region, MoveOutcome.ReadFrom(body), report);
                 break;
             default:
                 break;

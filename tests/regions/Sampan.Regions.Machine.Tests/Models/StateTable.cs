@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
@@ -123,6 +124,6 @@ internal sealed class StateTable
 
     private static MoveOutcome? OutcomeOf(SimulatedRegionStorage storage, RegionKeys keys, int source) =>
         storage.TryRead(keys.Outcome(IdOf(source)), out var stored)
-            ? MoveOutcome.ReadFrom(new ByteReader(stored))
+            ? MoveOutcome.ReadFrom(stored)
             : null;
 }

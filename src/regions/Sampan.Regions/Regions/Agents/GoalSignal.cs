@@ -1,3 +1,4 @@
+using Sampan.Composition;
 using Sampan.Placement;
 
 namespace Sampan.Regions.Agents;
@@ -9,22 +10,14 @@ namespace Sampan.Regions.Agents;
 /// </summary>
 internal sealed class GoalSignal
 {
-    // Guards the fields below.
+    private readonly ChangeSignal _changes = new();
+
+    // Guards the field below.
     private readonly Lock _gate = new();
-    private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private (ulong LastDecision, int Goals, ulong QueueVersion, int QueueStores) _seen;
 
     /// <summary>Completes with the next change. The caller takes it before it reads the state.</summary>
-    public Task Next
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _next.Task;
-            }
-        }
-    }
+    public Task Next => _changes.Next;
 
     /// <summary>Compares the state with the previous one, on the thread that applies commands.</summary>
     public void Notice(PlacementState state)
@@ -45,12 +38,5 @@ internal sealed class GoalSignal
     }
 
     /// <summary>Makes the jobs check now: this store has created the placement group, for example.</summary>
-    public void Wake()
-    {
-        lock (_gate)
-        {
-            _next.SetResult();
-            _next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
-    }
+    public void Wake() => _changes.Raise();
 }

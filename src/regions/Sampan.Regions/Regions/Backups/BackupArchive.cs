@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using Sampan.Base;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -132,10 +133,10 @@ internal sealed class BackupArchive : IDisposable
     public IEnumerable<(GroupId Group, RegionReport Report, IEnumerable<RegionResult> Pages)> ListRegions() =>
         from record in ListFrom(FirstLine.Length)
         where record.Kind == RecordKind.Region
-        let fields = new ByteReader(Read(record))
+        let head = ReadHead(record)
         select (
-            new GroupId(fields.UInt64()),
-            RegionReport.ReadFrom(fields),
+            head.Group,
+            head.Report,
             ListFrom(record.Start + record.LengthBytes).TakeWhile(page => page.Kind == RecordKind.Keys)
                 .Select(page => RegionResult.TryDecode(Read(page)) ?? throw Damaged()));
 
@@ -164,6 +165,12 @@ internal sealed class BackupArchive : IDisposable
             ? throw Damaged()
             : BeginsWith(FirstLine) || HasAllMessages ? actual
             : throw new StorageDamagedException($"{_path} has a format that needs a later version of Sampan");
+    }
+
+    private (GroupId Group, RegionReport Report) ReadHead(Place region)
+    {
+        var fields = new ByteReader(Read(region));
+        return (new GroupId(fields.UInt64()), RegionReport.ReadFrom(ref fields));
     }
 
     private IEnumerable<Place> ListFrom(long offset)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Model;

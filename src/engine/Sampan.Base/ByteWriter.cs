@@ -1,16 +1,24 @@
 using System.Buffers.Binary;
-using Sampan.Base;
 
-namespace Sampan.Regions.Machine.Format;
+namespace Sampan.Base;
 
-/// <summary>Writes fields one after the other, in the format that <see cref="ByteReader"/> reads.</summary>
-internal sealed class ByteWriter(int capacity = 64)
+/// <summary>Writes little-endian fields, in the format that <see cref="ByteReader"/> reads.</summary>
+internal sealed class ByteWriter
 {
     // From 85,000 bytes, an array is a large object, which only a full garbage collection frees.
     private const int SmallBytesMax = 80_000;
 
-    private byte[] _bytes = new byte[capacity];
+    private readonly bool _isFixed;
+    private byte[] _bytes;
     private int _length;
+
+    /// <summary>Creates a writer whose memory grows.</summary>
+    public ByteWriter(int capacity = 64) => _bytes = new byte[capacity];
+
+    private ByteWriter(byte[] bytes) => (_bytes, _isFixed) = (bytes, true);
+
+    /// <summary>Whether the array of <see cref="Into"/> is full.</summary>
+    public bool IsComplete => _length == _bytes.Length;
 
     /// <summary>What was written.</summary>
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _length);
@@ -18,21 +26,36 @@ internal sealed class ByteWriter(int capacity = 64)
     /// <summary>What was written, without a copy. It changes after <see cref="Clear"/>.</summary>
     public Memory<byte> Memory => _bytes.AsMemory(0, _length);
 
+    /// <summary>Creates a writer for an array whose size the caller has computed.</summary>
+    public static ByteWriter Into(byte[] bytes) => new(bytes);
+
     /// <summary>Writes bytes without a length.</summary>
     public void Raw(ReadOnlySpan<byte> value) => value.CopyTo(Take(value.Length));
 
     /// <summary>Writes one byte.</summary>
     public void Byte(byte value) => Take(1)[0] = value;
 
+    /// <summary>Writes 1 or 0.</summary>
+    public void Flag(bool value) => Byte(value ? (byte)1 : (byte)0);
+
+    /// <summary>Writes 4 bytes.</summary>
+    public void UInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Take(4), value);
+
     /// <summary>Writes 4 bytes.</summary>
     public void Int32(int value) => BinaryPrimitives.WriteInt32LittleEndian(Take(4), value);
+
+    /// <summary>Writes 8 bytes.</summary>
+    public void Int64(long value) => BinaryPrimitives.WriteInt64LittleEndian(Take(8), value);
+
+    /// <summary>Writes 8 bytes.</summary>
+    public void UInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
 
     /// <summary>Writes 8 bytes for each number.</summary>
     public void UInt64(params ReadOnlySpan<ulong> values)
     {
         foreach (var value in values)
         {
-            BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
+            UInt64(value);
         }
     }
 
@@ -89,11 +112,18 @@ internal sealed class ByteWriter(int capacity = 64)
         _length += length;
         if (_length > _bytes.Length)
         {
-            var doubled = _length <= SmallBytesMax ? Math.Min(_bytes.Length * 2, SmallBytesMax) : _bytes.Length * 2;
-            // Short fields often follow a long one.
-            Array.Resize(ref _bytes, Math.Max(_length + 32, doubled));
+            Grow();
         }
 
         return _bytes.AsSpan(_length - length, length);
+    }
+
+    private void Grow()
+    {
+        Invariant.Holds(!_isFixed);
+        var doubled = _length <= SmallBytesMax ? Math.Min(_bytes.Length * 2, SmallBytesMax) : _bytes.Length * 2;
+
+        // Short fields often follow a long one.
+        Array.Resize(ref _bytes, Math.Max(_length + 32, doubled));
     }
 }
