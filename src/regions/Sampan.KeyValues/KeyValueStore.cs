@@ -43,6 +43,12 @@ public sealed class KeyValueStore
         _requestTimeout = requestTimeout;
     }
 
+    /// <summary>Whether writes that version 0.1 refused across regions may span regions.</summary>
+    internal bool WritesAcrossRegions { get; init; } = true;
+
+    /// <summary>Called for each write of several keys that a split could make fail.</summary>
+    internal Action? OnConfinedWrite { get; init; }
+
     /// <summary>The revisions of all regions, for backups.</summary>
     internal StoreRevisions Revisions => new(_router);
 
@@ -294,7 +300,7 @@ public sealed class KeyValueStore
 
     /// <summary>
     /// Executes up to 1,024 operations as a whole, or none if a condition is not met. The keys can be in any regions;
-    /// a write within one region is faster.
+    /// a write within one region is faster. For a <c>SampanClient</c>, see its option <c>WritesAcrossRegions</c>.
     /// </summary>
     public ValueTask<KeyWriteResult> WriteAsync(
         IReadOnlyList<KeyWrite> operations, CancellationToken cancellation = default)
@@ -305,7 +311,8 @@ public sealed class KeyValueStore
             writes[i] = operations[i].Operation;
         }
 
-        return ExecuteAsync(writes, cancellation);
+        return ExecuteAsync(
+            writes, WritesAcrossRegions || Array.Exists(writes, static write => write.NeedsStep), cancellation);
     }
 
     /// <summary>
@@ -348,12 +355,18 @@ public sealed class KeyValueStore
     internal Task<bool> IsUpgradedAsync() => _directory.IsUpgradedAsync();
 
     /// <summary>Checks and executes a write.</summary>
-    internal async ValueTask<KeyWriteResult> ExecuteAsync(WriteOperation[] writes, CancellationToken cancellation)
+    internal async ValueTask<KeyWriteResult> ExecuteAsync(
+        WriteOperation[] writes, bool mayCross, CancellationToken cancellation)
     {
         Limits.Check(writes);
         Running.Value?.RefuseOtherWrite();
+        if (!mayCross && writes.Length > 1)
+        {
+            OnConfinedWrite?.Invoke();
+        }
+
         using var span = StartSpan("kv write");
-        var result = ResultOf(writes, await _writes.WriteAsync(writes, cancellation).ConfigureAwait(false));
+        var result = ResultOf(writes, await _writes.WriteAsync(writes, mayCross, cancellation).ConfigureAwait(false));
         span?.SetStatus(ActivityStatusCode.Unset);
         return result;
     }

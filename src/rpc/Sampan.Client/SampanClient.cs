@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Grpc.Net.Client;
+using Microsoft.Extensions.Logging;
 using Sampan.Calls;
 using Sampan.Routing;
 using Sampan.Wire;
@@ -32,6 +33,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     private readonly StoreEndpoint[] _endpoints;
     private readonly GrpcChannel[] _channels;
     private readonly TimeSpan _requestTimeout;
+    private readonly bool _writesAcrossRegions;
     private readonly TimeProvider _time;
     private readonly MemberAddresses? _members;
 
@@ -72,6 +74,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
                     address, new Groups.GroupsClient(channel), options.CreateHeaders())),
         ];
         _requestTimeout = options.RequestTimeout;
+        _writesAcrossRegions = options.WritesAcrossRegions;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options with { }, time) : null;
     }
@@ -82,12 +85,16 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         _endpoints = [.. endpoints];
         _channels = [];
         _requestTimeout = options.RequestTimeout;
+        _writesAcrossRegions = options.WritesAcrossRegions;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options, time) : null;
     }
 
     // The client is used by programs directly, so it chooses the clock.
 #pragma warning disable RS0030
+    /// <summary>The log of the application; null if it has not registered this client.</summary>
+    internal ILogger? Logger { get; init; }
+
     /// <summary>The clock of the system.</summary>
     internal static TimeProvider RealTime => TimeProvider.System;
 #pragma warning restore RS0030
@@ -155,7 +162,23 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
             _time)
         { Together = SendTogether };
         _members?.Start();
-        return new KeyValueStore(directory, _requestTimeout, _time) { Activities = _activities };
+        var logger = Logger;
+        return new KeyValueStore(directory, _requestTimeout, _time)
+        {
+            Activities = _activities,
+            WritesAcrossRegions = _writesAcrossRegions,
+            OnConfinedWrite = WarnOnce,
+        };
+
+        // Two concurrent writes can both warn.
+        void WarnOnce()
+        {
+            if (logger is { } unused)
+            {
+                logger = null;
+                Log.WriteConfined(unused);
+            }
+        }
 
         RequestBatches Find(StoreEndpoint endpoint) => batches.GetOrAdd(
             endpoint, static (one, self) => new(one, self.GetAttemptTimeout, self._gate, self._time), this);

@@ -2,6 +2,7 @@ using Grpc.Net.ClientFactory;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Sampan.Calls;
 using Sampan.Wire;
 
@@ -69,7 +70,10 @@ public static class SampanClientServiceExtensions
                 options.Addresses.Select(address => new StoreEndpoint(
                     address, factory.CreateClient<Groups.GroupsClient>(NameOf(address)), options.CreateHeaders())),
                 options with { LearnsMembers = options.LearnsMembers && grpc is null },
-                provider.GetService<TimeProvider>() ?? SampanClient.RealTime);
+                provider.GetService<TimeProvider>() ?? SampanClient.RealTime)
+            {
+                Logger = provider.GetService<ILogger<SampanClient>>(),
+            };
         });
     }
 
@@ -103,6 +107,8 @@ public static class SampanClientServiceExtensions
     private sealed class DefaultClient(Func<SampanClientOptions> options)
     {
         public SampanClient Create(IServiceProvider provider) =>
-            new(options(), provider.GetService<TimeProvider>() ?? SampanClient.RealTime);
+            new(
+                options() with { WritesAcrossRegions = true },
+                provider.GetService<TimeProvider>() ?? SampanClient.RealTime);
     }
 }

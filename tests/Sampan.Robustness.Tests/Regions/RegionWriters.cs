@@ -30,9 +30,12 @@ internal sealed class RegionWriters : IDisposable
         _cluster = cluster;
         _seeds = new Prng(seed);
         string[] addresses = [.. cluster.Members.Select(member => member.Endpoint.ToString())];
-        Client = new SampanClient(addresses);
+        Client = new SampanClient(new SampanClientOptions { Addresses = addresses, WritesAcrossRegions = true });
         _members = [.. addresses.Select(
-            address => new SampanClient(new SampanClientOptions { Addresses = [address], LearnsMembers = false }))];
+            address => new SampanClient(new SampanClientOptions
+            {
+                Addresses = [address], LearnsMembers = false, WritesAcrossRegions = true,
+            }))];
     }
 
     /// <summary>The client of all members.</summary>

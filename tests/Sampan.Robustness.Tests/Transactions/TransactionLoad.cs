@@ -76,7 +76,8 @@ internal sealed class TransactionLoad : IAsyncDisposable
 
     private async Task CallAsync(Prng prng)
     {
-        await using var own = new SampanClient(AddressesOf(_cluster));
+        await using var own = new SampanClient(
+            new SampanClientOptions { Addresses = [.. AddressesOf(_cluster)], WritesAcrossRegions = true });
         while (!_end.IsCancellationRequested)
         {
             // The callers of one client share commands, and those of different clients choose different homes.

@@ -13,8 +13,12 @@ internal static class TwoRegions
     private static readonly CommandSet<PlacementState> _commands = PlacementCommands.CreateSet();
 
     /// <summary>Returns a client that waits long enough for a slow machine.</summary>
-    public static SampanClient Connect(params IEnumerable<string> addresses) =>
-        new(new SampanClientOptions { Addresses = [.. addresses], RequestTimeout = TimeSpan.FromMinutes(3) });
+    public static SampanClient Connect(params IEnumerable<string> addresses) => new(new SampanClientOptions
+    {
+        Addresses = [.. addresses],
+        RequestTimeout = TimeSpan.FromMinutes(3),
+        WritesAcrossRegions = true,
+    });
 
     /// <summary>Returns the placement group.</summary>
     public static RemoteGroup<PlacementState> PlacementOf(SampanClient client) =>

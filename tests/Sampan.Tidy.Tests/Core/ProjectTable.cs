@@ -210,7 +210,11 @@ internal static class ProjectTable
             IsWeb = true,
             MayInject = true,
         },
-        new("Client", ProjectKind.Async, ["Base", "Commands", "KeyValues", "Model", "MultiRaft.Abstractions", "Wire"])
+        new(
+            "Client",
+            ProjectKind.Async,
+            ["Base", "Commands", "KeyValues", "Model", "MultiRaft.Abstractions", "Wire"],
+            FirstEventId: 27000)
         {
             Namespace = Embedded,
             Packages =

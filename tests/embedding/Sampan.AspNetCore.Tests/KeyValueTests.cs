@@ -2,7 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Robustness.Tests.Transactions;
+using Sampan.TestSupport;
 
 namespace Sampan.AspNetCore.Tests;
 
@@ -45,6 +48,38 @@ public sealed class KeyValueTests : IDisposable
         });
         var failure = await Assert.ThrowsAsync<RaftException>(() => client.KeyValues().GetAsync("a").AsTask());
         Assert.Equal((RaftErrorCode.UnknownGroup, true), (failure.Code, failure.IsFinal));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_writes_that_version_0_1_refused_need_the_option(bool writesAcrossRegions)
+    {
+        await using var host = await StoreHost.StartAsync(_folder, groups: groups => groups.AddKeyValues());
+        using var lines = new LogLines();
+        await using var services = new ServiceCollection().AddSingleton(lines.Factory()).AddSampanClient(options =>
+            (options.Addresses, options.RequestTimeout, options.WritesAcrossRegions) =
+            ([host.Address], TimeSpan.FromMinutes(3), writesAcrossRegions)).BuildServiceProvider();
+        var client = services.GetRequiredService<SampanClient>();
+        var store = client.KeyValues();
+        KeyWrite[] both = [KeyWrite.Add("a", 1), KeyWrite.Add("z", 1)];
+        await store.WriteAsync(both);
+        await TwoRegions.SplitAsync(client, "p");
+
+        var refusal = await Record.ExceptionAsync(() => store.WriteAsync(both).AsTask());
+        await store.WriteAsync(both[0].IfAtLeast(1), both[1]);
+        await store.TransactAsync(keys =>
+        {
+            Array.ForEach(both, keys.Write);
+            return Task.CompletedTask;
+        });
+
+        Assert.Equal(!writesAcrossRegions, refusal is CommandException && NamesOption(refusal.Message));
+        Assert.Equal(writesAcrossRegions ? 0 : 1, lines.All.Count(NamesOption));
+        Assert.All(
+            await store.GetAsync(["a", "z"]), one => Assert.Equal(writesAcrossRegions ? "4" : "3", $"{one?.Value}"));
+
+        static bool NamesOption(string text) => text.Contains("WritesAcrossRegions", StringComparison.Ordinal);
     }
 
     [Fact]

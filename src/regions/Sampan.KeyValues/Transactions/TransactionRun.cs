@@ -59,7 +59,8 @@ internal sealed class TransactionRun(
     {
         // A single read is consistent by itself.
         if (writes is [] or [{ Kind: OperationKind.Check }]
-            || (await store.ExecuteAsync(writes, cancellation).ConfigureAwait(false)).FailedCondition is not { } failed)
+            || (await store.ExecuteAsync(writes, mayCross: true, cancellation).ConfigureAwait(false))
+                .FailedCondition is not { } failed)
         {
             return true;
         }

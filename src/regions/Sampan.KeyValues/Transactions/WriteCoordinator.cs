@@ -9,6 +9,9 @@ namespace Sampan.Transactions;
 /// <summary>Executes the writes of one client, within a region or across regions. Any thread.</summary>
 internal sealed class WriteCoordinator
 {
+    private const string NeedsOption =
+        "this client may not change them together. Set SampanClientOptions.WritesAcrossRegions to true.";
+
     private readonly IRegionDirectory _directory;
 
     // Guards the fields below.
@@ -42,8 +45,10 @@ internal sealed class WriteCoordinator
     public IntentResolver Resolver { get; }
 
     /// <summary>Executes a write, and returns the result that a single region would give.</summary>
-    public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation) =>
-        writes.Length == 1 ? Router.WriteAsync(writes, cancellation) : WriteSeveralAsync(writes, cancellation);
+    public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, bool mayCross, CancellationToken cancellation) =>
+        writes.Length == 1
+            ? Router.WriteAsync(writes, cancellation)
+            : WriteSeveralAsync(writes, mayCross, cancellation);
 
     /// <summary>Returns the ID of a new attempt.</summary>
     public UInt128 NextId()
@@ -112,7 +117,8 @@ internal sealed class WriteCoordinator
         }
     }
 
-    private async ValueTask<RegionResult> WriteSeveralAsync(WriteOperation[] writes, CancellationToken cancellation)
+    private async ValueTask<RegionResult> WriteSeveralAsync(
+        WriteOperation[] writes, bool mayCross, CancellationToken cancellation)
     {
         var begin = Time.GetTimestamp();
         CrossRegionWrite? across = null;
@@ -123,16 +129,21 @@ internal sealed class WriteCoordinator
             try
             {
                 // A canceled write continues until it has freed its keys.
-                result = parts.Count == 1
-                    ? await Router.WriteAsync(writes, cancellation).ConfigureAwait(false)
-                    : await (across ??= new(this, writes, begin, cancellation)).RunAsync(parts).WaitAsync(cancellation)
-                        .ConfigureAwait(false);
+                result = (parts.Count, mayCross) switch
+                {
+                    (1, _) => await Router.WriteAsync(writes, cancellation).ConfigureAwait(false),
+                    (_, false) => await WriteWithoutStepsAsync(writes, NeedsOption, cancellation).ConfigureAwait(false),
+                    _ => await (across ??= new(this, writes, begin, cancellation)).RunAsync(parts)
+                        .WaitAsync(cancellation).ConfigureAwait(false),
+                };
             }
-            catch (RaftException refusal) when (parts.Count > 1 && refusal.Outcome == RequestOutcome.NotApplied
+            catch (RaftException refusal) when (mayCross && parts.Count > 1
+                && refusal.Outcome == RequestOutcome.NotApplied
                 && refusal.Code is RaftErrorCode.UnknownCommand or RaftErrorCode.InvalidRequest
                     or RaftErrorCode.AccessDenied)
             {
-                result = await WriteWithoutStepsAsync(writes, refusal, cancellation).ConfigureAwait(false);
+                var reason = $"the cluster cannot change them atomically yet: {refusal.Message}";
+                result = await WriteWithoutStepsAsync(writes, reason, cancellation).ConfigureAwait(false);
             }
 
             if (result.Status != RegionStatus.NotHere)
@@ -144,17 +155,15 @@ internal sealed class WriteCoordinator
         }
     }
 
-    // The cluster is not upgraded yet. Keys that a rule keeps together are divided only while they move.
+    // Keys that a rule keeps together are divided only while they move.
     private async Task<RegionResult> WriteWithoutStepsAsync(
-        WriteOperation[] writes, RaftException refusal, CancellationToken cancellation)
+        WriteOperation[] writes, string reason, CancellationToken cancellation)
     {
         var result = await Router.WriteAsync(writes, cancellation).ConfigureAwait(false);
         var (first, last) = RegionFormat.KeysOf(writes);
         return result.Status != RegionStatus.NotHere
             || await _directory.AreKeptTogetherAsync(first, last, cancellation).ConfigureAwait(false)
                 ? result
-                : throw new CommandException(
-                    "The keys are in different regions, and the cluster cannot change them atomically yet: "
-                    + refusal.Message);
+                : throw new CommandException($"The keys are in different regions, and {reason}");
     }
 }

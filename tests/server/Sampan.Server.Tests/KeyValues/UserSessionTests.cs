@@ -227,6 +227,7 @@ public sealed class UserSessionTests : IDisposable
 
     private static SampanClient Connect(TestStore store, string user) => new(new SampanClientOptions
     {
+        WritesAcrossRegions = true,
         Addresses = [.. store.Options.ClientUrls],
         UserName = user,
         Password = "pw",
