@@ -325,6 +325,9 @@ internal sealed partial class Log : IStoreLog
     [LoggerMessage(8126, LogLevel.Warning, "topic {Topic}: {Risk}")]
     public static partial void TopicAtRisk(ILogger logger, string topic, string risk);
 
+    [LoggerMessage(8181, LogLevel.Warning, "a client has changed {Setting}, which only tunes Kafka and has no effect")]
+    public static partial void KafkaSettingIgnored(ILogger logger, string setting);
+
     [LoggerMessage(EventId = 8068, Message = "partition {Topic}/{Partition} refused a batch of {Client}: {Reason}")]
     public static partial void BatchRefused(
         ILogger logger, LogLevel level, string topic, int partition, string client, string reason);

@@ -66,7 +66,7 @@ public sealed partial class ShardedDataSource : IDisposable
         var map = ShardMapReader.Read(name, configuration);
         _servers = ReadServers(map);
         (_time, Operations) = (time, new ShardOperations(name, time, _logger));
-        _pools = new ShardPools(Create, time);
+        _pools = new ShardPools(Create, time, _logger);
         _router = new ShardRouter(map, _pools, time, _logger);
         _timer = time.CreateTimer(_ => _pools.RemoveIdle(), null, ShardPools.IdleTime, ShardPools.IdleTime / 10);
         _changes = ChangeToken.OnChange(configuration.GetReloadToken, Reload);

@@ -1,11 +1,13 @@
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 using Sampan.Npgsql.Tests.Fixture;
 using Sampan.Npgsql.Tests.Manual;
 using Sampan.Sharding;
 using Sampan.Testing;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
 
 namespace Sampan.Npgsql.Tests;
@@ -113,10 +115,13 @@ public sealed class PoolTests(Site site)
         await site.A.SqlAsync(
             "postgres", $"CREATE ROLE {map.Name} LOGIN; ALTER DATABASE {map.Name}_globex CONNECTION LIMIT 0");
         _settings[$"ConnectionStrings:{map.Name}"] = $"Username={map.Name}";
-        using var crm = Open(map, ("Places:acme", "a"), ("Places:globex", "a"));
+        using var lines = new LogLines();
+        using var crm = Open(map, lines.Factory(), ("Places:acme", "a"), ("Places:globex", "a"));
         var idle = await crm.SqlAsync("acme", Backend);
         var refusal = await Assert.ThrowsAsync<PostgresException>(() => crm.SqlAsync("globex", Backend));
         Assert.Equal(PostgresErrorCodes.TooManyConnections, refusal.SqlState);
+        await Assert.ThrowsAsync<PostgresException>(() => crm.SqlAsync("globex", Backend));
+        Assert.Single(lines.All, line => line.Contains("server a refuses more connections", StringComparison.Ordinal));
         Assert.NotEqual(idle, await crm.SqlAsync("acme", Backend));
     }
 
@@ -140,10 +145,12 @@ public sealed class PoolTests(Site site)
         return backends;
     }
 
-    private ShardedDataSource Open(TestMap map, params (string Name, string Value)[] more)
+    private ShardedDataSource Open(TestMap map, params (string Name, string Value)[] more) => Open(map, null, more);
+
+    private ShardedDataSource Open(TestMap map, ILoggerFactory? logs, params (string Name, string Value)[] more)
     {
         Set(map, [("Servers:a", site.A.ConnectionString), ("Servers:b", site.B.ConnectionString), .. more]);
-        return new(map.Name, _settings, source => source.MapEnum<Status>(), NullLoggerFactory.Instance, _time);
+        return new(map.Name, _settings, source => source.MapEnum<Status>(), logs ?? NullLoggerFactory.Instance, _time);
     }
 
     private void Set(TestMap map, params (string Name, string Value)[] values)

@@ -36,8 +36,13 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
             .ConfigureAwait(false);
         if (Array.Find(times, IsOfMajority) is { } agreed)
         {
-            clock.Set(agreed, begun);
             _comparedAt = begun;
+            if (clock.Set(agreed, begun))
+            {
+                host.Events.OnRemark(
+                    $"the clock has jumped ahead by {clock.RecentJump?.TotalSeconds:0} s, and most clocks of the "
+                    + "cluster agree. If that time is wrong, keys and locks expire early");
+            }
         }
 
         var error = clock.SystemError;

@@ -10,8 +10,9 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider
     /// <summary>Clocks that differ by at most this much agree.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
 
-    // Only the comparison replaces it.
+    // Only the comparison replaces them.
     private volatile Reading _checked = new(system.GetUtcNow(), system.GetTimestamp());
+    private volatile Jump? _jump;
 
     /// <summary>The time of the system clock.</summary>
     public DateTimeOffset SystemNow => system.GetUtcNow();
@@ -29,8 +30,19 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider
     /// <inheritdoc/>
     public override long TimestampFrequency => system.TimestampFrequency;
 
-    /// <summary>Sets the time that it was at a timestamp.</summary>
-    public void Set(DateTimeOffset utc, long timestamp) => _checked = new Reading(utc, timestamp);
+    /// <summary>How far this clock has followed the system clock ahead within the last hour; null if not.</summary>
+    public TimeSpan? RecentJump =>
+        _jump is { } jump && GetElapsedTime(jump.Timestamp).TotalHours < 1 ? jump.Length : null;
+
+    /// <summary>Sets the time that it was at a timestamp. Returns whether that is a <see cref="RecentJump"/>.</summary>
+    public bool Set(DateTimeOffset utc, long timestamp)
+    {
+        var length = utc - _checked.Utc - GetElapsedTime(_checked.Timestamp, timestamp);
+        _checked = new Reading(utc, timestamp);
+        var hasJumped = length > Tolerance && SystemError == TimeSpan.Zero;
+        _jump = hasJumped ? new Jump(length, timestamp) : _jump;
+        return hasJumped;
+    }
 
     /// <inheritdoc/>
     public override DateTimeOffset GetUtcNow() => Limit(SystemNow);
@@ -50,4 +62,6 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider
     }
 
     private sealed record Reading(DateTimeOffset Utc, long Timestamp);
+
+    private sealed record Jump(TimeSpan Length, long Timestamp);
 }

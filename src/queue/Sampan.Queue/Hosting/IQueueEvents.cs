@@ -15,6 +15,9 @@ internal interface IQueueEvents
     /// <summary>A request for a topic was accepted, although Kafka would refuse it.</summary>
     void OnRisk(string topic, string risk);
 
+    /// <summary>A client has changed a setting that only tunes Kafka.</summary>
+    void OnIgnoredSetting(string name);
+
     /// <summary>The coordinator has changed a consumer group, or has refused a consumer.</summary>
     void OnGroupEvent(ConsumerGroupEvent happened);
 

@@ -92,6 +92,9 @@ internal sealed class RegionStore : IDisposable
     /// <summary>Says when the goals of regions change.</summary>
     public GoalSignal Goals { get; } = new();
 
+    /// <summary>Whether a region of this store begins at a key, because the key-value store was split.</summary>
+    public bool HasBoundary => Machines.All.Any(region => region.Value.Report.Range is { Start.IsEmpty: false });
+
     /// <summary>The state machines.</summary>
     public DurableRegions Machines { get; }
 

@@ -19,6 +19,14 @@ internal sealed class ClockProblems(StoreHost host, RegionStore regions, string 
                 "Synchronize the clocks of all members, for example with NTP.");
         }
 
+        if (host.Time is StoreClock { RecentJump: { } jump })
+        {
+            yield return new(
+                "clock_jumped", Severity.Warning, name,
+                $"The clock of member {name} has jumped ahead by {jump.TotalSeconds:0} s, and most clocks agree.",
+                "Check the time. If it is wrong, keys and locks have expired early. This warning lasts for an hour.");
+        }
+
         var latest = regions.Machines.All.Max(region => (long?)region.Value.TimeTicks);
         if (latest > host.Time.GetUtcNow().UtcTicks + TimeSpan.TicksPerMinute)
         {

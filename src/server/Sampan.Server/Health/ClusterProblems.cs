@@ -120,7 +120,9 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
         {
             yield return new(
                 "versions", Severity.Note, "cluster",
-                $"The members run different versions: {string.Join(", ", versions)}.", "Complete the upgrade.");
+                $"The members run different versions: {string.Join(", ", versions)}.",
+                "Complete the upgrade. To be able to roll it back, run `sampan upgrade hold` before you upgrade the "
+                + "last member.");
         }
     }
 }

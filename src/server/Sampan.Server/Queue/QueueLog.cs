@@ -74,6 +74,15 @@ internal sealed class QueueLog(ILogger logger, TimeProvider time) : IQueueEvents
     }
 
     /// <inheritdoc/>
+    public void OnIgnoredSetting(string name)
+    {
+        if (MayLog(KafkaError.InvalidConfig, name))
+        {
+            Log.KafkaSettingIgnored(logger, name);
+        }
+    }
+
+    /// <inheritdoc/>
     public void OnRisk(string topic, string risk)
     {
         if (MayLog(KafkaError.None, topic))

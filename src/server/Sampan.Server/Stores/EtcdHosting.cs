@@ -160,7 +160,10 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
 
     /// <inheritdoc/>
     public override IEnumerable<Problem> FindProblems() =>
-        [.. _problems?.Find() ?? [], .. new RoleProblems(_member.Host, Observers.Users).Find()];
+    [
+        .. _problems?.Find() ?? [],
+        .. new RoleProblems(_member.Host, Observers.Users, _member.KeyValues.Store).Find(),
+    ];
 
     /// <inheritdoc/>
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation) =>

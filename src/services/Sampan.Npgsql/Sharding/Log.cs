@@ -25,4 +25,11 @@ internal static partial class Log
         + "database of another tenant. Register it with AddShardedDbContext. If it uses no shard, set the log level of "
         + "{Category} to None")]
     public static partial void ContextShared(ILogger logger, string context, string map, string category);
+
+    [LoggerMessage(
+        21005,
+        LogLevel.Warning,
+        "server {Server} refuses more connections, while this instance uses {Connections} for {Shards} shards. Lower "
+        + "Maximum Pool Size, which applies to each shard of each instance, raise the limit, or use PgBouncer")]
+    public static partial void ServerFull(ILogger logger, string server, int connections, int shards);
 }

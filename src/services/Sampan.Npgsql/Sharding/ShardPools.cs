@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Npgsql;
 
 namespace Sampan.Sharding;
@@ -7,7 +8,8 @@ namespace Sampan.Sharding;
 /// </summary>
 /// <param name="create">Creates a data source.</param>
 /// <param name="time">The clock.</param>
-internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvider time) : IDisposable
+/// <param name="logger">The log.</param>
+internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvider time, ILogger logger) : IDisposable
 {
     /// <summary>How long an unused data source is kept.</summary>
     public static readonly TimeSpan IdleTime = TimeSpan.FromMinutes(10);
@@ -24,6 +26,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
     private readonly Dictionary<Route, ShardPool> _pools = [];
     private readonly Dictionary<string, IdlePools> _idle = new(StringComparer.Ordinal);
     private readonly Dictionary<(string Server, bool IsReadOnly), (long Time, NpgsqlException Cause)> _failures = [];
+    private readonly Dictionary<string, long> _reportedAt = new(StringComparer.Ordinal);
     private int? _idleConnectionsMax;
     private bool _isDisposed;
 
@@ -94,10 +97,11 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
                 // The check has found a session that the server had ended. The caller has not used it yet.
                 Reset(pool.Source);
             }
-            catch (NpgsqlException exception) when (IsFull(exception) && attempt < AttemptsMax)
+            catch (NpgsqlException exception) when (IsFull(exception))
             {
-                if (!MaybeCloseIdle(pool.Idle))
+                if (attempt == AttemptsMax || !MaybeCloseIdle(pool.Idle))
                 {
+                    ReportFull(route.Server, pool.Idle);
                     throw;
                 }
             }
@@ -284,6 +288,24 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
         }
 
         emptied?.ForEach(one => one.Source.Clear());
+    }
+
+    private void ReportFull(string server, IdlePools idle)
+    {
+        int[] busy;
+        lock (_gate)
+        {
+            if (_reportedAt.TryGetValue(server, out var last) && time.GetElapsedTime(last).TotalMinutes < 1)
+            {
+                return;
+            }
+
+            _reportedAt[server] = time.GetTimestamp();
+            busy = [.. _pools.Values.Where(pool => pool.Idle == idle && pool.InUse > 0).Select(pool => pool.InUse)];
+        }
+
+        var connections = busy.Sum();
+        Log.ServerFull(logger, server, connections, busy.Length);
     }
 
     private bool MaybeCloseIdle(IdlePools idle)

@@ -62,6 +62,7 @@ public sealed class ClusterHealthTests
         var members = health.Members.Select(id => new Member(new(id), new(id)) { Incarnation = new(1, id) });
         var problems = new ClusterProblems(health, id => $"m{id}").Find(members, _ => false);
         Assert.Equal(codes, string.Join(' ', problems.Select(problem => problem.Code)));
+        Assert.All(problems.Where(one => one.Code is "versions"), one => Assert.Matches("upgrade hold", one.Advice));
         Assert.Equal(hasCaughtUp, health.FindUnfinished(1) is []);
     }
 

@@ -12,6 +12,7 @@ using Sampan.Protocol.Etcd;
 using Sampan.Robustness.Tests.Transactions;
 using Sampan.Server.KeyValues;
 using Sampan.Server.Options;
+using Sampan.Server.Tests.Health;
 using Sampan.TestClusters;
 using Sampan.Wire;
 
@@ -56,6 +57,7 @@ public sealed class UserSessionTests : IDisposable
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
         await AddUsersAsync(store, ("alice/r", Permission.Types.Type.Read), ("alice/w", Permission.Types.Type.Write));
         using var root = Connect(store, "root");
+        Assert.False(await AreBoundariesReportedAsync());
         await TwoRegions.SplitAsync(root, "b");
         (string Key, Update Update, KeyWrite Write, bool IsAllowed)[] cases =
         [
@@ -94,6 +96,10 @@ public sealed class UserSessionTests : IDisposable
         var refusal = await Assert.ThrowsAsync<RpcException>(
             () => ProposeAsync(store, "bob", Resolve(3 * microseconds)));
         Assert.Contains("root, because the write has a revision above", refusal.Message, StringComparison.Ordinal);
+        await HealthCalls.UntilAsync(store, "/problems", "boundaries_readable");
+
+        async Task<bool> AreBoundariesReportedAsync() =>
+            (await store.Server.Cluster.ReadProblemsAsync(default)).Any(one => one.Code is "boundaries_readable");
     }
 
     [Theory]

@@ -31,6 +31,7 @@ public sealed class KafkaAdminTests : IDisposable
         Assert.Equal("3000", settings["group.initial.rebalance.delay.ms"].Value);
         Assert.Equal("604800000", settings["log.retention.ms"].Value);
         Assert.Null(settings["num.network.threads"].Value);
+        Assert.Single(member.Lines.All, line => line.Contains("only tunes Kafka", StringComparison.Ordinal));
 
         Task SetAsync(string name) => admin.IncrementalAlterConfigsAsync(
             new() { [broker] = [new() { Name = name, Value = "6", IncrementalOperation = AlterConfigOpType.Set }] });

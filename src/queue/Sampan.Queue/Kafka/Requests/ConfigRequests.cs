@@ -165,6 +165,12 @@ internal sealed class ConfigRequests(QueueStore store)
             var outcome = type == MemberResource ? CheckMemberChanges(call.Rights, settings)
                 : type != TopicResource ? new(KafkaError.InvalidRequest, "only topics and members have settings")
                 : await changes.MakeAsync(name, ChangeOneAsync, cancellation).ConfigureAwait(false);
+            if (type == MemberResource && outcome.Error == KafkaError.None && !isDryRun)
+            {
+                // Clients show the message of a response only if it is an error.
+                settings.ForEach(setting => store.Options.Events.OnIgnoredSetting(setting.Name));
+            }
+
             WriteResource(response, outcome, type, name);
             response.WriteTags();
 
