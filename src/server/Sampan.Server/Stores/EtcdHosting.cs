@@ -58,7 +58,7 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
             Id = EtcdGroup.Id,
             Machines = new EtcdMachineFactory(
                 new EtcdMachineOptions { ClusterId = options.ClusterId, MemberId = options.MemberId },
-                new RevisionObservers(observers.Revisions, changes),
+                new RevisionObservers(observers.Revisions, changes, Packages),
                 observers.Leases,
                 observers.Users,
                 observers.Hashes,
@@ -69,6 +69,9 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
         };
         Groups = [group];
     }
+
+    /// <summary>Knows whether Sampan's packages write keys.</summary>
+    public PackageWrites Packages { get; } = new();
 
     /// <summary>The options of the services.</summary>
     public EtcdServiceOptions Options { get; }
@@ -139,7 +142,8 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
         }
         else if (_member.Options is { CompactsNearLimit: true, QuotaBytes: var quota })
         {
-            var history = new HistoryWatch(directory, quota, _member.Memory, Observers.Memory, _member.Logger);
+            var history = new HistoryWatch(
+                directory, Packages, quota, _member.Memory, Observers.Memory, _member.Logger);
             jobs.StartPeriodic("limit the history", HistoryWatch.Interval, history.CheckAsync);
         }
 

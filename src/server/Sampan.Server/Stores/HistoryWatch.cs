@@ -11,10 +11,16 @@ namespace Sampan.Server.Stores;
 
 /// <summary>
 /// Compacts the older half of etcd's history before it fills the default quota or the memory. Each member does this,
-/// not only the leader, because members can have different limits and must apply all writes.
+/// not only the leader, because members can have different limits and must apply all writes. If only etcd's
+/// clients write, the quota refuses puts as in etcd, because those clients can depend on the history.
 /// </summary>
 internal sealed class HistoryWatch(
-    IGroupDirectory groups, long quotaBytes, MemoryBudget budget, MemoryAlarm memory, ILogger logger)
+    IGroupDirectory groups,
+    PackageWrites packages,
+    long quotaBytes,
+    MemoryBudget budget,
+    MemoryAlarm memory,
+    ILogger logger)
 {
     /// <summary>The interval between two checks. The free part of a default quota lasts longer.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -52,7 +58,7 @@ internal sealed class HistoryWatch(
 
     // A small history stays, because watchers need it, and its loss would gain little.
     private bool IsTooLarge(HistorySize size) =>
-        (size.DataBytes >= BeginShare * _limitBytes && size.HistoryBytes > _limitBytes / 20)
+        (packages.WereSeen && size.DataBytes >= BeginShare * _limitBytes && size.HistoryBytes > _limitBytes / 20)
         || (memory.IsActive && size.HistoryBytes > budget.UsedBytesMax / 20);
 
     private async Task<bool> TryCompactAsync(IRaftGroup group, HistorySize size, CancellationToken stopping)

@@ -14,19 +14,23 @@ public sealed class HistoryWatchTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData(4_000_000, null)]
-    [InlineData(24_000_000, "the memory is short")]
-    public async Task Only_the_older_history_is_compacted_near_a_limit(long memoryBytes, string? reason)
+    [InlineData(4_000_000, null, "/staging/sagas/transfer/1", true)]
+    [InlineData(4_000_000, null, "/registry/jobs/default/report", false)]
+    [InlineData(4_000_000, null, "/sampan/alarms/cluster/quota", false)]
+    [InlineData(24_000_000, "the memory is short", "key", true)]
+    public async Task Only_the_older_history_is_compacted_near_a_limit(
+        long memoryBytes, string? reason, string key, bool isCompacted)
     {
         var options = TestStore.OptionsOf(1, _folder, ("quota-backend-bytes", "1000000"))[0];
         await using var store = await new TestStore(options).StartAsync();
         using var logs = store.Lines.Factory();
         var (groups, budget) = (store.Server.Host.Groups, new MemoryBudget { TotalBytes = memoryBytes });
         Assert.NotNull(groups);
-        var watch = new HistoryWatch(
-            groups, budget.QuotaBytes, budget, new MemoryAlarm { Reason = reason }, logs.CreateLogger("sampan"));
+        await store.PutAsync(key, "{}");
+        var (packages, memory) = (store.Server.Member.Etcd.Packages, new MemoryAlarm { Reason = reason });
+        var watch = new HistoryWatch(groups, packages, budget.QuotaBytes, budget, memory, logs.CreateLogger("sampan"));
         var read = new RangeRequest { Key = ByteString.CopyFromUtf8("key") };
-        for (var i = 0; i < 30; i++)
+        for (var i = 0; i < (isCompacted ? 30 : 16); i++)
         {
             var revision = await store.PutAsync("key", new string('x', 50_000));
             await watch.CheckAsync(CancellationToken.None);
@@ -34,6 +38,7 @@ public sealed class HistoryWatchTests : IDisposable
             read.Revision = revision;
         }
 
-        await store.Lines.WhenAsync("compacted the history of etcd keys up to revision ");
+        Assert.Equal(
+            isCompacted, store.Lines.All.Any(line => line.Contains("compacted the history", StringComparison.Ordinal)));
     }
 }
