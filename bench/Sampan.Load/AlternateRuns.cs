@@ -5,7 +5,7 @@ internal static class AlternateRuns
 {
     /// <summary>Starts each cluster, measures it when all members answer, and returns a table of the medians.</summary>
     public static async Task<string> MeasureAsync(
-        int runs, TimeProvider time, Func<StartedCluster, Task> measure, CancellationToken cancellation)
+        int runs, Func<StartedCluster, Task> measure, CancellationToken cancellation)
     {
         var results = new List<Measurement>();
         for (var run = 0; run < runs; run++)
@@ -17,18 +17,13 @@ internal static class AlternateRuns
             }
         }
 
-        return ResultTable.Of(results, "etcd");
+        return ResultTable.Of(results);
 
         async Task MeasureAsync(bool isPeer, string program)
         {
-            var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-load-{Environment.ProcessId}");
-            using var cluster = ServerCluster.Start(isPeer, program, dataPath, members: 3);
-            foreach (var endpoint in ServerCluster.Endpoints)
-            {
-                await FirstRead.WaitAsync(cluster, endpoint, time, cancellation);
-            }
-
-            await measure(new StartedCluster(cluster, isPeer, dataPath, results));
+            using var cluster = new ServerCluster(program);
+            await cluster.StartAsync(cancellation);
+            await measure(new StartedCluster(cluster, isPeer, cluster.Processes.DataPath, results));
         }
     }
 

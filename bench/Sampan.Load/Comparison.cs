@@ -50,14 +50,14 @@ internal sealed class Comparison
             }
         }
 
-        return ResultTable.Of(results, "etcd");
+        return ResultTable.Of(results);
     }
 
     private async Task<List<Measurement>> MeasureAsync(
         bool isEtcd, string program, int run, CancellationToken cancellation)
     {
-        var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-load-{Environment.ProcessId}");
-        using var cluster = ServerCluster.Start(isEtcd, program, dataPath, members: 3);
+        using var cluster = new ServerCluster(program);
+        await cluster.StartAsync(cancellation);
         await FillAsync(cancellation);
         foreach (var kind in (LoadKind[])[LoadKind.Put, LoadKind.Get])
         {
@@ -105,14 +105,14 @@ internal sealed class Comparison
         var cpu = cluster.CpuSeconds - before;
         var name = kind switch
         {
-            LoadKind.Put => "put",
-            LoadKind.Get => "linearizable get",
-            _ => "page of 100 of 100,000 keys",
+            LoadKind.Put => "Put",
+            LoadKind.Get => "Get",
+            _ => "Page of 100 keys",
         };
         return new Measurement
         {
-            Workload = $"{name}, {clients} client{(clients == 1 ? string.Empty : "s")}",
-            IsPeer = isEtcd,
+            Workload = $"{name}, {clients:N0} caller{(clients == 1 ? string.Empty : "s")}",
+            System = isEtcd ? "etcd" : "Sampan",
             Rate = report.Rate,
             P50 = report.Latencies.Quantile(0.5),
             P99 = report.Latencies.Quantile(0.99),
@@ -123,20 +123,8 @@ internal sealed class Comparison
 
     private async Task FillAsync(CancellationToken cancellation)
     {
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                using var filling = new Cli.Bench.Load(OptionsOf(LoadKind.Put, 1, _duration), _time);
-                await filling.FillAsync(progress: null, cancellation);
-                return;
-            }
-            catch (LoadException) when (attempt < 100)
-            {
-                // The members are still starting.
-                await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancellation);
-            }
-        }
+        using var filling = new Cli.Bench.Load(OptionsOf(LoadKind.Put, 1, _duration), _time);
+        await filling.FillAsync(progress: null, cancellation);
     }
 
     // For every read, etcd 3.4 copies all writes since the last commit without a key. Lease grants cause such commits,

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Sampan.Cli;
 using Sampan.Io;
+using Sampan.Load.Regions;
 using Sampan.Protocol.Etcd;
 
 namespace Sampan.Load;
@@ -52,8 +53,10 @@ internal sealed class Failover
 
     private async Task<int> RunAsync(CancellationToken cancellation)
     {
-        using var own = FailoverCluster.Start(Programs.Sampan, isEtcd: false);
-        using var etcd = Programs.Etcd is { } program ? FailoverCluster.Start(program, isEtcd: true) : null;
+        using var own = new ServerCluster(Programs.Sampan);
+        using var etcd = Programs.Etcd is { } program ? new ServerCluster(program, offset: 10) : null;
+        await own.StartAsync(cancellation);
+        await (etcd?.StartAsync(cancellation) ?? Task.CompletedTask);
         var (ownTimes, etcdTimes) = (new List<double>(), new List<double>());
         for (var run = 0; run < _runs; run++)
         {
@@ -64,28 +67,30 @@ internal sealed class Failover
             }
         }
 
+        await Console.Out.WriteLineAsync("| System | Median, ms | Shortest, ms | Longest, ms |\n|---|--:|--:|--:|");
         await Console.Out.WriteLineAsync(Describe("Sampan", ownTimes));
         if (etcdTimes.Count > 0)
         {
             await Console.Out.WriteLineAsync(Describe("etcd", etcdTimes));
         }
 
-        return MedianOf(ownTimes) <= MedianMillisecondsMax ? 0 : 1;
+        return RegionRun.Median(ownTimes) <= MedianMillisecondsMax ? 0 : 1;
     }
 
-    private async Task<double> MeasureAsync(FailoverCluster cluster, CancellationToken cancellation)
+    private async Task<double> MeasureAsync(ServerCluster cluster, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(_limit);
-        var channels = cluster.Endpoints.Select(endpoint => GrpcClient.Connect(endpoint, ReceiveBytesMax)).ToArray();
+        var channels = cluster.Members.Select(endpoint => GrpcClient.Connect(endpoint, ReceiveBytesMax)).ToArray();
         try
         {
             await LeaderOfAsync(channels, limit.Token);
             await Task.Delay(_rest, _time, limit.Token);
             var leader = await LeaderOfAsync(channels, limit.Token);
             var others = channels.Where((_, member) => member != leader).ToArray();
+            var process = cluster.Processes.Running[leader];
             var begun = _time.GetTimestamp();
-            cluster.Kill(leader);
+            process.Kill();
             await FirstWriteAsync(others, limit.Token);
             var elapsed = _time.GetElapsedTime(begun).TotalMilliseconds;
             cluster.Start(leader);
@@ -162,12 +167,5 @@ internal sealed class Failover
 
     private static string Describe(string name, List<double> times) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{name}: {MedianOf(times):F0} ms from the end of the leader's process to the next successful write (median of "
-        + $"{times.Count}; {times.Min():F0} to {times.Max():F0})");
-
-    private static double MedianOf(List<double> times)
-    {
-        var sorted = times.Order().ToArray();
-        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
-    }
+        $"| {name} | {RegionRun.Median(times):N0} | {times.Min():N0} | {times.Max():N0} |");
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Sampan.Io;
+using Sampan.TestSupport;
 
 namespace Sampan.Load;
 
@@ -36,7 +37,7 @@ internal sealed class Idle : IDisposable
     private Idle(int groups)
     {
         _groups = groups;
-        _addresses = string.Join(',', FreePorts.Take(Stores).Select(port => $"127.0.0.1:{port}"));
+        _addresses = string.Join(',', Ports.Take(Stores).Select(port => $"127.0.0.1:{port}"));
     }
 
     /// <summary>The command, with the hidden one of its processes.</summary>

@@ -40,19 +40,17 @@ internal sealed class LargeState
 
     private async Task<string> MeasureAsync(string name, string program, CancellationToken cancellation)
     {
-        var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-state-{Environment.ProcessId}");
-        using var cluster = ServerCluster.Start(name is "etcd", program, dataPath, members: 1);
-        await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation);
+        using var cluster = new ServerCluster(program, members: 1);
+        await cluster.StartAsync(cancellation);
         await FillAsync(cancellation);
         var bytes = cluster.MemoryBytes / _keys;
 
         var usual = await MeasurePutsAsync(
-            cluster, name is "sampan", dataPath, stop => Task.Delay(_putsTime, _time, stop), cancellation);
-        var whileFilling = await MeasurePutsAsync(cluster, name is "sampan", dataPath, FillAsync, cancellation);
+            cluster, name is "sampan", stop => Task.Delay(_putsTime, _time, stop), cancellation);
+        var whileFilling = await MeasurePutsAsync(cluster, name is "sampan", FillAsync, cancellation);
 
         var begun = _time.GetTimestamp();
-        cluster.Restart();
-        await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation);
+        await cluster.StartAsync(cancellation);
         var restart = _time.GetElapsedTime(begun).TotalSeconds;
         return string.Create(
             CultureInfo.InvariantCulture,
@@ -67,13 +65,13 @@ internal sealed class LargeState
     private async Task<string> MeasurePutsAsync(
         ServerCluster cluster,
         bool isSampan,
-        string dataPath,
         Func<CancellationToken, Task> until,
         CancellationToken cancellation)
     {
         using var writing = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var load = new Cli.Bench.Load(Options(Callers, TimeSpan.FromDays(1)), _time);
-        using var recording = isSampan ? GcPauses.Record(cluster.FirstProcessId, dataPath) : null;
+        var folder = cluster.Processes.DataPath;
+        using var recording = isSampan ? GcPauses.Record(cluster.Processes.Running[0].Id, folder) : null;
         var puts = load.RunAsync(progress: null, writing.Token);
         await until(cancellation);
         await writing.CancelAsync();

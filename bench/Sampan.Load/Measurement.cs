@@ -6,8 +6,8 @@ internal sealed record Measurement
     /// <summary>The name of the workload in the first column of the table.</summary>
     public required string Workload { get; init; }
 
-    /// <summary>Whether the peer was measured, not Sampan.</summary>
-    public required bool IsPeer { get; init; }
+    /// <summary>The system that was measured: Sampan, or a peer.</summary>
+    public required string System { get; init; }
 
     /// <summary>Requests per second.</summary>
     public required double Rate { get; init; }

@@ -36,9 +36,8 @@ internal static class MemoryUse
     private static async Task<string> MeasureAsync(string program, bool isEtcd, CancellationToken cancellation)
     {
         var time = new BootTimeProvider();
-        var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-memory-{Environment.ProcessId}");
-        using var cluster = ServerCluster.Start(isEtcd, program, dataPath, members: 1);
-        await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], time, cancellation);
+        using var cluster = new ServerCluster(program, members: 1);
+        await cluster.StartAsync(cancellation);
         using var load = new Cli.Bench.Load(Options, time);
         await load.FillAsync(progress: null, cancellation);
         await Task.Delay(_rest, time, cancellation);

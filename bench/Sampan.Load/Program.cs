@@ -3,6 +3,7 @@ using System.Globalization;
 using Sampan.Load;
 using Sampan.Load.Churn;
 using Sampan.Load.Kit;
+using Sampan.Load.Page;
 using Sampan.Load.Queues;
 using Sampan.Load.Regions;
 using Sampan.Load.Replicas;
@@ -108,6 +109,7 @@ root.Add(RegionsCommand.Command(runs, seconds));
 root.Add(QueueCommand.Command(runs, seconds));
 root.Add(ShardsCommand.Command());
 root.Add(LockFaults.Command());
+root.Add(PageCommand.Command());
 root.SetAction(async (parsed, cancellation) =>
 {
     var comparison = new Comparison(

@@ -81,22 +81,12 @@ internal sealed class Quotas
     // Returns the permits of each second.
     private async Task<int[]> RunAsync(TimeSpan duration, CancellationToken cancellation)
     {
-        var ports = FreePorts.Take(2);
-        var endpoint = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{ports[0]}");
-        var folder = Directory.CreateTempSubdirectory("sampan-quotas-").FullName;
-        var processes = new List<Process>
-        {
-            ServerProcess.Start(
-                Programs.Sampan,
-                isEtcd: false,
-                folder,
-                member: 0,
-                endpoint,
-                [string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{ports[1]}")]),
-        };
+        using var cluster = new ServerCluster(Programs.Sampan, members: 1);
+        var endpoint = ServerCluster.EndpointOf(0);
+        var processes = new List<Process>();
         try
         {
-            await FirstRead.WaitAsync(cluster: null, new Uri(endpoint), _time, cancellation);
+            await cluster.StartAsync(cancellation);
             using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [endpoint] });
             for (var number = 0; number < Instances; number++)
             {
@@ -115,7 +105,7 @@ internal sealed class Quotas
             var killed = await FindAllocatorAsync(connection, processes, cancellation);
 
             // The next instance has the load of the killed one. Otherwise there would be too little for the quota.
-            processes.Add(StartInstance(endpoint, killed - 1));
+            processes.Add(StartInstance(endpoint, killed));
             await Task.Delay(_startTime, _time, cancellation);
             processes[killed].Kill();
             await JoinAsync(processes[^1]);
@@ -124,15 +114,12 @@ internal sealed class Quotas
         }
         finally
         {
-            processes.Reverse();
             foreach (var process in processes)
             {
                 process.Kill();
                 await process.WaitForExitAsync(CancellationToken.None);
                 process.Dispose();
             }
-
-            Directory.Delete(folder, recursive: true);
         }
     }
 

@@ -27,9 +27,8 @@ internal sealed class Restart
         foreach (var program in new[] { Programs.Sampan, Programs.Etcd }.OfType<string>())
         {
             var isEtcd = !string.Equals(program, Programs.Sampan, StringComparison.Ordinal);
-            var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-restart-{Environment.ProcessId}");
-            using var cluster = ServerCluster.Start(isEtcd, program, dataPath, members: 1);
-            await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation);
+            using var cluster = new ServerCluster(program, members: 1);
+            await cluster.StartAsync(cancellation);
             using (var filling = new Cli.Bench.Load(Options, _time))
             {
                 await filling.FillAsync(progress: null, cancellation);
@@ -39,8 +38,7 @@ internal sealed class Restart
             for (var run = 0; run < _runs; run++)
             {
                 var begun = _time.GetTimestamp();
-                cluster.Restart();
-                await FirstRead.WaitAsync(cluster, ServerCluster.Endpoints[0], _time, cancellation);
+                await cluster.StartAsync(cancellation);
                 seconds.Add(_time.GetElapsedTime(begun).TotalSeconds);
             }
 

@@ -1,59 +1,36 @@
 using System.Globalization;
 using System.Text;
+using Sampan.Load.Regions;
 
 namespace Sampan.Load;
 
-/// <summary>Creates a Markdown table with the medians of all runs for Sampan and a peer.</summary>
+/// <summary>Creates a Markdown table with the medians of all runs for Sampan and its peers.</summary>
 internal static class ResultTable
 {
-    /// <summary>Creates the table.</summary>
-    public static string Of(IReadOnlyList<Measurement> runs, string peer)
+    /// <summary>Creates the table. The ratio in the row of a peer is Sampan's rate divided by the peer's.</summary>
+    public static string Of(IReadOnlyList<Measurement> runs)
     {
-        var text = new StringBuilder();
-        text.AppendLine($"| workload | Sampan ops/s | p50 ms | p99 ms | CPU us | {peer} ops/s | p50 ms | p99 ms | "
-            + "CPU us | "
-            + "throughput | CPU |");
-        text.AppendLine("|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
-        foreach (var workload in runs.Select(run => run.Workload).Distinct(StringComparer.Ordinal))
+        var text = new StringBuilder(
+            "| Workload | System | Per second | p50, ms | p99, ms | CPU, µs | Ratio |\n"
+            + "|---|---|--:|--:|--:|--:|--:|\n");
+        foreach (var workload in runs.GroupBy(run => run.Workload, StringComparer.Ordinal))
         {
-            var own = Cells(runs, workload, isPeer: false);
-            var other = Cells(runs, workload, isPeer: true);
-            text.Append(CultureInfo.InvariantCulture, $"| {workload} {Show(own)} {Show(other)} | ");
-            text.AppendLine(own is null || other is null
-                ? "- | - |"
-                : string.Create(
-                    CultureInfo.InvariantCulture, $"{own.Rate / other.Rate:F2}x | {own.Cpu / other.Cpu:F2}x |"));
+            double? own = null;
+            foreach (var system in workload.GroupBy(run => run.System, StringComparer.Ordinal)
+                .OrderBy(system => system.Key is not "Sampan"))
+            {
+                var rate = Median(run => run.Rate);
+                text.Append(
+                    CultureInfo.InvariantCulture,
+                    $"| {workload.Key} | {system.Key} | {rate:N0} | {Median(run => run.P50):N1} "
+                    + $"| {Median(run => run.P99):N1} | {Median(run => run.CpuMicroseconds):N1} | {own / rate:F1} |\n");
+                own = system.Key is "Sampan" ? rate : own;
+
+                double Median(Func<Measurement, double> figure) => RegionRun.Median(system.Select(figure));
+            }
         }
 
-        var failed = runs.Sum(run => run.Failed);
-        text.Append(CultureInfo.InvariantCulture, $"\n{failed} requests failed.");
-        return text.ToString();
+        return text.Append(CultureInfo.InvariantCulture, $"\n{runs.Sum(run => run.Failed)} requests failed.")
+            .ToString();
     }
-
-    private static Medians? Cells(IReadOnlyList<Measurement> runs, string workload, bool isPeer)
-    {
-        var own = runs
-            .Where(run => run.IsPeer == isPeer && string.Equals(run.Workload, workload, StringComparison.Ordinal))
-            .ToArray();
-        return own.Length == 0
-            ? null
-            : new Medians(
-                Median(own, run => run.Rate),
-                Median(own, run => run.P50),
-                Median(own, run => run.P99),
-                Median(own, run => run.CpuMicroseconds));
-    }
-
-    private static double Median(Measurement[] runs, Func<Measurement, double> figure)
-    {
-        var sorted = runs.Select(figure).Order().ToArray();
-        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
-    }
-
-    private static string Show(Medians? cells) => cells is null
-        ? "| - | - | - | -"
-        : string.Create(
-            CultureInfo.InvariantCulture, $"| {cells.Rate:N0} | {cells.P50:F2} | {cells.P99:F1} | {cells.Cpu:F1}");
-
-    private sealed record Medians(double Rate, double P50, double P99, double Cpu);
 }

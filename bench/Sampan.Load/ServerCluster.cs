@@ -1,115 +1,99 @@
 using System.Diagnostics;
-using System.Globalization;
+using Google.Protobuf;
+using Grpc.Core;
+using Sampan.Cli;
+using Sampan.Io;
+using Sampan.Protocol.Etcd;
 
 namespace Sampan.Load;
 
-/// <summary>A cluster of Sampan or etcd. Each member is a process on this machine and has its own data.</summary>
-internal sealed class ServerCluster : IDisposable
+/// <summary>A cluster of Sampan or etcd, which take the same flags. Each member is a process on this machine.</summary>
+/// <param name="program">The path of the binary.</param>
+/// <param name="members">The number of members.</param>
+/// <param name="offset">Shifts the ports, so that several clusters can run at the same time.</param>
+internal sealed class ServerCluster(string program, int members = 3, int offset = 0) : IDisposable
 {
-    private const int MembersMax = 3;
     private const int PeerPorts = 100;
 
-    private readonly List<Process> _processes = [];
-    private readonly string _dataPath;
-    private readonly bool _isEtcd;
-    private readonly string _program;
-    private readonly int _members;
+    /// <summary>The client endpoints of three members without an offset.</summary>
+    public static IReadOnlyList<Uri> Endpoints => [.. Enumerable.Range(0, 3).Select(member => new Uri(UrlOf(member)))];
 
-    private ServerCluster(bool isEtcd, string program, string dataPath, int members)
-    {
-        _isEtcd = isEtcd;
-        _program = program;
-        _dataPath = dataPath;
-        _members = members;
-    }
+    /// <summary>The client endpoints of this cluster.</summary>
+    public IReadOnlyList<Uri> Members { get; } =
+        [.. Enumerable.Range(offset, members).Select(port => new Uri(UrlOf(port)))];
 
-    /// <summary>The client endpoints of three members.</summary>
-    public static IReadOnlyList<Uri> Endpoints { get; } =
-        [.. Enumerable.Range(0, MembersMax).Select(member => new Uri(Url(Programs.FirstPort + member)))];
+    /// <summary>The processes, by the numbers of their members.</summary>
+    public ProcessGroup Processes { get; } = new();
 
-    /// <summary>The port of the first member.</summary>
-    public int FirstPort { get; private init; }
+    /// <summary>Changes how a member is started.</summary>
+    public Action<int, ProcessStartInfo>? Configure { get; init; }
 
-    /// <summary>The CPU time that all members have used, in seconds.</summary>
-    public double CpuSeconds
-    {
-        get
-        {
-            _processes.ForEach(process => process.Refresh());
-            return _processes.Sum(process => process.TotalProcessorTime.TotalSeconds);
-        }
-    }
-
-    /// <summary>The process of the first member.</summary>
-    public int FirstProcessId => _processes[0].Id;
+    /// <summary>The CPU time that all members have used.</summary>
+    public double CpuSeconds => Processes.CpuSeconds;
 
     /// <summary>The memory of all members.</summary>
-    public long MemoryBytes
+    public long MemoryBytes => Processes.Running.Sum(process => process.WorkingSet64);
+
+    /// <summary>The URL of a port, which is counted from <see cref="Programs.FirstPort"/>.</summary>
+    public static string UrlOf(int port) =>
+        FormattableString.Invariant($"http://127.0.0.1:{Programs.FirstPort + port}");
+
+    /// <summary>The endpoint for a client. Clients are spread over three members.</summary>
+    public static string EndpointOf(int client) => UrlOf(client % 3);
+
+    /// <summary>Starts or restarts all members, and waits until they answer.</summary>
+    public async Task StartAsync(CancellationToken cancellation)
     {
-        get
+        for (var member = 0; member < members; member++)
         {
-            _processes.ForEach(process => process.Refresh());
-            return _processes.Sum(process => process.WorkingSet64);
+            Start(member);
         }
+
+        await Task.WhenAll(Enumerable.Range(0, members).Select(member => AwaitAnswerAsync(member, cancellation)));
     }
 
-    /// <summary>Starts members with empty data directories. An offset of the ports allows a second cluster.</summary>
-    public static ServerCluster Start(bool isEtcd, string program, string dataPath, int members, int offset = 0)
+    /// <summary>Starts a member with the data that it has. If it runs, it is killed first.</summary>
+    public void Start(int member, bool isJoining = false)
     {
-        var cluster = new ServerCluster(isEtcd, program, dataPath, members) { FirstPort = Programs.FirstPort + offset };
-        Directory.CreateDirectory(dataPath);
-        cluster.Start();
-        return cluster;
+        string[] peers = [.. Enumerable.Range(offset + PeerPorts, members).Select(UrlOf)];
+        var start = new ProcessStartInfo(program,
+        [
+            .. string.Equals(program, Programs.Etcd, StringComparison.Ordinal) ? Array.Empty<string>() : ["server"],
+            "--name", $"m{member}",
+            "--data-dir", Path.Combine(Processes.DataPath, $"m{member}"),
+            "--listen-client-urls", UrlOf(offset + member),
+            "--advertise-client-urls", UrlOf(offset + member),
+            "--listen-peer-urls", peers[member],
+            "--initial-advertise-peer-urls", peers[member],
+            "--initial-cluster", string.Join(',', peers.Select((peer, i) => $"m{i}={peer}")),
+            "--initial-cluster-state", isJoining ? "existing" : "new",
+            "--quota-backend-bytes", "8589934592",
+        ]);
+        Configure?.Invoke(member, start);
+        Processes.Kill(member);
+        Processes.Start(member, start);
     }
 
-    /// <summary>Kills all members and starts them again with their data.</summary>
-    public void Restart()
+    /// <summary>Waits until a member answers a linearizable read. Fails if any member has exited.</summary>
+    public async Task AwaitAnswerAsync(int member, CancellationToken cancellation)
     {
-        End();
-        Start();
-    }
-
-    private void Start()
-    {
-        string[] peers = [.. Enumerable.Range(FirstPort + PeerPorts, _members).Select(Url)];
-        for (var member = 0; member < _members; member++)
+        using var channel = GrpcClient.Connect(Members[member], receiveBytesMax: 1 << 20);
+        var request = new RangeRequest { Key = ByteString.CopyFromUtf8("k") };
+        while (true)
         {
-            _processes.Add(ServerProcess.Start(_program, _isEtcd, _dataPath, member, Url(FirstPort + member), peers));
-        }
-    }
-
-    /// <summary>Throws if a member has ended by itself.</summary>
-    public void RequireRunning()
-    {
-        if (_processes.FindIndex(process => process.HasExited) is >= 0 and var member)
-        {
-            throw new InvalidOperationException(
-                $"member {member} of {_program} ended with exit code {_processes[member].ExitCode}");
-        }
-    }
-
-    /// <summary>Stops all members and deletes their data.</summary>
-    public void Dispose()
-    {
-        End();
-        Directory.Delete(_dataPath, recursive: true);
-    }
-
-    private void End()
-    {
-        foreach (var process in _processes)
-        {
-            if (!process.HasExited)
+            try
             {
-                process.Kill();
+                await channel.CallAsync<RangeRequest, RangeResponse>(request, new(cancellationToken: cancellation));
+                return;
             }
-
-            process.WaitForExit();
-            process.Dispose();
+            catch (RpcException)
+            {
+                Processes.RequireRunning();
+                await Task.Delay(TimeSpan.FromMilliseconds(10), new BootTimeProvider(), cancellation);
+            }
         }
-
-        _processes.Clear();
     }
 
-    private static string Url(int port) => $"http://127.0.0.1:{port.ToString(CultureInfo.InvariantCulture)}";
+    /// <inheritdoc/>
+    public void Dispose() => Processes.Dispose();
 }

@@ -56,7 +56,8 @@ internal sealed class Services
     public static async Task<IReadOnlyList<Figure>> MeasureChangesAsync(CancellationToken cancellation)
     {
         const int Programs = 1_000;
-        using var cluster = await KitCluster.StartAsync(cancellation);
+        using var cluster = new ServerCluster(Load.Programs.Sampan);
+        await cluster.StartAsync(cancellation);
         var folder = Directory.CreateTempSubdirectory("sampan-load-");
         var latencies = await new Services(runs: 1, Programs).ChangeAsync(folder.FullName, cancellation);
         folder.Delete(recursive: true);
@@ -70,7 +71,7 @@ internal sealed class Services
     }
 
     private Task<string> RunAsync(CancellationToken cancellation) => AlternateRuns.MeasureAsync(
-        _runs, _time, started => MeasureAsync(started, cancellation), cancellation);
+        _runs, started => MeasureAsync(started, cancellation), cancellation);
 
     private async Task MeasureAsync(AlternateRuns.StartedCluster started, CancellationToken cancellation)
     {
@@ -89,7 +90,7 @@ internal sealed class Services
             var one = new Measurement
             {
                 Workload = name,
-                IsPeer = isPeer,
+                System = isPeer ? "etcd" : "Sampan",
                 Rate = latencies.Count / _time.GetElapsedTime(begun).TotalSeconds,
                 P50 = latencies.Quantile(0.5),
                 P99 = latencies.Quantile(0.99),

@@ -81,7 +81,7 @@ internal sealed class Streams
     }
 
     private Task<string> RunAsync(CancellationToken cancellation) => AlternateRuns.MeasureAsync(
-        _runs, _time, started => MeasureAsync(started, cancellation), cancellation);
+        _runs, started => MeasureAsync(started, cancellation), cancellation);
 
     private async Task MeasureAsync(AlternateRuns.StartedCluster started, CancellationToken cancellation)
     {
@@ -117,7 +117,7 @@ internal sealed class Streams
                 var one = new Measurement
                 {
                     Workload = name,
-                    IsPeer = isPeer,
+                    System = isPeer ? "etcd" : "Sampan",
                     Rate = counts.Latencies.Count / seconds,
                     P50 = counts.Latencies.Quantile(0.5),
                     P99 = counts.Latencies.Quantile(0.99),

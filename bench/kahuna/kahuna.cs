@@ -2,7 +2,7 @@
 #:package Kahuna.Core@1.14.9
 #:property ServerGarbageCollection=true
 #:property ConcurrentGarbageCollection=false
-// Measures puts of three embedded nodes of Kahuna for `load regions` (docs/reference/benchmarks.md), which describes
+// Measures puts of three embedded nodes of Kahuna for `load regions` (see EmbeddedStores.cs), which describes
 // the arguments and the output. The nodes have their logs and data in RocksDB, and otherwise the default options. They
 // exchange messages in memory.
 using System.Diagnostics;

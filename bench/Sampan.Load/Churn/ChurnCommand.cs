@@ -25,7 +25,8 @@ internal static class ChurnCommand
         {
             string?[] programs = [Programs.Sampan, .. parsed.GetValue(others) ?? [], Programs.Etcd];
             var runs = programs.OfType<string>()
-                .Select(program => new ChurnRun(program, parsed.GetValue(rate), parsed.GetValue(history))).ToList();
+                .Select((program, i) => new ChurnRun(program, i, parsed.GetValue(rate), parsed.GetValue(history)))
+                .ToList();
             try
             {
                 await Task.WhenAll(runs.Select(run => run.ReadyAsync(cancellation)));

@@ -28,7 +28,7 @@ internal sealed class ChurnRun : IDisposable
     private readonly string _program;
     private readonly int _rate;
     private readonly int _history;
-    private readonly FailoverCluster _cluster;
+    private readonly ServerCluster _cluster;
     private readonly GrpcChannel[] _channels;
     private double _firstLeaders;
     private long _dataBytes;
@@ -36,29 +36,28 @@ internal sealed class ChurnRun : IDisposable
     private int _written;
     private int _failed;
 
-    /// <summary>Starts three members with kubeadm's snapshot count.</summary>
-    public ChurnRun(string program, int rate, int history)
+    /// <summary>Prepares three members with kubeadm's snapshot count.</summary>
+    public ChurnRun(string program, int number, int rate, int history)
     {
         (_program, _rate, _history) = (program, rate, history);
 
         // Pre-vote avoids needless elections, and is etcd's default from version 3.5 on.
-        var isEtcd = string.Equals(program, Programs.Etcd, StringComparison.Ordinal);
-        _cluster = FailoverCluster.Start(program, isEtcd, "--snapshot-count=10000", "--pre-vote=true");
-        _channels = [.. _cluster.Endpoints.Select(endpoint => GrpcClient.Connect(endpoint, int.MaxValue))];
+        _cluster = new ServerCluster(program, offset: 10 * number)
+        {
+            Configure = (_, start) =>
+                Array.ForEach(["--snapshot-count=10000", "--pre-vote=true"], start.ArgumentList.Add),
+        };
+        _channels = [.. _cluster.Members.Select(endpoint => GrpcClient.Connect(endpoint, int.MaxValue))];
     }
 
     /// <summary>The threads of all members.</summary>
-    public IEnumerable<int> ThreadIds =>
-        _cluster.Processes.SelectMany(process => process.Threads.Cast<ProcessThread>()).Select(thread => thread.Id);
+    public IEnumerable<int> ThreadIds => _cluster.Processes.Running
+        .SelectMany(process => process.Threads.Cast<ProcessThread>()).Select(thread => thread.Id);
 
-    /// <summary>Waits until all members answer.</summary>
+    /// <summary>Starts the members, and waits until they answer.</summary>
     public async Task ReadyAsync(CancellationToken cancellation)
     {
-        foreach (var endpoint in _cluster.Endpoints)
-        {
-            await FirstRead.WaitAsync(null, endpoint, _time, cancellation);
-        }
-
+        await _cluster.StartAsync(cancellation);
         _firstLeaders = await HighestAsync([Changes], cancellation);
     }
 
@@ -83,8 +82,10 @@ internal sealed class ChurnRun : IDisposable
     /// <summary>Returns the row of this cluster in the table of results.</summary>
     public async Task<string> RowAsync(CancellationToken cancellation)
     {
-        var members = _cluster.Processes.ToList();
-        members.ForEach(member => member.Refresh());
+        var members = _cluster.Processes.Running;
+        var name = string.Equals(_program, Programs.Sampan, StringComparison.Ordinal)
+            ? "Sampan"
+            : Path.GetFileName(_program);
         var peaks = string.Join(", ", members.Select(member => member.PeakWorkingSet64 >> 20).Order());
         var cpu = members.Sum(member => member.TotalProcessorTime.TotalSeconds);
         var changes = await HighestAsync([Changes], cancellation) - _firstLeaders;
@@ -92,7 +93,7 @@ internal sealed class ChurnRun : IDisposable
         await MeasureDataAsync(cancellation);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"| {_program} | {_written} | {_failed} | {_dataBytes >> 20} | {peaks} | {cpu:F1} | {pauses:F1} "
+            $"| {name} | {_written:N0} | {_failed} | {_dataBytes >> 20} | {peaks} | {cpu:F1} | {pauses:F1} "
             + $"| {changes} |");
     }
 
@@ -170,7 +171,7 @@ internal sealed class ChurnRun : IDisposable
     private async Task<double> HighestAsync(string[] names, CancellationToken cancellation)
     {
         using var http = new HttpClient();
-        var texts = await Task.WhenAll(_cluster.Endpoints.Select(
+        var texts = await Task.WhenAll(_cluster.Members.Select(
             endpoint => http.GetStringAsync(new Uri(endpoint, "/metrics"), cancellation)));
         return texts.SelectMany(text => text.Split('\n')).Select(line => line.Split(' '))
             .Where(words => names.Contains(words[0], StringComparer.Ordinal))

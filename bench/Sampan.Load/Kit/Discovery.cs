@@ -50,8 +50,9 @@ internal sealed class Discovery
 
     private async Task<Figure> RunAsync(CancellationToken cancellation)
     {
-        using var cluster = await KitCluster.StartAsync(cancellation);
-        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [KitCluster.EndpointOf(0)] });
+        using var cluster = new ServerCluster(Programs.Sampan);
+        await cluster.StartAsync(cancellation);
+        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [ServerCluster.EndpointOf(0)] });
         for (var first = 0; first < Instances; first += BatchSize)
         {
             await WriteAsync(connection, [.. Enumerable.Range(first, BatchSize)], port: 1, cancellation);
@@ -131,7 +132,7 @@ internal sealed class Discovery
     {
         await using var services = new ServiceCollection().AddLogging()
             .AddSingleton<IConfiguration>(new ConfigurationBuilder().Build())
-            .AddEtcdClient(KitCluster.EndpointOf(caller)).AddSampanDiscovery().BuildServiceProvider();
+            .AddEtcdClient(ServerCluster.EndpointOf(caller)).AddSampanDiscovery().BuildServiceProvider();
         var resolver = services.GetRequiredService<ServiceEndpointResolver>();
         var url = string.Create(CultureInfo.InvariantCulture, $"http://s{caller % _services}");
         var seen = Array.Empty<int>();

@@ -5,6 +5,9 @@ namespace Sampan.Load.Kit;
 /// <summary>Runs the parts of a command that measures required figures.</summary>
 internal static class Figures
 {
+    /// <summary>The first line of the table of figures.</summary>
+    public const string Head = "| Measurement | Result | Required | |";
+
     /// <summary>Returns the option that selects some of these parts.</summary>
     public static Option<string[]> Only(IEnumerable<string> parts)
     {
@@ -24,8 +27,7 @@ internal static class Figures
         string[] only,
         CancellationToken cancellation)
     {
-        var isMet = true;
-        await Console.Out.WriteLineAsync("| figure | result | required | |\n|---|--:|--:|---|");
+        var all = new List<Figure>();
         foreach (var (name, measureAsync) in parts)
         {
             if (only.Length > 0 && !only.Contains(name, StringComparer.Ordinal))
@@ -35,11 +37,12 @@ internal static class Figures
 
             foreach (var figure in await measureAsync(cancellation))
             {
-                await Console.Out.WriteLineAsync(figure.ToString());
-                isMet &= figure.IsMet;
+                await Console.Error.WriteLineAsync(figure.ToString());
+                all.Add(figure);
             }
         }
 
-        return isMet ? 0 : 1;
+        await Console.Out.WriteLineAsync($"\n{Head}\n|---|--:|--:|---|\n{string.Join('\n', all)}");
+        return all.TrueForAll(figure => figure.IsMet) ? 0 : 1;
     }
 }

@@ -20,7 +20,8 @@ internal static class Leaders
     /// <summary>The longest times after a kill and after an orderly stop.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation)
     {
-        using var cluster = await KitCluster.StartAsync(cancellation);
+        using var cluster = new ServerCluster(Programs.Sampan);
+        await cluster.StartAsync(cancellation);
         var (killed, stopped) = (TimeSpan.Zero, TimeSpan.Zero);
         var leader = Start();
         await leader.ReadAsync(cancellation);
@@ -82,11 +83,11 @@ internal static class Leaders
         return command;
     }
 
-    private static LoadProcess Start() => LoadProcess.Start("kit", "leader", KitCluster.EndpointOf(0));
+    private static LoadProcess Start() => LoadProcess.Start("kit", "leader", ServerCluster.EndpointOf(0));
 
     private static async Task WaitForQueueAsync(CancellationToken cancellation)
     {
-        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [KitCluster.EndpointOf(0)] });
+        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [ServerCluster.EndpointOf(0)] });
         var cache = new KeyRangeCache(connection, EtcdRange.Prefix($"{connection.Root}/locks/bench/"));
         await using (cache)
         {

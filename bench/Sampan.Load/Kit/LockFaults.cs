@@ -77,7 +77,8 @@ internal sealed class LockFaults
     {
         // While the runtime waits for the output of a process, it blocks a thread.
         ThreadPool.SetMinThreads(2 * processes, Environment.ProcessorCount);
-        using var cluster = await KitCluster.StartAsync(cancellation);
+        using var cluster = new ServerCluster(Programs.Sampan);
+        await cluster.StartAsync(cancellation);
         lock (_gate)
         {
             _begun = _time.GetTimestamp();
@@ -130,7 +131,7 @@ internal sealed class LockFaults
         try
         {
             var process = LoadProcess.Start(
-                "locks-faults", "instance", KitCluster.EndpointOf(number), $"{number / GroupSize}");
+                "locks-faults", "instance", ServerCluster.EndpointOf(number), $"{number / GroupSize}");
             await process.ReadAsync(CancellationToken.None);
             return process;
         }

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Sampan.Io;
+using Sampan.TestSupport;
 
 namespace Sampan.Load.Kit;
 
@@ -27,7 +28,8 @@ internal static class ServiceStart
     /// <summary>The median time until the first answer, and memory and processor time at rest.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation)
     {
-        using var cluster = await KitCluster.StartAsync(cancellation);
+        using var cluster = new ServerCluster(Programs.Sampan);
+        await cluster.StartAsync(cancellation);
         var times = new List<double>();
         for (var start = 0; start < Starts; start++)
         {
@@ -102,8 +104,8 @@ internal static class ServiceStart
     private static async Task<LoadProcess> StartAsync(
         bool hasKit, bool isOptimized, CancellationToken cancellation)
     {
-        var port = FreePorts.Take(1)[0].ToString(CultureInfo.InvariantCulture);
-        string[] endpoint = hasKit ? [KitCluster.EndpointOf(0)] : [];
+        var port = Ports.Take(1)[0].ToString(CultureInfo.InvariantCulture);
+        string[] endpoint = hasKit ? [ServerCluster.EndpointOf(0)] : [];
         var program = LoadProcess.Start(["kit", "service", port, .. endpoint], isOptimized);
         using var http = new HttpClient();
         while (true)

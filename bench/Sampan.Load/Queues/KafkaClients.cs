@@ -15,15 +15,15 @@ internal static class KafkaClients
         string.Join(',', Enumerable.Range(0, RegionCluster.Members).Select(RegionCluster.KafkaAddressOf));
 
     /// <summary>Returns a client for administration. It does not log the connections that a kill ends.</summary>
-    public static IAdminClient CreateAdmin() =>
-        new AdminClientBuilder(new AdminClientConfig { BootstrapServers = Servers }).SetLogHandler((_, _) => { })
-            .Build();
+    public static IAdminClient CreateAdmin(string? servers = null) =>
+        new AdminClientBuilder(new AdminClientConfig { BootstrapServers = servers ?? Servers })
+            .SetLogHandler((_, _) => { }).Build();
 
     /// <summary>Returns an idempotent producer that collects batches as by default, or that sends at once.</summary>
-    public static IProducer<Null, byte[]> CreateProducer(bool isBatched) =>
+    public static IProducer<Null, byte[]> CreateProducer(bool isBatched, string? servers = null) =>
         new ProducerBuilder<Null, byte[]>(new ProducerConfig
         {
-            BootstrapServers = Servers,
+            BootstrapServers = servers ?? Servers,
             EnableIdempotence = true,
             LingerMs = isBatched ? null : 0,
             SocketNagleDisable = true,
@@ -31,9 +31,14 @@ internal static class KafkaClients
         }).SetLogHandler((_, _) => { }).Build();
 
     /// <summary>Creates a topic.</summary>
-    public static async Task CreateTopicAsync(string name, int partitions, CancellationToken cancellation)
+    public static Task CreateTopicAsync(string name, int partitions, CancellationToken cancellation) =>
+        CreateTopicAsync(Servers, name, partitions, cancellation);
+
+    /// <summary>Creates a topic in any cluster.</summary>
+    public static async Task CreateTopicAsync(
+        string servers, string name, int partitions, CancellationToken cancellation)
     {
-        using var admin = CreateAdmin();
+        using var admin = CreateAdmin(servers);
         await admin.CreateTopicsAsync([new TopicSpecification { Name = name, NumPartitions = partitions }])
             .WaitAsync(cancellation);
     }

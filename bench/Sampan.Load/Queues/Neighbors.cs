@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using Sampan.Base;
 using Sampan.Load.Kit;
 using Sampan.Load.Regions;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Load.Queues;
 
@@ -71,14 +71,14 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
         var shared = _results.Where(one => one.Work is Producer).Select(one => one.Seconds);
         return
         [
-            new("rate of the producer beside the puts", RegionRun.Median(alone) / RegionRun.Median(shared), 0.9, "x")
+            new("Rate of the producer", RegionRun.Median(alone) / RegionRun.Median(shared), 0.9, "x")
             {
                 IsMinimum = true,
             },
             .. medians.Skip(1).SelectMany(one => new Figure[]
             {
-                new($"etcd put beside {one.Work}", one.Etcd / medians[0].Etcd, 4, "x"),
-                new($"key-value put beside {one.Work}", one.Keys / medians[0].Keys, 4, "x"),
+                new($"Latency of an etcd put beside {one.Work}", one.Etcd / medians[0].Etcd, 4, "x"),
+                new($"Latency of a key-value put beside {one.Work}", one.Keys / medians[0].Keys, 4, "x"),
             }),
         ];
     }
@@ -93,16 +93,10 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
 
     private async Task RunAsync(string program, int exitCode, params string[] arguments)
     {
-        using var process = ServerProcess.Start(new ProcessStartInfo(program, arguments)
+        var (code, _, error) = await ChildProcess.RunAsync(new(program, arguments), cancellation: run.Cancellation);
+        if (code != exitCode)
         {
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-            UseShellExecute = false,
-        });
-        await process.WaitForExitAsync(run.Cancellation);
-        if (process.ExitCode != exitCode)
-        {
-            throw new InvalidOperationException($"{program} has failed.");
+            throw new InvalidOperationException($"{program} has failed: {error}");
         }
     }
 

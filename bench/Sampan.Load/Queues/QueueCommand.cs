@@ -15,7 +15,7 @@ internal static class QueueCommand
         var only = Figures.Only(["speed", "failover", "large", "rest", "delays", "start", "neighbors"]);
         var warmUp = new Option<int>("--warm-up-mib")
         {
-            Description = "MiB of messages that Sampan gets before its rate is measured, so that its log is compacted.",
+            Description = "MiB of messages that Sampan and Kafka get before their highest rates are measured.",
             DefaultValueFactory = _ => 1536,
         };
         var large = new Option<int>("--large-mb")
@@ -27,7 +27,8 @@ internal static class QueueCommand
             "queue",
             "Measures the message queue of three members with messages of 1 KB, and prints each figure beside the\n"
             + "required one. The part `speed` compares it with three nodes of RabbitMQ with quorum queues, if\n"
-            + "`rabbitmq-server` and `epmd` are in PATH. Exit code 1 if a figure is missed.")
+            + "`rabbitmq-server` and `epmd` are in PATH, and with Kafka, if its scripts are.\n"
+            + "Exit code 1 if a figure is missed.")
         {
             only, runs, seconds, warmUp, large,
         };

@@ -4,66 +4,79 @@ using Sampan.Load.Regions;
 
 namespace Sampan.Load.Queues;
 
-/// <summary>Measures the rate, the latency and the cost of messages, compared with RabbitMQ.</summary>
+/// <summary>Measures the rate, the latency and the cost of messages, compared with RabbitMQ and Kafka.</summary>
 internal sealed class QueueSpeed(RegionRun run, long warmUpBytes)
 {
-    private const string Own = "Sampan", Peer = "RabbitMQ";
+    private const string Own = "Sampan", Peer = "RabbitMQ", Kafka = "Kafka";
 
-    private static readonly TimeSpan _startLimit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _startLimit = TimeSpan.FromMinutes(5), _javaWarmUp = TimeSpan.FromMinutes(2);
 
     // Latencies come first. After the stream, they would depend on how many gigabytes each system has just written.
     private static readonly Workload[] _compared = [Workload.Waiting, Workload.Paced, Workload.Stream];
 
     private readonly List<(string System, Workload Workload, TrafficResult Result)> _results = [];
 
-    /// <summary>Measures both systems alternately, and prints a table of the medians.</summary>
+    /// <summary>Measures the installed systems alternately, and prints a table of the medians.</summary>
     public async Task<IReadOnlyList<Figure>> MeasureAsync()
     {
-        var rabbit = Programs.Find("rabbitmq-server");
-        if (rabbit is null)
+        using var cluster = await RegionCluster.StartWithQueueAsync(run);
+        using var rabbit = Programs.Find("rabbitmq-server") is { } program ? new RabbitBroker(program, run.Time) : null;
+        using var kafka = Programs.Find(ApacheKafka.Program) is null ? null : new ProcessGroup();
+        List<(string Name, IBroker Broker)> all =
+            [(Own, new KafkaBroker(KafkaClients.Servers, cluster.ReadCpuSeconds))];
+        if (rabbit is not null)
         {
-            run.Note($"rabbitmq-server is not in PATH, so only Sampan is measured");
+            await rabbit.StartAsync(run.Cancellation).WaitAsync(_startLimit, run.Time);
+            all.Add((Peer, rabbit));
         }
 
-        for (var number = 0; number < Math.Max(run.Runs, 1); number++)
+        if (kafka is not null)
         {
-            using (var cluster = await RegionCluster.StartWithQueueAsync(run))
-            {
-                await MeasureAsync(Own, new SampanBroker(cluster), [.. _compared, Workload.Wide]);
-            }
-
-            if (rabbit is not null)
-            {
-                using var peer = new RabbitBroker(rabbit, run.Time);
-                await peer.StartAsync(run.Cancellation).WaitAsync(_startLimit, run.Time);
-                await MeasureAsync(Peer, peer, _compared);
-            }
+            all.Add((Kafka, await ApacheKafka.StartAsync(kafka, run).WaitAsync(_startLimit, run.Time)));
         }
 
-        await Console.Error.WriteLineAsync(Describe());
+        run.Note($"installed systems: {string.Join(", ", all.Select(one => one.Name))}");
+        foreach (var workload in _compared)
+        {
+            await MeasureAsync(workload, all);
+        }
+
+        await MeasureAsync(Workload.Wide, all[..1]);
+        await Console.Out.WriteLineAsync(Describe());
         return FindFigures(isCompared: rabbit is not null);
     }
 
-    private async Task MeasureAsync(string system, IBroker broker, Workload[] workloads)
+    // Each system is idle while another one is measured.
+    private async Task MeasureAsync(Workload workload, List<(string Name, IBroker Broker)> systems)
     {
-        var missingBytes = system is Own ? warmUpBytes : 0;
-        foreach (var workload in workloads)
+        var open = new List<(string Name, Traffic Traffic, ITopic Topic)>();
+        try
         {
-            var traffic = new Traffic(workload, broker, run.Time);
-            var topic = await broker.OpenAsync(workload, traffic.Receive, run.Cancellation);
-            await using (topic)
+            foreach (var (name, broker) in systems)
             {
+                var traffic = new Traffic(workload, broker, run.Time);
+                open.Add((name, traffic, await broker.OpenAsync(workload, traffic.Receive, run.Cancellation)));
+                var missingBytes = workload == Workload.Stream && name is not Peer ? warmUpBytes : 0;
+                var duration = name is Kafka && workload == _compared[0] ? _javaWarmUp : run.Duration;
                 do
                 {
-                    var warmUp = await traffic.MeasureAsync(topic, run.Duration, run.Cancellation);
+                    var warmUp = await traffic.MeasureAsync(open[^1].Topic, duration, run.Cancellation);
                     missingBytes -= warmUp.Messages * Traffic.MessageBytes;
                 }
-                while (missingBytes > 0 && workload.IsBatched);
-
-                var result = await traffic.MeasureAsync(topic, run.Duration, run.Cancellation);
-                _results.Add((system, workload, result));
-                await Console.Error.WriteLineAsync(RowOf(workload, system, result));
+                while (missingBytes > 0);
             }
+
+            for (var turn = 0; turn < Math.Max(run.Runs, 1) * open.Count; turn++)
+            {
+                var (name, traffic, topic) = open[turn % open.Count];
+                var result = await traffic.MeasureAsync(topic, run.Duration, run.Cancellation);
+                _results.Add((name, workload, result));
+                await Console.Error.WriteLineAsync(RowOf(workload, name, result));
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(open.Select(one => one.Topic.DisposeAsync().AsTask()));
         }
     }
 
@@ -93,17 +106,19 @@ internal sealed class QueueSpeed(RegionRun run, long warmUpBytes)
     }
 
     private string Describe() =>
-        "\n| workload | system | messages/s | p99 until the handler, ms | CPU ms per MB | bytes written per byte |\n"
-        + "|---|---|--:|--:|--:|--:|\n"
+        "\n| Workload | System | Per second | p99, ms | CPU, µs | Bytes written per byte | Ratio |\n"
+        + "|---|---|--:|--:|--:|--:|--:|\n"
         + string.Join('\n', _results.Select(one => (one.Workload, one.System)).Distinct()
             .GroupBy(one => one.Workload)
             .SelectMany(rows => rows)
             .Select(row => RowOf(row.Workload, row.System, Median(row.System, row.Workload))));
 
-    private static string RowOf(Workload workload, string system, TrafficResult result) => string.Create(
+    private string RowOf(Workload workload, string system, TrafficResult result) => string.Create(
         CultureInfo.InvariantCulture,
         $"| {workload.Name} | {system} | {result.Rate:N0} | {result.P99:N1} | {result.CpuPerMegabyte:N0} "
-        + $"| {result.WrittenPerByte:F2} |");
+        + $"| {result.WrittenPerByte:F1} | {OwnRate(workload, system) / result.Rate:F1} |");
+
+    private double? OwnRate(Workload workload, string system) => system is Own ? null : Median(Own, workload).Rate;
 
     private double Ratio(Workload workload, Func<TrafficResult, double> figure) =>
         figure(Median(Own, workload)) / figure(Median(Peer, workload));

@@ -21,18 +21,18 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
 
     private static readonly TimeSpan _connectInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly BrokerProcesses _processes = new();
+    private readonly ProcessGroup _processes = new();
     private readonly List<int> _ids = [];
 
     /// <inheritdoc/>
-    public double ReadCpuSeconds() => _ids.Sum(BrokerProcesses.CpuSecondsOf);
+    public double ReadCpuSeconds() => _ids.Sum(id => Process.GetProcessById(id).TotalProcessorTime.TotalSeconds);
 
     /// <summary>Starts the nodes with empty data directories, and waits until they answer.</summary>
     public async Task StartAsync(CancellationToken cancellation)
     {
         var mapper = Describe("epmd");
         Array.ForEach(["-address", "127.0.0.1", "-port", PortOf(MapperPort)], mapper.ArgumentList.Add);
-        _processes.Start(mapper);
+        _processes.Start(Traffic.Copies, mapper);
         var cookie = Path.Combine(_processes.DataPath, ".erlang.cookie");
         await File.WriteAllTextAsync(cookie, RandomNumberGenerator.GetHexString(32), cancellation);
         if (!OperatingSystem.IsWindows())
@@ -42,7 +42,7 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
 
         for (var node = 0; node < Traffic.Copies; node++)
         {
-            _processes.Start(await PrepareAsync(node, cancellation));
+            _processes.Start(node, await PrepareAsync(node, cancellation));
         }
 
         for (var node = 0; node < Traffic.Copies; node++)
@@ -147,8 +147,6 @@ internal sealed class RabbitBroker(string program, TimeProvider time) : IBroker,
     // ERL_FLAGS also applies to the short-lived Erlang nodes that RabbitMQ starts.
     private ProcessStartInfo Describe(string file) => new(file)
     {
-        RedirectStandardError = true,
-        RedirectStandardOutput = true,
         UseShellExecute = false,
         Environment =
         {

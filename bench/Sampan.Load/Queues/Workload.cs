@@ -10,13 +10,14 @@ internal sealed record Workload(string Topic, string Name, int Partitions, int C
     private const int StreamCallers = 4096;
 
     /// <summary>As many messages as possible.</summary>
-    public static Workload Stream { get; } = new("stream", "12 partitions or queues", 12, StreamCallers);
+    public static Workload Stream { get; } = new("stream", "Messages, 4,096 callers", 12, StreamCallers);
 
     /// <summary>The same with many partitions.</summary>
-    public static Workload Wide { get; } = new("wide", "1,000 partitions", 1000, StreamCallers);
+    public static Workload Wide { get; } =
+        new("wide", "Messages, 4,096 callers, 1,000 partitions", 1000, StreamCallers);
 
     /// <summary>Callers that wait for each message.</summary>
-    public static Workload Waiting { get; } = new("waiting", "64 callers", 12, 64);
+    public static Workload Waiting { get; } = new("waiting", "Messages, 64 callers", 12, 64);
 
     /// <summary>A low, fixed rate.</summary>
     public static Workload Paced { get; } = new("paced", "1,000 messages a second", 12, 0);

@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 using Sampan.Io;
 using Sampan.Load.Kit;
 using Sampan.Placement;
+using Sampan.TestSupport;
 
 namespace Sampan.Load.Regions;
 
@@ -94,7 +95,7 @@ internal static class EmbeddedStores
     {
         var time = new BootTimeProvider();
         var duration = TimeSpan.FromSeconds(double.Parse(arguments[1], CultureInfo.InvariantCulture));
-        var ports = FreePorts.Take(RegionCluster.Members);
+        var ports = Ports.Take(RegionCluster.Members);
         var stores = await Task.WhenAll(ports.Select((_, store) => StartAsync(arguments[0], store, ports)));
         await stores[0].KeyValues().PutAsync("first", "put", cancellation);
 

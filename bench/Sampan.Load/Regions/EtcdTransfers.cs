@@ -29,19 +29,18 @@ internal sealed class EtcdTransfers : IDisposable
     private readonly ByteString[] _keys;
     private readonly GrpcChannel[] _channels;
 
-    /// <summary>Starts the members.</summary>
+    /// <summary>Prepares the members.</summary>
     public EtcdTransfers(string program, byte[][] keys)
     {
-        var folder = Directory.CreateTempSubdirectory("sampan-load-").FullName;
-        _cluster = ServerCluster.Start(isEtcd: true, program, folder, RegionCluster.Members, PortOffset);
+        _cluster = new ServerCluster(program, offset: PortOffset);
         _keys = Array.ConvertAll(keys, ByteString.CopyFrom);
         _channels = [.. Enumerable.Range(0, Connections).Select(i => GrpcClient.Connect(AddressOf(i), 1 << 20))];
     }
 
-    /// <summary>Creates the accounts.</summary>
+    /// <summary>Starts the members, and creates the accounts.</summary>
     public async Task FillAsync(RegionRun run)
     {
-        await FirstRead.WaitAsync(_cluster, AddressOf(0), run.Time, run.Cancellation);
+        await _cluster.StartAsync(run.Cancellation);
         foreach (var keys in _keys.Chunk(OperationsMax))
         {
             await CallAsync(0, new() { Success = { keys.Select(key => Put(key, Transfers.Balance)) } });
@@ -59,8 +58,7 @@ internal sealed class EtcdTransfers : IDisposable
         _cluster.Dispose();
     }
 
-    private static Uri AddressOf(int connection) =>
-        new(RegionCluster.AddressOf(PortOffset + (connection % RegionCluster.Members)));
+    private Uri AddressOf(int connection) => _cluster.Members[connection % RegionCluster.Members];
 
     private static RequestOp Put(ByteString key, long balance) => new()
     {

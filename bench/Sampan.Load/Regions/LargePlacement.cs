@@ -74,7 +74,8 @@ internal static class LargePlacement
     private static async Task<List<KnownRegion>> ListAsync(RegionCluster cluster, CancellationToken cancellation)
     {
         var all = new List<KnownRegion>();
-        while (await cluster.Placement.ReadAsync(new ListRegions(all.LastOrDefault()?.Region ?? 0), cancellation) is { Length: > 0 } page)
+        while (await cluster.Placement.ReadAsync(new ListRegions(all.LastOrDefault()?.Region ?? 0), cancellation)
+            is { Length: > 0 } page)
         {
             all.AddRange(page);
         }

@@ -1,11 +1,11 @@
 using System.Diagnostics;
-using System.Globalization;
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.State;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Load.Regions;
 
@@ -15,23 +15,36 @@ internal sealed class RegionCluster : IDisposable
     /// <summary>The number of members.</summary>
     public const int Members = 3;
 
-    private const int PeerPorts = 100;
     private const int KafkaPorts = 200;
 
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan _waitMax = TimeSpan.FromMinutes(15);
 
     private readonly RegionRun _run;
-    private readonly long _memoryBytes;
-    private readonly bool _hasQueue;
-    private readonly string _path = Directory.CreateTempSubdirectory("sampan-load-").FullName;
-    private readonly Process?[] _processes = new Process?[Members];
-    private readonly SampanClient _client = new([.. Enumerable.Range(0, Members).Select(AddressOf)]);
+    private readonly ServerCluster _servers;
+    private readonly SampanClient _client = new(new SampanClientOptions
+    {
+        Addresses = [.. Enumerable.Range(0, Members).Select(AddressOf)],
+        WritesAcrossRegions = true,
+    });
+
     private readonly RemoteGroup<PlacementState> _placement;
 
     private RegionCluster(RegionRun run, long memoryBytes, bool hasQueue)
     {
-        (_run, _memoryBytes, _hasQueue) = (run, memoryBytes, hasQueue);
+        _run = run;
+        _servers = new ServerCluster(Programs.Sampan)
+        {
+            Configure = (member, start) =>
+            {
+                Array.ForEach<string>(
+                    hasQueue ? ["--listen-kafka-address", KafkaAddressOf(member)] : [], start.ArgumentList.Add);
+                if (memoryBytes > 0)
+                {
+                    start.Environment["DOTNET_GCHeapHardLimit"] = $"{memoryBytes:X}";
+                }
+            },
+        };
         _placement = _client.Group(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
         Store = _client.KeyValues();
     }
@@ -43,20 +56,20 @@ internal sealed class RegionCluster : IDisposable
     public RemoteGroup<PlacementState> Placement => _placement;
 
     /// <summary>The most memory that one of the running members has had.</summary>
-    public long PeakBytes => Running().Max(process => process.PeakWorkingSet64);
+    public long PeakBytes => _servers.Processes.Running.Max(process => process.PeakWorkingSet64);
 
     /// <summary>The most memory that one of the running members has now.</summary>
-    public long ResidentBytes => Running().Max(process => process.WorkingSet64);
+    public long ResidentBytes => _servers.Processes.Running.Max(process => process.WorkingSet64);
 
     /// <summary>Returns the size of a member's files, or of those in one of its folders.</summary>
     public long MeasureFiles(int member, string folder = "", string pattern = "*") =>
-        new DirectoryInfo(Path.Combine(_path, $"m{member}", folder)) is { Exists: true } found
+        new DirectoryInfo(Path.Combine(_servers.Processes.DataPath, $"m{member}", folder))
+            is { Exists: true } found
             ? found.EnumerateFiles(pattern, SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0)
             : 0;
 
     /// <summary>Returns the address of a member for clients.</summary>
-    public static string AddressOf(int member) =>
-        string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{Programs.FirstPort + member}");
+    public static string AddressOf(int member) => ServerCluster.UrlOf(member);
 
     /// <summary>Returns the address of a member for Kafka clients.</summary>
     public static string KafkaAddressOf(int member) => new Uri(AddressOf(KafkaPorts + member)).Authority;
@@ -67,12 +80,7 @@ internal sealed class RegionCluster : IDisposable
         var cluster = new RegionCluster(run, memoryBytes: 0, hasQueue: true);
         try
         {
-            for (var member = 0; member < Members; member++)
-            {
-                cluster.Start(member, isJoining: false);
-            }
-
-            await Task.WhenAll(Enumerable.Range(0, Members).Select(cluster.AwaitAnswerAsync));
+            await cluster._servers.StartAsync(run.Cancellation);
             return cluster;
         }
         catch
@@ -91,11 +99,7 @@ internal sealed class RegionCluster : IDisposable
         var cluster = new RegionCluster(run, memoryBytes, hasQueue: false);
         try
         {
-            for (var member = 0; member < Members; member++)
-            {
-                cluster.Start(member, isJoining: false);
-            }
-
+            await cluster._servers.StartAsync(run.Cancellation);
             await cluster.WaitAsync(async () => (await cluster.ReadStoresAsync()).Count == Members
                 && (await cluster.ReadRegionsAsync()).Count > 0);
             var until = isPaused ? run.Time.GetUtcNow().AddDays(1) : default(DateTimeOffset?);
@@ -109,63 +113,24 @@ internal sealed class RegionCluster : IDisposable
         }
     }
 
-    /// <summary>Starts a member with the data that it has. Its errors are shown.</summary>
-    public void Start(int member, bool isJoining)
-    {
-        string[] peers = [.. Enumerable.Range(PeerPorts, Members).Select(AddressOf)];
-        var start = ServerProcess.Describe(Programs.Sampan, isEtcd: false, _path, member, AddressOf(member), peers);
-        start.ArgumentList[start.ArgumentList.IndexOf("new")] = isJoining ? "existing" : "new";
-        if (_hasQueue)
-        {
-            Array.ForEach(["--listen-kafka-address", KafkaAddressOf(member)], start.ArgumentList.Add);
-        }
-
-        if (_memoryBytes > 0)
-        {
-            start.Environment["DOTNET_GCHeapHardLimit"] = _memoryBytes.ToString("X", CultureInfo.InvariantCulture);
-        }
-
-        var process = _processes[member] = ServerProcess.Start(start);
-        process.ErrorDataReceived += (_, line) =>
-        {
-            if (line.Data?.Split(' ') is [_, not ("info:" or "warn:"), ..])
-            {
-                Console.Error.WriteLine($"m{member}: {line.Data}");
-            }
-        };
-    }
+    /// <summary>Starts a member with the data that it has.</summary>
+    public void Start(int member, bool isJoining) => _servers.Start(member, isJoining);
 
     /// <summary>Waits until a member answers a linearizable read of etcd's keys.</summary>
-    public Task AwaitAnswerAsync(int member)
-    {
-        var read = FirstRead.WaitAsync(cluster: null, new Uri(AddressOf(member)), _run.Time, _run.Cancellation);
-        return WaitAsync(() => Task.FromResult(read.IsCompletedSuccessfully));
-    }
+    public Task AwaitAnswerAsync(int member) => _servers.AwaitAnswerAsync(member, _run.Cancellation);
 
     /// <summary>Kills a member.</summary>
-    public void Kill(int member)
-    {
-        using var process = _processes[member];
-        _processes[member] = null;
-        process?.Kill();
-        process?.WaitForExit();
-    }
+    public void Kill(int member) => _servers.Processes.Kill(member);
 
     /// <summary>Replaces a killed member by one without data, as an administrator does.</summary>
     public async Task ReplaceAsync(int member)
     {
-        Directory.Delete(Path.Combine(_path, $"m{member}"), recursive: true);
+        Directory.Delete(Path.Combine(_servers.Processes.DataPath, $"m{member}"), recursive: true);
         await WaitAsync(async () =>
         {
             string[] arguments = ["member", "replace", $"m{member}", "--endpoints", AddressOf((member + 1) % Members)];
-            using var command = ServerProcess.Start(new ProcessStartInfo(Programs.Sampan, arguments)
-            {
-                RedirectStandardError = true,
-                RedirectStandardOutput = true,
-                UseShellExecute = false,
-            });
-            await command.WaitForExitAsync(_run.Cancellation);
-            return command.ExitCode == 0;
+            var start = new ProcessStartInfo(Programs.Sampan, arguments);
+            return (await ChildProcess.RunAsync(start, cancellation: _run.Cancellation)).Code == 0;
         });
         Start(member, isJoining: true);
     }
@@ -184,7 +149,7 @@ internal sealed class RegionCluster : IDisposable
         .Select(part => (long)part.Length).SumAsync(_run.Cancellation);
 
     /// <summary>Returns the CPU time that the running members have used.</summary>
-    public double ReadCpuSeconds() => Running().Sum(process => process.TotalProcessorTime.TotalSeconds);
+    public double ReadCpuSeconds() => _servers.CpuSeconds;
 
     /// <summary>Measures callers that repeat an operation until a task completes.</summary>
     public Task<Sample> MeasureAsync(int callers, Func<int, Prng, ValueTask> operate, Task end) =>
@@ -318,22 +283,6 @@ internal sealed class RegionCluster : IDisposable
     public void Dispose()
     {
         _client.Dispose();
-        for (var member = 0; member < Members; member++)
-        {
-            Kill(member);
-        }
-
-        Directory.Delete(_path, recursive: true);
-    }
-
-    private IEnumerable<Process> Running()
-    {
-        foreach (var process in _processes.OfType<Process>())
-        {
-            process.Refresh();
-            yield return process.HasExited
-                ? throw new InvalidOperationException($"a member ended with exit code {process.ExitCode}")
-                : process;
-        }
+        _servers.Dispose();
     }
 }

@@ -67,7 +67,7 @@ internal sealed class RegionRun(int runs, TimeSpan duration, int lostMebibytes, 
     public string Describe() => string.Join(
         '\n',
         [
-            "\n| workload | 1/s | p50 ms | p99 ms | p99.9 ms | servers' CPU us | load's CPU us | failed |",
+            "\n| Workload | Per second | p50, ms | p99, ms | p99.9, ms | CPU, µs | CPU of the callers, µs | Failed |",
             "|---|--:|--:|--:|--:|--:|--:|--:|",
             .. _samples.Select(one => one.Workload).Distinct(StringComparer.Ordinal)
                 .Select(workload => RowOf(workload, Of(workload))),

@@ -15,9 +15,8 @@ internal sealed class Transfers(KeyValueStore store)
     private const int Accounts = 100_000;
     private const int Regions = 24;
     private const int Callers = 1024;
-    private const string Puts = "Transfers: puts", Random = "Transfers: random", Merchant = "Transfers: one merchant";
-    private const string OnePut = "Transfers: puts, 1 caller", One = "Transfers: random, 1 caller";
-    private const string Etcd = "etcd: random";
+    private const string Puts = "Puts", Random = "Transfers", Merchant = "Transfers to one merchant";
+    private const string OnePut = "Puts, 1 caller", One = "Transfers, 1 caller", Etcd = "etcd's transfers";
 
     private readonly byte[][] _balances = KeysOf('b');
     private readonly byte[][] _notes = KeysOf('n');
@@ -35,7 +34,7 @@ internal sealed class Transfers(KeyValueStore store)
         (string Name, int Callers, Func<int, Prng, ValueTask> Operate)[] workloads =
         [
             (Puts, Callers, bank.PutAsync), (Random, Callers, bank.TransferAsync), (Merchant, Callers, bank.PayAsync),
-            ("Transfers: random, TransactAsync", Callers, bank.TransactAsync),
+            ("Transfers with `TransactAsync`", Callers, bank.TransactAsync),
             (OnePut, 1, bank.PutAsync), (One, 1, bank.TransferAsync),
         ];
 
@@ -64,7 +63,7 @@ internal sealed class Transfers(KeyValueStore store)
             new($"{Merchant}: fastest / slowest caller", (double)bank._payments.Max() / bank._payments.Min(), 2, "x"),
             new($"{One}: latency / that of a put", run.Ratio(One, OnePut, sample => sample.P50), 2.5, "x"),
             new("Transfers: change of the sum", Math.Abs(sum - (Accounts * Balance)), 0, string.Empty),
-            run.Failures("Transfers"),
+            run.Failures(Random), run.Failures(Puts),
         ];
 
         Figure Compare(string one, string other, double limit) =>

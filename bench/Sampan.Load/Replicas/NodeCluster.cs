@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Sampan.TestSupport;
 
 namespace Sampan.Load.Replicas;
 
@@ -27,10 +28,10 @@ internal sealed class NodeCluster : IDisposable
             File.WriteAllText(settings, DefaultSettings);
         }
 
-        var ports = FreePorts.Take(Members);
+        var ports = Ports.Take(Members);
         for (var member = 0; member < Members; member++)
         {
-            var start = new ProcessStartInfo("dotnet")
+            var start = new ProcessStartInfo(contender.System is null ? contender.Assembly : "dotnet")
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
@@ -38,7 +39,9 @@ internal sealed class NodeCluster : IDisposable
             };
             string[] arguments =
             [
-                "exec", "--runtimeconfig", settings, contender.Assembly, "node", contender.System,
+                .. contender.System is { } system
+                    ? ["exec", "--runtimeconfig", settings, contender.Assembly, "node", system]
+                    : Array.Empty<string>(),
                 member.ToString(CultureInfo.InvariantCulture),
                 string.Join(',', ports),
                 Path.Combine(_path, member.ToString(CultureInfo.InvariantCulture)),

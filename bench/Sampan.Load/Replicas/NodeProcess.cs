@@ -9,7 +9,8 @@ namespace Sampan.Load.Replicas;
 /// <summary>
 /// The process of one member. It reads orders from standard input and writes one line for each: <c>leads</c>, or
 /// <c>write 64 4</c> for writes by 64 callers for 4 seconds. The callers are in the process of the leader, as in a
-/// service that embeds the library.
+/// service that embeds the library. The answers are <c>yes</c> or <c>no</c>, and <c>COUNT SECONDS P50 P99</c> with
+/// latencies in milliseconds. Its arguments are its number from 0, the three ports with commas, and its directory.
 /// </summary>
 internal sealed class NodeProcess
 {

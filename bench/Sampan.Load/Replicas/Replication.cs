@@ -5,7 +5,7 @@ using Sampan.Io;
 namespace Sampan.Load.Replicas;
 
 /// <summary>Measures writes and linearizable reads of embedded clusters: Sampan and a peer, alternately.</summary>
-internal sealed class Replication(int runs, int seconds, string[] callers)
+internal sealed class Replication(int runs, int seconds, string[] callers, int peerWarmUp)
 {
     private const string Own = "Sampan";
 
@@ -23,12 +23,22 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
         {
             Description = "Compares with this Sampan.Load.dll of another build, instead of DotNext.",
         }.AcceptExistingOnly();
+        var outside = new Option<string>("--peer")
+        {
+            Description = "Also measures this library, with the program NAME-node (in lower case) from the PATH. It "
+                + "gets the arguments and the orders that NodeProcess.cs describes.",
+        };
+        var warmUp = new Option<int>("--peer-warm-up")
+        {
+            Description = "Seconds of load before that library is measured.",
+            DefaultValueFactory = _ => 90,
+        };
         var command = new Command(
             "replicated",
             "Measures three members of Sampan and of DotNext.Net.Cluster that are embedded in a program, alternately.\n"
             + "The callers are in the leader's process; a pair has 108 bytes.")
         {
-            runs, seconds, clients, only, defaults, keys, other,
+            runs, seconds, clients, only, defaults, keys, other, outside, warmUp,
         };
         command.SetAction(async (parsed, _) =>
         {
@@ -43,13 +53,31 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
                 ("sampan", _, _) or (_, "keys", "dotnext") => [own],
                 _ => [own, peer],
             };
+            var callers = (parsed.GetValue(clients) ?? string.Empty).Split(',');
             var replication = new Replication(
-                parsed.GetValue(runs), parsed.GetValue(seconds), (parsed.GetValue(clients) ?? string.Empty).Split(','));
-            var results = await replication.RunAsync(all);
-            var table = ResultTable.Of(results, peer.Name);
+                parsed.GetValue(runs), parsed.GetValue(seconds), callers, parsed.GetValue(warmUp));
+            var results = await replication.RunAsync([.. all, .. FindPeer(parsed.GetValue(outside))]);
+            var table = ResultTable.Of(results);
             await Console.Out.WriteLineAsync($"{table} {replication._failedRuns} failed runs are not in the table.");
         });
         return command;
+    }
+
+    private static Contender[] FindPeer(string? name)
+    {
+        if (name is null)
+        {
+            return [];
+        }
+
+        var program = $"{name.ToLowerInvariant()}-node";
+        if (Programs.Find(program) is { } path)
+        {
+            return [new Contender(name, System: null, path, HasDefaults: false)];
+        }
+
+        Console.Error.WriteLine($"{program} is not in the PATH, so {name} is not measured.");
+        return [];
     }
 
     // Each cluster is warmed up once, and is idle while the other one is measured.
@@ -62,8 +90,11 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
             {
                 clusters.Add(new NodeCluster(contender, _time));
                 // Compiles the code, and fills the map.
-                await clusters[^1].AskLeaderAsync("write 256 10");
-                await clusters[^1].AskLeaderAsync("read 256 3");
+                for (var left = contender.System is null ? peerWarmUp : 20; left > 0; left -= 10)
+                {
+                    await clusters[^1].AskLeaderAsync("write 256 7");
+                    await clusters[^1].AskLeaderAsync("read 256 3");
+                }
             }
 
             for (var turn = 0; turn < runs * clusters.Count; turn++)
@@ -98,8 +129,9 @@ internal sealed class Replication(int runs, int seconds, string[] callers)
                 var figures = answer.Split(' ').Select(part => double.Parse(part, CultureInfo.InvariantCulture));
                 var one = new Measurement
                 {
-                    Workload = $"{(kind is "read" ? "linearizable read" : "write")}, {count} callers",
-                    IsPeer = cluster.Name is not Own,
+                    Workload = $"{(kind is "read" ? "Read" : "Write")}, "
+                        + (count is "1" ? "1 caller" : $"{int.Parse(count, CultureInfo.InvariantCulture):N0} callers"),
+                    System = cluster.Name,
                     Rate = figures.ElementAt(0) / figures.ElementAt(1),
                     P50 = figures.ElementAt(2),
                     P99 = figures.ElementAt(3),

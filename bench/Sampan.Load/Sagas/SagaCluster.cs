@@ -21,7 +21,8 @@ internal sealed class SagaCluster : IDisposable
     /// <summary>Starts all processes, and waits until they answer.</summary>
     public static async Task<SagaCluster> StartAsync(CancellationToken cancellation)
     {
-        var members = await KitCluster.StartAsync(cancellation);
+        var members = new ServerCluster(Programs.Sampan);
+        await members.StartAsync(cancellation);
         var services = await StartAsync(["services"], cancellation);
         return new SagaCluster(members, services, await StartProgramAsync(0, cancellation));
     }

@@ -16,7 +16,7 @@ internal static class SagaRates
     {
         using var cluster = await SagaCluster.StartAsync(cancellation);
         using var dtm = await Dtm.StartAsync(cancellation);
-        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [KitCluster.EndpointOf(0)] });
+        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [ServerCluster.EndpointOf(0)] });
         var (own, peer) = (new List<Result>(), new List<Result>());
         for (var run = 0; run <= Runs; run++)
         {
@@ -36,24 +36,24 @@ internal static class SagaRates
         var servers = Median(own, result => result.Servers.TotalMilliseconds);
         var figures = new List<Figure>
         {
-            new("sagas of two steps a second, 64 callers", Median(own, result => result.Calls.Rate), 0, string.Empty)
+            new("Sagas per second", Median(own, result => result.Calls.Rate), 0, string.Empty)
             {
                 IsMinimum = true,
             },
-            new("processor time of the members for a saga", servers, 1, "ms"),
+            new("CPU time of the members for a saga", servers, 1, "ms"),
             new(
-                "processor time of the program for a saga",
+                "CPU time of the application for a saga",
                 Median(own, result => result.Program.TotalMilliseconds), 1, "ms"),
-            new("writes of a saga", Median(own, result => result.Writes), 3.1, string.Empty),
+            new("Writes for a saga", Median(own, result => result.Writes), 3.1, string.Empty),
         };
         if (dtm is not null)
         {
             var rate = Median(peer, result => result.Calls.Rate);
             figures.Add(new Figure(
-                $"sagas a second, as a multiple of DTM's {rate:N0}",
+                $"Sagas per second, as a multiple of DTM's {rate:N0}",
                 Median(own, result => result.Calls.Rate) / rate, 5, "x") { IsMinimum = true });
             figures.Add(new Figure(
-                "processor time of the members, as a multiple of DTM's",
+                "CPU time of the members, as a multiple of DTM's",
                 servers / Median(peer, result => result.Servers.TotalMilliseconds), 1, "x"));
         }
 

@@ -50,14 +50,9 @@ internal sealed class JobFaults
 
     private async Task<int> RunAsync(TimeSpan duration, CancellationToken cancellation)
     {
-        var dataPath = Directory.CreateTempSubdirectory("sampan-jobs-faults-").FullName;
-        using var cluster = ServerCluster.Start(isEtcd: false, Programs.Sampan, dataPath, members: 3);
+        using var cluster = new ServerCluster(Programs.Sampan);
+        await cluster.StartAsync(cancellation);
         string[] addresses = [.. ServerCluster.Endpoints.Select(endpoint => endpoint.ToString())];
-        foreach (var endpoint in ServerCluster.Endpoints)
-        {
-            await FirstRead.WaitAsync(cluster, endpoint, _time, cancellation);
-        }
-
         using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [.. addresses] });
         var prefix = $"{connection.Root}/jobs/{SchedulerHost.Name}/";
         var history = new FiringHistory(prefix, _plan);

@@ -4,6 +4,7 @@ using System.Globalization;
 using Quartz;
 using Sampan.Io;
 using Sampan.Load.Kit;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Processes;
 
 namespace Sampan.Load.Scheduling;
@@ -76,13 +77,8 @@ internal sealed class Jobs
         {
             if (only is not "postgres")
             {
-                var dataPath = Path.Combine(Path.GetTempPath(), $"sampan-load-{Environment.ProcessId}");
-                using var cluster = ServerCluster.Start(isEtcd: false, Programs.Sampan, dataPath, members: 3);
-                foreach (var endpoint in ServerCluster.Endpoints)
-                {
-                    await FirstRead.WaitAsync(cluster, endpoint, _time, cancellation);
-                }
-
+                using var cluster = new ServerCluster(Programs.Sampan);
+                await cluster.StartAsync(cancellation);
                 await MeasureAsync(
                     Sampan,
                     [.. ServerCluster.Endpoints.Select(endpoint => endpoint.ToString())],
@@ -92,7 +88,7 @@ internal sealed class Jobs
 
             if (only is not "sampan")
             {
-                using var server = new PostgresServer(FreePorts.Take(1)[0], isDurable: true);
+                using var server = new PostgresServer(Ports.Take(1)[0], isDurable: true);
                 await MeasureAsync(
                     Postgres,
                     [.. Enumerable.Repeat(server.ConnectionString, Nodes)],

@@ -25,7 +25,8 @@ internal static class ClosedTimes
             var (isOnline, begin) = (move < moves, system.Time.GetTimestamp());
             var moving = system.MoveAsync(move, isOnline);
             var writes = (await Task.WhenAll(Enumerable.Range(0, Writers).Select(
-                writer => WriteAsync(system, writer, new Prng((ulong)((move * Writers) + writer)), accounts, moving)))).Aggregate(Writes.Add);
+                writer => WriteAsync(system, writer, new Prng((ulong)((move * Writers) + writer)), accounts, moving))))
+                .Aggregate(Writes.Add);
             all.Add((await moving, writes));
             var (mode, seconds) = (isOnline ? "online" : "pg_dump", system.Time.GetElapsedTime(begin).TotalSeconds);
             await ShardSystem.SayAsync($"{mode}, {seconds:F0} s: closed for {all[^1].Closed:F1} s; {writes}");

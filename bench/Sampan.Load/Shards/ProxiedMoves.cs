@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Sampan.Load.Kit;
+using Sampan.TestSupport;
 
 namespace Sampan.Load.Shards;
 
@@ -49,7 +50,7 @@ internal static class ProxiedMoves
     // Returns the settings of libpq for it.
     private static async Task<string> StartProxyAsync(ShardSystem system)
     {
-        var (folder, port) = (system.Folder, FreePorts.Take(1)[0].ToString(CultureInfo.InvariantCulture));
+        var (folder, port) = (system.Folder, Ports.Take(1)[0].ToString(CultureInfo.InvariantCulture));
         await File.WriteAllTextAsync($"{folder}/users.txt", "\"postgres\" \"\"\n", system.Cancellation);
         await File.WriteAllTextAsync($"{folder}/shards.ini", "", system.Cancellation);
         await File.WriteAllLinesAsync(

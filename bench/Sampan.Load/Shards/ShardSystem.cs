@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 using Sampan.Io;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Processes;
 
 namespace Sampan.Load.Shards;
@@ -27,7 +28,7 @@ internal sealed class ShardSystem(CancellationToken cancellation) : IDisposable
 
     private readonly List<PostgresServer> _servers = [];
     private readonly List<Process> _processes = [];
-    private readonly int[] _ports = FreePorts.Take(4);
+    private readonly ServerCluster _cluster = new(Programs.Sampan, members: 1);
     private IHost? _host;
 
     /// <summary>The clock.</summary>
@@ -50,7 +51,7 @@ internal sealed class ShardSystem(CancellationToken cancellation) : IDisposable
         ?? throw new InvalidOperationException("the system is not started");
 
     /// <summary>The address of the cluster.</summary>
-    public string Endpoint => Url(_ports[0]);
+    public string Endpoint { get; } = ServerCluster.EndpointOf(0);
 
     /// <summary>The statement that adds accounts of about 1 kB.</summary>
     public static string Fill(int first, int last) => string.Create(
@@ -64,15 +65,13 @@ internal sealed class ShardSystem(CancellationToken cancellation) : IDisposable
     /// <summary>Starts the servers, and creates the map.</summary>
     public async Task StartAsync()
     {
-        _processes.Add(
-            ServerProcess.Start(Programs.Sampan, isEtcd: false, Folder, member: 0, Endpoint, [Url(_ports[1])]));
-        foreach (var port in _ports[2..])
+        await _cluster.StartAsync(cancellation);
+        foreach (var port in Ports.Take(2))
         {
             _servers.Add(new PostgresServer(
                 port, isDurable: true, "wal_level=logical", "wal_retrieve_retry_interval=200ms"));
         }
 
-        await FirstRead.WaitAsync(cluster: null, new Uri(Endpoint), Time, cancellation);
         var schema = Path.Combine(Folder, "shop.sql");
         await File.WriteAllTextAsync(
             schema,
@@ -154,6 +153,7 @@ internal sealed class ShardSystem(CancellationToken cancellation) : IDisposable
     public void Dispose()
     {
         _host?.Dispose();
+        _cluster.Dispose();
         foreach (var process in Enumerable.Reverse(_processes))
         {
             process.Kill();
@@ -164,6 +164,4 @@ internal sealed class ShardSystem(CancellationToken cancellation) : IDisposable
         _servers.ForEach(server => server.Dispose());
         Directory.Delete(Folder, recursive: true);
     }
-
-    private static string Url(int port) => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}");
 }
