@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Sampan.Base;
@@ -26,6 +27,10 @@ internal sealed class ProgramCluster : ISagaCluster
     private const long TtlSeconds = 1;
 
     private static readonly TimeSpan _pause = TimeSpan.FromMilliseconds(10);
+
+    // Programs visit keys in the order of their hashes. Those of .NET differ between processes, and so would a history.
+    private static readonly EqualityComparer<string> _fixedOrder = EqualityComparer<string>.Create(
+        StringComparer.Ordinal.Equals, key => unchecked((int)Fingerprint.Of(Encoding.UTF8.GetBytes(key))));
 
     private readonly SimulationWorld _world;
     private readonly RegisterClients _clients;
@@ -74,7 +79,7 @@ internal sealed class ProgramCluster : ISagaCluster
 
     private static EtcdKeys KeysOf(long revision, IEnumerable<Protocol.Mvcc.KeyValue> keys) => new(
         revision,
-        keys.Select(key => new EtcdKeyValue(key)).ToImmutableDictionary(key => key.Key, StringComparer.Ordinal));
+        keys.Select(key => new EtcdKeyValue(key)).ToImmutableDictionary(key => key.Key, _fixedOrder));
 
     // The connection breaks during the first attempt of a start, and a proxy delivers that attempt at the worst time:
     // when the result of the saga has expired. The faults of the network rarely delay a request for so long.
