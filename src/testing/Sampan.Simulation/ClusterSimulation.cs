@@ -113,7 +113,9 @@ public sealed class ClusterSimulation
             IsJudged = _clients.Check(),
             Faults = _world.FaultCounts.Counts,
         };
-        return _partClients?.Complete(report) ?? report;
+
+        // The last checks can read files, which is a part of the history.
+        return (_partClients?.Complete(report) ?? report) with { Hash = _world.Timeline.Hash };
     }
 
     // An operator does this at the latest when a store is refused because of its release.
