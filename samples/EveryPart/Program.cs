@@ -41,6 +41,13 @@ if (!string.IsNullOrEmpty(map))
     builder.AddShardedNpgsql(map);
 }
 
+var hasQueue = !string.IsNullOrEmpty(builder.Configuration["SampanServices:Kafka"]);
+if (hasQueue)
+{
+    builder.Services.AddSingleton(new TaskCompletionSource<Order>(TaskCreationOptions.RunContinuationsAsynchronously));
+    builder.Services.AddMessageHandler<Order, Packing>("orders");
+}
+
 await using var app = builder.Build();
 app.MapGet("/", () => "found");
 app.MapPost("/pay", () => Results.Ok());
@@ -80,6 +87,12 @@ if (!string.IsNullOrEmpty(map))
     Expect("shards", $"{map}_000", connection.Database);
 }
 
+if (hasQueue)
+{
+    await Get<MessageSender>().SendAsync("orders", new Order(7), key: "ada", stop);
+    Expect("messages", 7, (await Get<TaskCompletionSource<Order>>().Task.WaitAsync(stop)).Amount);
+}
+
 Console.WriteLine("all parts work");
 await Console.OpenStandardInput().CopyToAsync(Stream.Null);
 await app.StopAsync();
@@ -105,6 +118,12 @@ static void Expect<T>(string part, T expected, T found) => Console.WriteLine(Equ
     : throw new InvalidOperationException($"{part}: expected {expected}, but found {found}"));
 
 sealed record Order(int Amount);
+
+sealed class Packing(TaskCompletionSource<Order> received) : IMessageHandler<Order>
+{
+    public Task HandleAsync(ReceivedMessage<Order> message, CancellationToken stop) =>
+        Task.FromResult(received.TrySetResult(message.Value));
+}
 
 sealed class Counter { public long Sum { get; set; } }
 
