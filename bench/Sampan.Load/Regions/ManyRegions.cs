@@ -46,7 +46,7 @@ internal static class ManyRegions
         }
 
         await cluster.LeadAsync(starts, members: 1);
-        var (together, alone) = ("24 regions with one leader, 64 callers", "1 region with that leader, 64 callers");
+        var (together, alone) = ("24 regions with one leader, 64 callers", "1 region in the next runs, 64 callers");
         for (var i = 0; i < run.Runs; i++)
         {
             run.Add(alone, await OfAsync(one, callers: 64));

@@ -39,6 +39,7 @@ public sealed class HistoryWatchTests : IDisposable
         }
 
         Assert.Equal(
-            isCompacted, store.Lines.All.Any(line => line.Contains("compacted the history", StringComparison.Ordinal)));
+            isCompacted,
+            store.Lines.All.Any(line => line.Contains("compacted the history", StringComparison.Ordinal)));
     }
 }
