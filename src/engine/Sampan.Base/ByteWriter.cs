@@ -3,22 +3,13 @@ using System.Buffers.Binary;
 namespace Sampan.Base;
 
 /// <summary>Writes little-endian fields, in the format that <see cref="ByteReader"/> reads.</summary>
-internal sealed class ByteWriter
+internal sealed class ByteWriter(int capacity = 64)
 {
     // From 85,000 bytes, an array is a large object, which only a full garbage collection frees.
     private const int SmallBytesMax = 80_000;
 
-    private readonly bool _isFixed;
-    private byte[] _bytes;
+    private byte[] _bytes = new byte[capacity];
     private int _length;
-
-    /// <summary>Creates a writer whose memory grows.</summary>
-    public ByteWriter(int capacity = 64) => _bytes = new byte[capacity];
-
-    private ByteWriter(byte[] bytes) => (_bytes, _isFixed) = (bytes, true);
-
-    /// <summary>Whether the array of <see cref="Into"/> is full.</summary>
-    public bool IsComplete => _length == _bytes.Length;
 
     /// <summary>What was written.</summary>
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _length);
@@ -26,17 +17,11 @@ internal sealed class ByteWriter
     /// <summary>What was written, without a copy. It changes after <see cref="Clear"/>.</summary>
     public Memory<byte> Memory => _bytes.AsMemory(0, _length);
 
-    /// <summary>Creates a writer for an array whose size the caller has computed.</summary>
-    public static ByteWriter Into(byte[] bytes) => new(bytes);
-
     /// <summary>Writes bytes without a length.</summary>
     public void Raw(ReadOnlySpan<byte> value) => value.CopyTo(Take(value.Length));
 
     /// <summary>Writes one byte.</summary>
     public void Byte(byte value) => Take(1)[0] = value;
-
-    /// <summary>Writes 1 or 0.</summary>
-    public void Flag(bool value) => Byte(value ? (byte)1 : (byte)0);
 
     /// <summary>Writes 4 bytes.</summary>
     public void UInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Take(4), value);
@@ -120,7 +105,6 @@ internal sealed class ByteWriter
 
     private void Grow()
     {
-        Invariant.Holds(!_isFixed);
         var doubled = _length <= SmallBytesMax ? Math.Min(_bytes.Length * 2, SmallBytesMax) : _bytes.Length * 2;
 
         // Short fields often follow a long one.

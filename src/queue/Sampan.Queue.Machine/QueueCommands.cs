@@ -32,7 +32,7 @@ internal static class QueueCommands
         }
 
         var command = GC.AllocateUninitializedArray<byte>(length);
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.Append);
         foreach (var batch in batches)
         {
@@ -56,7 +56,7 @@ internal static class QueueCommands
     public static byte[] Trim(params ReadOnlySpan<PartitionTrim> trims)
     {
         var command = new byte[1 + (trims.Length * TrimBytes)];
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.Trim);
         foreach (var trim in trims)
         {
@@ -72,7 +72,7 @@ internal static class QueueCommands
     public static byte[] Drop(long topic)
     {
         var command = new byte[9];
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.Drop);
         writer.Int64(topic);
         return command;
@@ -85,7 +85,7 @@ internal static class QueueCommands
     public static byte[] Move(PartitionId source, long start, long end, params IReadOnlyList<PartitionBatch> batches)
     {
         var command = new byte[29 + batches.Sum(batch => BatchOverheadBytes + batch.Batch.Length)];
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.Move);
         writer.Partition(source);
         writer.Int64(start);
@@ -108,7 +108,7 @@ internal static class QueueCommands
     public static byte[] Deliver(PartitionId source, params IReadOnlyList<DeliveredBatch> batches)
     {
         var command = new byte[13 + batches.Sum(batch => DeliveryOverheadBytes + batch.Batch.Length)];
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.Deliver);
         writer.Partition(source);
         foreach (var batch in batches)
@@ -133,7 +133,7 @@ internal static class QueueCommands
     public static byte[] Skip(long lastProducer, long firstOffset, params IReadOnlyList<PartitionId> partitions)
     {
         var command = new byte[17 + (partitions.Count * 12)];
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.Skip);
         writer.Int64(lastProducer);
         writer.Int64(firstOffset);
@@ -157,7 +157,7 @@ internal static class QueueCommands
     public static byte[] BeginAtClock(params IReadOnlyList<PartitionId> partitions)
     {
         var command = new byte[1 + (partitions.Count * 12)];
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.BeginAtClock);
         foreach (var partition in partitions)
         {
@@ -171,7 +171,7 @@ internal static class QueueCommands
     public static byte[] Forget(long topic, long beforeTicks)
     {
         var command = new byte[17];
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.Forget);
         writer.Int64(topic);
         writer.Int64(beforeTicks);

@@ -28,7 +28,7 @@ internal static class QueueQueries
     public static byte[] Partitions(long topic)
     {
         var query = new byte[9];
-        var writer = ByteWriter.Into(query);
+        var writer = new FieldWriter(query);
         writer.Byte(PartitionsKind);
         writer.Int64(topic);
         return query;
@@ -38,7 +38,7 @@ internal static class QueueQueries
     public static byte[] Timestamp(PartitionId partition, long timestamp, long fromOffset)
     {
         var query = new byte[29];
-        var writer = ByteWriter.Into(query);
+        var writer = new FieldWriter(query);
         writer.Byte(TimestampKind);
         writer.Partition(partition);
         writer.Int64(timestamp);
@@ -78,7 +78,7 @@ internal static class QueueQueries
     public static byte[] Batches(PartitionId partition, long offset, int maxBytes)
     {
         var query = new byte[25];
-        var writer = ByteWriter.Into(query);
+        var writer = new FieldWriter(query);
         writer.Byte(BatchesKind);
         writer.Partition(partition);
         writer.Int64(offset);
@@ -134,7 +134,7 @@ internal static class QueueQueries
                 .Prepend(status))
             .ToArray();
         var answer = new byte[statuses.Length * StatusBytes];
-        var writer = ByteWriter.Into(answer);
+        var writer = new FieldWriter(answer);
         foreach (var status in statuses)
         {
             writer.Partition(status.Partition);
@@ -168,12 +168,12 @@ internal static class QueueQueries
         }
         while (maxBytes is > 0 and <= RecordBatch.SizeBytesMax);
 
-        var writer = new ByteWriter(ReadBytes);
+        var writer = new FieldWriter(answer.GetSpan(ReadBytes));
         writer.Byte((byte)read.Outcome);
         writer.Int64(read.NextOffset);
         writer.Int64(read.StartOffset);
         writer.Int64(read.EndOffset);
-        answer.Write(writer.Written);
+        answer.Advance(ReadBytes);
         return answer.WrittenMemory;
     }
 }

@@ -14,7 +14,7 @@ internal static class SavedPartitions
     public static byte[] Query(IReadOnlyList<long> topics)
     {
         var query = new byte[1 + (topics.Count * 8)];
-        var writer = ByteWriter.Into(query);
+        var writer = new FieldWriter(query);
         writer.Byte(QueryKind);
         foreach (var topic in topics)
         {

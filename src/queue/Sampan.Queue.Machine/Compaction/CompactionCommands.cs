@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 
 namespace Sampan.Queue.Machine.Compaction;
@@ -33,13 +32,13 @@ internal sealed class CompactionCommands(PartitionId partition, long revision)
         writer.Int64(cleanOffset);
         writer.Int64(startOffset);
         writer.Int64(endOffset);
-        summary?.Write(writer);
+        summary?.Write(ref writer);
         return command;
     }
 
-    private ByteWriter Begin(byte[] command, QueueCommandKind kind)
+    private FieldWriter Begin(byte[] command, QueueCommandKind kind)
     {
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)kind);
         writer.Partition(partition);
         writer.Int64(Revision++);

@@ -23,7 +23,7 @@ internal readonly record struct FileSummary(
         new(reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64(), reader.Int32(), reader.UInt32());
 
     /// <summary>Writes the fields.</summary>
-    public void Write(ByteWriter writer)
+    public void Write(ref FieldWriter writer)
     {
         writer.Int64(EndOffset);
         writer.Int64(MessageCount);

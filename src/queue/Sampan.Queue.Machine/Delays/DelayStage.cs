@@ -127,7 +127,7 @@ internal sealed class DelayStage(PartitionId partition, int stage, Decompressor 
         // A topic that was deleted and created again can have fewer partitions.
         var number = DelayedTopic.FindPartition(due, topic.Partitions) ?? KeyPartitions.Of(due, topic.Partitions);
         var target = new byte[12];
-        ByteWriter.Into(target).Partition(new PartitionId(topic.Id, number));
+        new FieldWriter(target).Partition(new PartitionId(topic.Id, number));
         return due.Without(DelayedTopic.TopicHeader, DelayedTopic.PartitionHeader).With(TargetHeader, target);
     }
 

@@ -13,7 +13,7 @@ internal sealed partial class CommandApplier
     private static byte[] Encode(params ReadOnlySpan<PartitionResult> results)
     {
         var bytes = new byte[results.Length * QueueCommands.ResultBytes];
-        var writer = ByteWriter.Into(bytes);
+        var writer = new FieldWriter(bytes);
         foreach (var result in results)
         {
             writer.Byte((byte)result.Outcome);

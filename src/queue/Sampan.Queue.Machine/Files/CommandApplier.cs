@@ -79,7 +79,7 @@ internal sealed partial class CommandApplier
         }
 
         var results = isResultWanted ? new byte[count * QueueCommands.ResultBytes] : [];
-        var writer = ByteWriter.Into(results);
+        var writer = new FieldWriter(results);
         while (reader.HasMore)
         {
             var id = reader.Partition();

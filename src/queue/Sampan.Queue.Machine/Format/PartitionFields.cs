@@ -7,11 +7,4 @@ internal static class PartitionFields
 {
     /// <summary>Reads the field.</summary>
     public static PartitionId Partition(this ref ByteReader reader) => new(reader.Int64(), reader.Int32());
-
-    /// <summary>Writes the field.</summary>
-    public static void Partition(this ByteWriter writer, PartitionId partition)
-    {
-        writer.Int64(partition.Topic);
-        writer.Int32(partition.Number);
-    }
 }

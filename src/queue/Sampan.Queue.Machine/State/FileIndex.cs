@@ -13,7 +13,7 @@ internal static class FileIndex
     private const int Format = 1;
 
     /// <summary>Writes the number of entries, and the entries.</summary>
-    public static void Write(ByteWriter writer, List<IndexEntry> index)
+    public static void Write(ref FieldWriter writer, List<IndexEntry> index)
     {
         writer.Int32(index.Count);
         foreach (var entry in index)
@@ -41,9 +41,9 @@ internal static class FileIndex
     public static byte[] EncodeTrailer(List<IndexEntry> index)
     {
         var trailer = new byte[12 + (index.Count * EntryBytes)];
-        var writer = ByteWriter.Into(trailer);
+        var writer = new FieldWriter(trailer);
         writer.Int32(Format);
-        Write(writer, index);
+        Write(ref writer, index);
         writer.UInt32(Crc32C.Of(trailer.AsSpan(..^4)));
         return trailer;
     }

@@ -190,7 +190,7 @@ internal sealed class Partition
             var listsBytes = AllFiles.Sum(file => file.EncodedBytes) + (Sources.Count * 20) + Producers.EncodedBytes;
             var compactionBytes = Revision == 0 ? 0 : 21 + (AllFiles.Count() * PartitionFile.CompactionBytes);
             _encoded = new byte[36 + listsBytes + compactionBytes];
-            var writer = ByteWriter.Into(_encoded);
+            var writer = new FieldWriter(_encoded);
             writer.Partition(Id);
             writer.Int64(StartOffset);
             writer.Int64(EndOffset);
@@ -200,13 +200,13 @@ internal sealed class Partition
                 writer.Int64(Revision);
                 writer.Int64(CleanOffset);
                 writer.Flag(NewFile is not null);
-                NewFile?.Write(writer, isCompacted: true);
+                NewFile?.Write(ref writer, isCompacted: true);
             }
 
             writer.Int32(Files.Count);
             foreach (var file in Files)
             {
-                file.Write(writer, isCompacted: Revision > 0);
+                file.Write(ref writer, isCompacted: Revision > 0);
             }
 
             writer.Int32(Sources.Count);
@@ -216,7 +216,7 @@ internal sealed class Partition
                 writer.Int64(endOffset);
             }
 
-            Producers.Write(writer);
+            Producers.Write(ref writer);
             Invariant.Holds(writer.IsComplete);
         }
 

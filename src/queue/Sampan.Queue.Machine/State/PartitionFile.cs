@@ -134,7 +134,7 @@ internal sealed class PartitionFile
     }
 
     /// <summary>Writes the replicated fields.</summary>
-    public void Write(ByteWriter writer, bool isCompacted)
+    public void Write(ref FieldWriter writer, bool isCompacted)
     {
         if (isCompacted)
         {
@@ -159,7 +159,7 @@ internal sealed class PartitionFile
         writer.UInt32(Crc);
         if (Index is not null)
         {
-            FileIndex.Write(writer, Index);
+            FileIndex.Write(ref writer, Index);
         }
     }
 

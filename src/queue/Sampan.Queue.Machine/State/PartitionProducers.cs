@@ -135,7 +135,7 @@ internal sealed class PartitionProducers
     }
 
     /// <summary>Writes the producers, ordered by ID.</summary>
-    public void Write(ByteWriter writer)
+    public void Write(ref FieldWriter writer)
     {
         writer.Int64(_highestExpired);
         writer.Int32(_producers.Count);

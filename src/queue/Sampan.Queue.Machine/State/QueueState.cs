@@ -135,7 +135,7 @@ internal sealed class QueueState
     public static byte[] Join(List<byte[]> parts)
     {
         var bytes = new byte[parts.Sum(part => part.Length) + 4];
-        var writer = ByteWriter.Into(bytes);
+        var writer = new FieldWriter(bytes);
         foreach (var part in parts)
         {
             writer.Raw(part);
@@ -152,7 +152,7 @@ internal sealed class QueueState
             : IsRestored || Partitions.Values.Any(partition => partition.HasDistantFiles()) ? FormatAfterLoss
             : Format;
         var head = new byte[(format >= FormatAfterLoss ? 33 : 32) + (DroppedTopics.Count * 8)];
-        var writer = ByteWriter.Into(head);
+        var writer = new FieldWriter(head);
         writer.Raw(Magic);
         writer.Int32(format);
         writer.UInt64(AppliedIndex);

@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Queue.Machine.Format;
 
 namespace Sampan.Queue.Machine.Uploads;
@@ -60,17 +59,17 @@ internal sealed class BatchUpload(PartitionId partition, ReadOnlyMemory<byte> ba
     private byte[] Begin()
     {
         var command = new byte[1 + UploadHead.EncodedBytes];
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.BeginUpload);
         new UploadHead(partition, batch[..RecordBatch.HeaderBytes], Resumes, Source.Partition, Source.Offset)
-            .Write(writer);
+            .Write(ref writer);
         return command;
     }
 
     private byte[] Part(int positionBytes, ReadOnlySpan<byte> bytes)
     {
         var command = GC.AllocateUninitializedArray<byte>(17 + bytes.Length);
-        var writer = ByteWriter.Into(command);
+        var writer = new FieldWriter(command);
         writer.Byte((byte)QueueCommandKind.AddPart);
         writer.Int64(_id);
         writer.Int32(positionBytes);

@@ -27,7 +27,7 @@ internal readonly record struct UploadHead(
         reader.Int64());
 
     /// <summary>Writes the fields.</summary>
-    public void Write(ByteWriter writer)
+    public void Write(ref FieldWriter writer)
     {
         writer.Partition(Partition);
         writer.Raw(Header.Span);

@@ -45,13 +45,13 @@ internal sealed class UploadTable
     public byte[] Encode()
     {
         var bytes = new byte[12 + Files.Sum(file => UploadHead.EncodedBytes + file.EncodedBytes + 8)];
-        var writer = ByteWriter.Into(bytes);
+        var writer = new FieldWriter(bytes);
         writer.Int64(LastId);
         writer.Int32(Open.Count);
         foreach (var (head, file, lastTimeTicks) in Open.Values)
         {
-            head.Write(writer);
-            file.Write(writer, isCompacted: false);
+            head.Write(ref writer);
+            file.Write(ref writer, isCompacted: false);
             writer.Int64(lastTimeTicks);
         }
 
