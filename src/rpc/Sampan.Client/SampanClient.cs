@@ -90,11 +90,11 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options, time) : null;
     }
 
-    // The client is used by programs directly, so it chooses the clock.
-#pragma warning disable RS0030
     /// <summary>The log of the application; null if it has not registered this client.</summary>
     internal ILogger? Logger { get; init; }
 
+    // The client is used by programs directly, so it chooses the clock.
+#pragma warning disable RS0030
     /// <summary>The clock of the system.</summary>
     internal static TimeProvider RealTime => TimeProvider.System;
 #pragma warning restore RS0030
@@ -173,10 +173,10 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         // Two concurrent writes can both warn.
         void WarnOnce()
         {
-            if (logger is { } unused)
+            if (logger is { } log)
             {
                 logger = null;
-                Log.WriteConfined(unused);
+                Log.WriteConfined(log);
             }
         }
 
