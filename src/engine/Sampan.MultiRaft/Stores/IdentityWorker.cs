@@ -256,6 +256,13 @@ internal sealed class IdentityWorker : IWorker, IRecordLog, IRecordWaiter
         {
             _table.Appended(group.Group, group.Configurations[^1].Configuration);
         }
+        else if (group.Bootstrap is null
+            && RecoveredConfigurations.Of(group) is [{ Index: 0, Configuration: { Members.Length: > 0 } first }])
+        {
+            // A leader's snapshot has brought the group's first configuration. It has no incarnations, so the replica
+            // ignores its members until the table has recorded their stores.
+            _table.Appended(group.Group, first);
+        }
     }
 
     // Includes uncommitted configurations, because a recovery may have written them (I-36).
