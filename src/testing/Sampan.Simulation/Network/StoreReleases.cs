@@ -15,6 +15,7 @@ internal sealed class StoreReleases
 {
     private readonly SimulationWorld _world;
     private readonly HashSet<StoreId> _earlier = [];
+    private readonly HashSet<StoreId> _rolledBack = [];
     private readonly Prng _prng;
 
     /// <summary>Draws the releases at the begin of a run.</summary>
@@ -35,6 +36,9 @@ internal sealed class StoreReleases
     /// <summary>Whether a store runs the earlier release.</summary>
     public bool IsEarlier(StoreId store) => _earlier.Contains(store);
 
+    /// <summary>Whether a store has returned to the earlier release, which can no longer take part.</summary>
+    public bool IsRolledBackTooLate(StoreId store) => IsEarlier(store) && _rolledBack.Contains(store) && NeedsUpgrade;
+
     /// <summary>Draws the release with which a store restarts.</summary>
     public void Restart(SimulatedStore store)
     {
@@ -54,6 +58,7 @@ internal sealed class StoreReleases
         else if (!NeedsUpgrade && _prng.Chance(1, 3))
         {
             _earlier.Add(store.Id);
+            _rolledBack.Add(store.Id);
             _world.FaultCounts.Count(FaultKind.StoreDowngraded, store.Id);
         }
     }
