@@ -76,6 +76,56 @@ public sealed class NewVoterTests
         Assert.Equal(5, leader.Group(1).Status.Configuration.Voters.Length);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Snapshots_of_a_busy_group_are_no_progress_of_a_silent_learner(bool isStopped)
+    {
+        var (cluster, leader) = Cluster(4, options => options with
+        {
+            SnapshotStallElectionTimeouts = 5,
+            CompactionMarginEntries = 0,
+        });
+        cluster.Network.Tap = (to, message) => to == _fourth.Store && message.Raft is not null ? null : message;
+        var change = leader.Group(1)
+            .ChangeMembershipAsync(MembershipChange.AddVoter(_fourth), CancellationToken.None).AsTask();
+        cluster.RunUntil(() => leader.Group(1).Status.Configuration.Contains(_fourth.Replica));
+        if (isStopped)
+        {
+            cluster[4].Stop();
+        }
+
+        for (var i = 0; i < 30; i++)
+        {
+            cluster.Fill(leader, 1);
+            cluster.TakeSnapshot(leader);
+            cluster.Run(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.True(change.IsCompleted, "the change still waits");
+        AssertFailed(change, RaftErrorCode.LearnerNotReady, "store 4");
+    }
+
+    [Fact]
+    public void A_slow_snapshot_transfer_is_progress_of_its_learner()
+    {
+        var (cluster, leader) = Cluster(4, options => options with
+        {
+            SnapshotEntries = 20,
+            SnapshotGrowthPercent = 0,
+            CompactionMarginEntries = 5,
+            SnapshotStallElectionTimeouts = 5,
+            SnapshotBytesPerSecond = 200_000,
+        });
+        cluster.Fill(leader, 100, new string('x', 64_000));
+        cluster.RunUntil(() => leader.Group(1).Status.FirstIndex > 20);
+        var begin = cluster.Time.GetTimestamp();
+
+        cluster.Change(leader, MembershipChange.AddVoter(_fourth));
+
+        Assert.True(cluster.Time.GetElapsedTime(begin) > TimeSpan.FromSeconds(20), "the transfer was not slow");
+    }
+
     [Fact]
     public void A_change_whose_learner_is_removed_meanwhile_ends()
     {

@@ -3,6 +3,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.MultiRaft.Peers;
 using Sampan.Raft;
+using Sampan.Raft.Progress;
 
 namespace Sampan.MultiRaft.Membership;
 
@@ -57,6 +58,11 @@ internal sealed class LearnerPromotion(StoreOptions options, RaftReplica core)
 
         return change.TimeLimit > now ? null : GiveUp(change, status, late);
     }
+
+    /// <summary>Whether a learner of the change needs a snapshot. A busy group also takes them for itself.</summary>
+    public bool WaitsForSnapshot(OpenChange change) => change.State == OpenChangeState.CatchingUp
+        && core.Status.Progress.Any(member => member.State == ProgressState.Snapshot
+            && change.Learners.Any(learner => learner.Replica == member.Replica));
 
     private ChangeRefusal GiveUp(OpenChange change, ProposeStatus status, ReplicaId late)
     {

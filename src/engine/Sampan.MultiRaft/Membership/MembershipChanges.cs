@@ -76,11 +76,11 @@ internal sealed class MembershipChanges
     }
 
     /// <summary>
-    /// A snapshot of the group is being written or sent, so a learner without entries makes progress.
+    /// A snapshot of the group is being written or sent, so a learner that waits for one makes progress.
     /// </summary>
     public void SnapshotProgressed(Instant now)
     {
-        foreach (var change in _open.Where(change => change.State == OpenChangeState.CatchingUp))
+        foreach (var change in _open.Where(_promotion.WaitsForSnapshot))
         {
             change.TimeLimit = now.After(_promotion.ProgressLimit);
         }
