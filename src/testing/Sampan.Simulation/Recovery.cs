@@ -39,6 +39,7 @@ internal sealed class Recovery
         BeginWait();
         Await(HaveLeaders, () => "some group has no leader");
         _partClients?.AwaitEnd(this);
+        AwaitChangesWithLostLearners();
         Await(AreAnswered, DescribeOpen);
         Await(AreStable, () => "some group is in a joint state, lacks a member's replica, or has one that was removed");
         Await(AreEqual, () => "replicas are not equal");
@@ -102,6 +103,21 @@ internal sealed class Recovery
             Await(HaveLeaders, () => $"some group has no leader since store {lost.Id} was lost at rest");
         }
     }
+
+    // A leader gives a new voter 60 election timeouts to make progress, also if its store refuses to start.
+    private void AwaitChangesWithLostLearners()
+    {
+        if (_world.Requests.HasChange() && _world.Groups.Keys.Any(HasLostLearner))
+        {
+            BeginWait(times: 7);
+            Await(() => !_world.Requests.HasChange(), DescribeOpen);
+            BeginWait();
+        }
+    }
+
+    private bool HasLostLearner(GroupId group) => LeaderOf(group)?.Status.Configuration is { } configuration
+        && configuration.Members.ToArray().Any(
+            member => configuration.IsLearner(member.Replica) && _world.StoreOf(member.Store).Refusal is not null);
 
     private static bool LeadsHibernating(SimulatedStore store) => store.Groups?.List()
         .Any(group => group.Status.IsLeader && group is RaftGroup { Core.Hibernation.IsActive: true }) == true;

@@ -11,6 +11,9 @@ namespace Sampan.Simulation.Workloads;
 /// </summary>
 internal sealed class OpenRequests
 {
+    /// <summary>The name of a request that changes the membership.</summary>
+    public const string Change = "a change of members";
+
     private readonly SimulationWorld _world;
     private readonly List<Request> _requests = [];
 
@@ -32,6 +35,13 @@ internal sealed class OpenRequests
     {
         Sweep();
         return _requests;
+    }
+
+    /// <summary>Whether a membership change is unanswered.</summary>
+    public bool HasChange()
+    {
+        Sweep();
+        return _requests.Exists(request => request.Name.StartsWith(Change, StringComparison.Ordinal));
     }
 
     private void Sweep() => _requests.RemoveAll(request =>

@@ -47,7 +47,7 @@ internal sealed class WatchedGroup : IRaftGroup
 
     /// <inheritdoc/>
     public ValueTask ChangeMembershipAsync(MembershipChange change, CancellationToken cancellation) =>
-        new(Watch("a change of members", _door.ChangeMembershipAsync(change, cancellation).AsTask(), cancellation));
+        new(Watch(OpenRequests.Change, _door.ChangeMembershipAsync(change, cancellation).AsTask(), cancellation));
 
     /// <inheritdoc/>
     public ValueTask TransferLeadershipAsync(ReplicaId target, CancellationToken cancellation) =>
