@@ -1,8 +1,11 @@
+# To keep a default, leave out its key. The chart refuses a key without a value as a "missing property".
+
 image:
-  # Push the image of the release to your registry, or load it on each node.
+  # Push the image of the release to your registry, or load it on each node. The repository has no tag.
   repository: sampan
   # The default is the version of the chart.
   tag: ""
+  # Such as [{name: regcred}].
   pullSecrets: []
 
 # To change the number later, add or remove one member with `sampan member`, and then change this value by one.
@@ -68,6 +71,7 @@ restore: ""
 networkPolicy:
   enabled: true
   # The peers that may reach the client and Kafka ports, besides the pods of the release. The default is its namespace.
+  # Your list replaces the default. To keep that namespace, include {podSelector: {}}.
   clients: [{podSelector: {}}]
   # The peers that may read the metrics.
   monitoring: [{namespaceSelector: {}}]

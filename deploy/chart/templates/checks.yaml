@@ -8,6 +8,8 @@
     {{- fail "users.services and users.existingSecret require users.enabled." }}
   {{- else if and (not .pods.enabled) (or .pods.repair .pods.args) }}
     {{- fail "pods.repair and pods.args require pods.enabled." }}
+  {{- else if regexMatch "^(/|~/|[.][.]/)" .restore }}
+    {{- fail (printf "restore is '%s'; use the name of a file in backup.claim, such as '%s'." .restore (base .restore)) }}
   {{- else if and .restore (ne .restore "-") (not .backup.claim) }}
     {{- fail (printf "restore is '%s'; a file requires backup.claim." .restore) }}
   {{- end }}

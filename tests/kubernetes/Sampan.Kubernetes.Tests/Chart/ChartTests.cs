@@ -83,6 +83,22 @@ public sealed class ChartTests
                 ("tls.enabled=false", "the members use https"), ("restore=-", "the cluster exists"),
                 ("restore=a", "requires backup.claim"), ("settings.initial-cluster-state=new", "sets itself"),
                 ("tls.issuerRef.name=a,tls.existingSecret=b", "only one"), ("users.services.root={a}", "not root"),
+                ("users.enabled=null", "missing property 'enabled'"),
+                ("networkPolicy.enabled=null", "missing property 'enabled'"),
+                ("backup.messages=null", "missing property 'messages'"),
+                ("spreadBy=null", "missing property 'spreadBy'"),
+                ("resources.limits.memory=null", "missing property 'memory'"),
+                ("alarms.receivers.a.type=webhok", "type must be"),
+                ("alarms.receivers.a.type=Webhook", "url must be"),
+                ("alarms.receivers.a.type=dingtalk", "token is missing"),
+                ("alarms.receivers.a.uri=b", "unknown setting"),
+                ("networkPolicy.clients={shop}", "want object"),
+                ("networkPolicy.clients[0].namespaceSelector.name=shop", "'name' not allowed"),
+                ("resources.limit.memory=8Gi", "'limit' not allowed"),
+                ("storage.size=10GB", "does not match"),
+                ("image.pullSecrets={regcred}", "want object"),
+                ("image.repository=a/sampan:1", "does not match"),
+                ("backup.claim=a,restore=/var/lib/sampan-backups/b", "such as 'b'"),
             ];
             foreach (var (values, error) in cases)
             {
