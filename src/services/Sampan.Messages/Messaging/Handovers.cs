@@ -27,7 +27,7 @@ internal sealed class Handovers(QueueClient client, EtcdSharedSession shared, Ha
     /// <summary>Locks partitions. Returns false if it cannot, or if the next owner might ignore the locks.</summary>
     public bool TryLock(IEnumerable<TopicPartition> partitions) => TryRun(async stop =>
     {
-        var group = await client.DescribeGroupAsync(settings.Group ?? string.Empty).ConfigureAwait(false);
+        var group = client.DescribeGroup(settings.Group ?? string.Empty);
         if (group?.Members.TrueForAll(member => member.ClientId.EndsWith(Mark, StringComparison.Ordinal)) != true)
         {
             return false;

@@ -5,7 +5,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Confluent.Kafka;
-using Confluent.Kafka.Admin;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -154,17 +153,24 @@ internal sealed class QueueClient : IDisposable
     }
 
     /// <summary>Returns the members of a consumer group; null if the cluster does not tell them.</summary>
-    public async Task<ConsumerGroupDescription?> DescribeGroupAsync(string group)
+    /// <remarks>
+    /// DescribeConsumerGroupsAsync would need only the coordinator. But librdkafka 2.16 aborts the process if it
+    /// reaches the coordinator after that call has timed out: https://github.com/confluentinc/librdkafka/issues/4605.
+    /// </remarks>
+    public GroupInfo? DescribeGroup(string group)
     {
-        var reading = _producer.UseAsync(async producer =>
+        try
         {
-            using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
-            return await admin.DescribeConsumerGroupsAsync([group], new() { RequestTimeout = TimeSpan.FromSeconds(5) })
-                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        });
-        return await Failures.OfAsync(reading).ConfigureAwait(false) is null
-            ? (await reading.ConfigureAwait(false)).ConsumerGroupDescriptions.FirstOrDefault()
-            : null;
+            return _producer.Use(producer =>
+            {
+                using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+                return admin.ListGroup(group, TimeSpan.FromSeconds(5)) is { Error.IsError: false } found ? found : null;
+            });
+        }
+        catch (KafkaException)
+        {
+            return null;
+        }
     }
 
     /// <inheritdoc/>

@@ -20,16 +20,12 @@ internal sealed class SharedProducer(Func<ProducerBuilder<byte[]?, byte[]?>> des
     private bool _isDisposed;
 
     /// <summary>Sends a message, and waits for its acknowledgment.</summary>
-    public Task SendAsync(string topic, Message<byte[]?, byte[]?> message, CancellationToken stop) =>
-        UseAsync(producer => producer.ProduceAsync(topic, message, stop));
-
-    /// <summary>Calls an asynchronous function with the producer.</summary>
-    public async Task<T> UseAsync<T>(Func<Producer, Task<T>> call)
+    public async Task SendAsync(string topic, Message<byte[]?, byte[]?> message, CancellationToken stop)
     {
         var producer = Take();
         try
         {
-            return await call(producer).ConfigureAwait(false);
+            await producer.ProduceAsync(topic, message, stop).ConfigureAwait(false);
         }
         finally
         {
