@@ -5,6 +5,7 @@ using Microsoft.Extensions.Hosting;
 using Sampan.Inbox;
 using Sampan.Messaging;
 using Sampan.Records;
+using Sampan.Steps;
 
 namespace Sampan;
 
@@ -62,6 +63,11 @@ public static class SampanMessageExtensions
         services.AddSingleton(builder).AddSingleton<IHostedService>(provider =>
         {
             var (client, settings) = (ClientOf(provider), Complete(builder, provider));
+            if (client.Json.TryGetTypeInfo(typeof(T), out var json))
+            {
+                UnreadValues.Report(client.Logger, $"a message of {settings.Topic}", json);
+            }
+
             var scopes = provider.GetRequiredService<IServiceScopeFactory>();
             var call = new HandlerCall<T, THandler>(scopes, client.Json, settings)
             {

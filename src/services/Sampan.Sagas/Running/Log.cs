@@ -32,6 +32,9 @@ internal static partial class Log
     [LoggerMessage(20009, LogLevel.Warning, "an input of the saga {Saga} is stored without {Loss}")]
     public static partial void PartialInput(ILogger logger, string saga, string loss);
 
+    [LoggerMessage(20010, LogLevel.Warning, "{Subject} loses {Loss}")]
+    public static partial void UnreadValue(ILogger logger, string subject, string loss);
+
     [LoggerMessage(20007, LogLevel.Warning, "the instances of the saga {Saga} are not known: {Reason}")]
     public static partial void TakeoverFailed(ILogger logger, string saga, string reason);
 }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Sampan.Records;
 
@@ -21,6 +22,8 @@ internal sealed record ResultType(Func<JsonElement, JsonElement> Read, Func<Json
     {
         var json = SampanSagaExtensions.TypeOf<TResult>(provider);
         SagaInput<TResult>.RequireNoFields($"The result of the step \"{step}\"", json);
+        var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
+        UnreadValues.Report(logger, $"the result of the step {step}", json);
         return new ResultType(
             answer => JsonElement.Parse(
                 JsonSerializer.SerializeToUtf8Bytes(
