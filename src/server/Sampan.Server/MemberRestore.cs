@@ -59,7 +59,7 @@ public sealed class MemberRestore
     /// <summary>The member.</summary>
     public InitialMember Member { get; }
 
-    /// <summary>After a restore, sentences that say what the new cluster has of the message queue.</summary>
+    /// <summary>After a restore, sentences that say what the new cluster lacks, and what is left to do.</summary>
     public IReadOnlyList<string> Notes { get; private set; } = [];
 
     /// <summary>Returns etcd's state after a recovery, with a raised revision and paused sagas.</summary>
@@ -107,8 +107,9 @@ public sealed class MemberRestore
         }
 
         var messages = backup is null ? null : new SavedMessages(backup);
-        Notes = messages?.Describe()
+        var contents = messages?.Describe()
             ?? ["The key-value store and the message queue begin empty: a snapshot contains neither."];
+        Notes = [.. contents, .. RestoreNotes.Of(state, raisedBy)];
         var mark = Mark(state, backup, messages);
         var origin = string.Create(
             CultureInfo.InvariantCulture, $"{Convert.ToHexStringLower(hash)} {raisedBy}{mark}{Describe(groups)}\n");

@@ -76,6 +76,26 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restore_names_the_users_shard_maps_and_revisions_that_go_back()
+    {
+        await using (var old = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync())
+        {
+            string[] more = ["--user=root:pw", "--endpoints", old.Options.ClientUrls[0]];
+            var passwords = Directory.CreateDirectory(Path.Combine(_folder, "users")).FullName;
+            await File.WriteAllTextAsync(Path.Combine(passwords, "root"), "pw");
+            await old.PutAsync("/staging/config/shards-crm/current", "{}");
+            await RunAsync(["users", passwords, .. more]);
+            await RunAsync(["backup", "save", FilePath, .. more]);
+        }
+
+        Assert.Matches(
+            "(?s)fencing tokens can repeat.*Users, passwords and roles.*`sampan shards reconcile crm`",
+            await RunAsync("backup", "restore", FilePath, $"--data-dir={DataPath}", "--bump-revision=1000"));
+        Assert.DoesNotMatch(
+            "fencing|Users|reconcile", await RunAsync("backup", "restore", _stored, $"--data-dir={DataPath}2"));
+    }
+
+    [Fact]
     public async Task The_first_logins_after_a_restore_all_get_valid_tokens()
     {
         await using (var old = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync())

@@ -1,0 +1,31 @@
+using Sampan.Etcd.Machine.Backup;
+
+namespace Sampan.Server;
+
+/// <summary>Tells an administrator what a restore reverts, where the new cluster cannot notice that itself.</summary>
+internal static class RestoreNotes
+{
+    private const string MapPrefix = "/config/shards-";
+
+    /// <summary>Returns one line for each subject.</summary>
+    public static IEnumerable<string> Of(RestoredState state, long raisedBy)
+    {
+        if (raisedBy != MemberRestore.ToClock)
+        {
+            yield return "With --bump-revision, revisions and fencing tokens can repeat those of the old cluster. "
+                + "Without it, they continue at the time.";
+        }
+
+        if (state.IsAuthEnabled)
+        {
+            yield return "Users, passwords and roles are those of the backup. Repeat their later changes.";
+        }
+
+        var maps = state.FindKeys(MapPrefix).Select(key => key.Split(MapPrefix)[^1].Split('/')[0]);
+        foreach (var map in maps.Distinct(StringComparer.Ordinal))
+        {
+            yield return $"The shard map {map} lacks later tenants, suspensions and moves. "
+                + $"After the start, run `sampan shards reconcile {map}`.";
+        }
+    }
+}
