@@ -187,7 +187,7 @@ public sealed class HelpTests
     [InlineData("sampan: there is no directory /nowhere.", "recover", "/nowhere", "--give-up-others")]
     [InlineData("sampan: DIR is empty", "recover", "")]
     [InlineData("sampan: KEY is empty", "kv", "put", "", "value")]
-    [InlineData("sampan: --group is 'x'; it must be the ID of a group.", "recover", "/nowhere", "--group", "x")]
+    [InlineData("sampan: --group is 'x'; it must be the ID of a group, or", "recover", "/nowhere", "--group", "x")]
     [InlineData("Required argument 'DIR' missing", "recover")]
     [InlineData("sampan: there is no file /nowhere.", "snapshot", "status", "/nowhere")]
     [InlineData("sampan: there is no file /nowhere.", "snapshot", "restore", "/nowhere", "--data-dir", "/nowhere")]
@@ -201,6 +201,7 @@ public sealed class HelpTests
         "snapshot", "restore", "x", "--bump-revision", "-1")]
     [InlineData("sampan: --user must be a name, a colon and a password.", "snapshot", "save", "x", "--user", "root")]
     [InlineData("sampan: No endpoint answers. 127.0.0.1:1: ", "snapshot", "save", "x", "--endpoints", "127.0.0.1:1")]
+    [InlineData("The snapshot goes to a file named -.", "snapshot", "save", "-", "--endpoints", "127.0.0.1:1")]
     [InlineData(
         "sampan: --listen-dns-address is '8600'; it must be an IP address of this machine or localhost, and a port",
         "discovery", "--listen-dns-address", "8600")]

@@ -89,6 +89,8 @@ public sealed class RecoverCommandTests : IDisposable
         var path = options[0].DataPath;
         await AssertRefusedAsync("sampan: group 7 never had a replica on store ", path, "--group", "7");
         await AssertRefusedAsync("sampan: group 7 never had a replica on store ", path, "--group", "+7");
+        await AssertRefusedAsync("sampan: group 4294967303 never had a replica", path, "--group", "region 7");
+        await AssertRefusedAsync("sampan: group 8589934599 never had a replica", path, "--group", "q7");
 
         // This store never connected to another member, so it has no data, and the operator must create the cluster
         // again.

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Numerics;
 using Sampan.Base;
+using Sampan.Placement;
 
 namespace Sampan.Cli.Commands;
 
@@ -31,18 +32,25 @@ internal static class Numbers
         return option;
     }
 
-    /// <summary>Parses the IDs of groups.</summary>
+    /// <summary>Parses the IDs of groups, and the names that <c>sampan recover</c> prints.</summary>
     public static ulong[] ParseGroups(ArgumentResult parsed) =>
     [
         .. parsed.Tokens.Select(token =>
         {
-            if (!ulong.TryParse(token.Value, CultureInfo.InvariantCulture, out var id)
-                && !Ids.TryParseGroup(token.Value, out id))
+            if (ulong.TryParse(token.Value, CultureInfo.InvariantCulture, out var id)
+                || Ids.TryParseGroup(token.Value, out id))
             {
-                parsed.AddError($"--group is '{token.Value}'; it must be the ID of a group.");
+                return id;
             }
 
-            return id;
+            var region = RegionNumber.Parse(token.Value.Split(' ') is ["region", var name] ? name : token.Value);
+            if (region == 0)
+            {
+                parsed.AddError($"--group is '{token.Value}'; it must be the ID of a group, or a name like "
+                    + "placement, 'region 1' or q1.");
+            }
+
+            return RegionNumber.ToGroup(region).Value;
         }),
     ];
 

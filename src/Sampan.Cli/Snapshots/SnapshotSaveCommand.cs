@@ -47,6 +47,12 @@ internal static class SnapshotSaveCommand
         ConnectionOptions connection, string path, ParseResult parsed, CancellationToken cancellation)
     {
         var console = parsed.InvocationConfiguration;
+        if (path is "-")
+        {
+            await console.Error.WriteLineAsync(
+                "The snapshot goes to a file named -. To write to a pipe, use `sampan backup save -`.");
+        }
+
         var failures = new List<string>();
         foreach (var endpoint in connection.EndpointsOf(parsed))
         {
