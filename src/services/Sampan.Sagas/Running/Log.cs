@@ -35,6 +35,13 @@ internal static partial class Log
     [LoggerMessage(20010, LogLevel.Warning, "{Subject} loses {Loss}")]
     public static partial void UnreadValue(ILogger logger, string subject, string loss);
 
+    [LoggerMessage(
+        20011,
+        LogLevel.Warning,
+        "an unanswered request can still start a saga {Saga}, because its fence is not stored. If this lasts longer "
+        + "than KeepResults, a saga that was retried with the same ID can run twice: {Reason}")]
+    public static partial void StartUnfenced(ILogger logger, string saga, string reason);
+
     [LoggerMessage(20007, LogLevel.Warning, "the instances of the saga {Saga} are not known: {Reason}")]
     public static partial void TakeoverFailed(ILogger logger, string saga, string reason);
 }

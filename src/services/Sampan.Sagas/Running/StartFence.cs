@@ -80,13 +80,23 @@ internal sealed class StartFence(SagaContext context, string session, long insta
     /// <exception cref="EtcdException">The cluster did not answer, or refused it.</exception>
     public async Task EnsureAsync(CancellationToken stop)
     {
-        if (Current() is (var revision, IsInDoubt: true))
+        if (Current() is not (var revision, IsInDoubt: true))
+        {
+            return;
+        }
+
+        try
         {
             // If a comparison fails here, the same comparison fails in the starts.
             var result = await context.Cluster.WriteAsync(
                 new EtcdTransaction().Put(_key, string.Empty, revision, lease).Require(_instance, instanceRevision),
                 stop).ConfigureAwait(false);
             Follow(revision, result.Found.Find(_key)?.ModRevision ?? (result.IsApplied ? result.Revision : 0));
+        }
+        catch (EtcdException failure)
+        {
+            Log.StartUnfenced(context.Logger, context.Keys.Name, failure.Message);
+            throw;
         }
     }
 

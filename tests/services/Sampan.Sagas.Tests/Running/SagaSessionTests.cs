@@ -136,6 +136,17 @@ public sealed partial class SagaSessionTests
     }
 
     [Fact]
+    public async Task A_start_that_cannot_be_fenced_is_reported()
+    {
+        using var log = new TestSupport.LogLines();
+        var fence = new StartFence(NewContext() with { Logger = log.CreateLogger("sagas") }, "a", 0, lease: 0);
+        _cluster.Fault = _ => (true, false);
+        await Assert.ThrowsAsync<EtcdException>(() => fence.CreateAsync("1", NewRecord("1", false), [], default));
+        await Assert.ThrowsAsync<EtcdException>(() => fence.EnsureAsync(default));
+        Assert.Contains("can run twice", Assert.Single(log.All), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Another_instance_continues_with_the_step_that_may_have_run()
     {
         using var crash = new CancellationTokenSource();
