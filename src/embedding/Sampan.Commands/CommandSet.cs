@@ -53,7 +53,7 @@ public sealed class CommandSet<TState>
     private CommandSet(JsonSerializerOptions json)
     {
         _contract = json;
-        Json = JsonContract.ForUse(json);
+        Values = new ValueWriter(json);
         _nulls = new NullCheck(Json);
         ContractCheck.OfState(json, typeof(TState));
         var deep = new JsonSerializerOptions(Json) { MaxDepth = JsonContract.DepthMax };
@@ -61,8 +61,22 @@ public sealed class CommandSet<TState>
         StateJson = (JsonTypeInfo<TState>)deep.GetTypeInfo(typeof(TState));
     }
 
+    /// <summary>
+    /// Whether a request fails if JSON would lose a part of it or of its result, such as the properties of a derived
+    /// class. Such a command or query throws a <see cref="CommandException"/> and is not sent. Such a result throws an
+    /// <see cref="InvalidOperationException"/>, although its command is applied. By default, the loss is logged.
+    /// </summary>
+    public bool RefusesPartialValues
+    {
+        get => Values.RefusesLoss;
+        init => Values.RefusesLoss = value;
+    }
+
+    /// <summary>Writes commands, queries and results.</summary>
+    internal ValueWriter Values { get; }
+
     /// <summary>The JSON settings of all types in the set.</summary>
-    internal JsonSerializerOptions Json { get; }
+    internal JsonSerializerOptions Json => Values.Json;
 
     /// <summary>The JSON form of the state, which may be nested more deeply than a command.</summary>
     internal JsonTypeInfo<TState> StateJson { get; }
@@ -93,13 +107,13 @@ public sealed class CommandSet<TState>
     /// Encodes a command without its position in a session. Throws if it cannot be read back, because then the group
     /// could not apply it; a <see cref="CommandException"/> if a member is null and must not be.
     /// </summary>
-    internal Memory<byte> Encode(IStateCommand<TState> command)
+    internal Memory<byte> Encode(IStateCommand<TState> command, Action<string>? warn = null)
     {
         ArgumentNullException.ThrowIfNull(command);
         var type = Find(command.GetType(), nameof(Command));
         // Before the serializer reads properties that are computed from others.
         Check(command);
-        var json = JsonSerializer.SerializeToUtf8Bytes(command, type.Json);
+        var json = Values.Write(command, type.Json.Type, warn);
         Check(JsonSerializer.Deserialize(json, type.Json) as IStateCommand<TState>);
         return RequestFormat.EncodeCommand(type, json);
 
@@ -122,10 +136,10 @@ public sealed class CommandSet<TState>
         : null;
 
     /// <summary>Encodes a query.</summary>
-    internal byte[] Encode(IStateQuery<TState> query)
+    internal byte[] Encode(IStateQuery<TState> query, Action<string>? warn = null)
     {
         var type = Find(query.GetType(), nameof(Query));
-        return RequestFormat.EncodeQuery(type, JsonSerializer.SerializeToUtf8Bytes(query, type.Json));
+        return RequestFormat.EncodeQuery(type, Values.Write(query, type.Json.Type, warn));
     }
 
     /// <summary>Reads a stored state. Throws an <see cref="InvalidDataException"/> if the class cannot.</summary>

@@ -128,10 +128,14 @@ public sealed class RemoteGroup<TState>
     private readonly RemoteGroup _group;
 
     internal RemoteGroup(
-        GroupChannel channel, CommandSet<TState> commands, TimeSpan requestTimeout, TimeProvider time)
+        GroupChannel channel,
+        CommandSet<TState> commands,
+        TimeSpan requestTimeout,
+        TimeProvider time,
+        Action<string> warn)
     {
         Commands = commands;
-        _client = new CommandClient<TState>(commands, channel, requestTimeout, time);
+        _client = new CommandClient<TState>(commands, channel, requestTimeout, time) { Warn = warn };
         _group = new RemoteGroup(channel, requestTimeout, time);
     }
 

@@ -115,7 +115,11 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         var known = _groups.GetOrAdd(
             group,
             static (number, all) => new RemoteGroup<TState>(
-                all.Client.NewChannel(number), all.Commands, all.Client._requestTimeout, all.Client._time),
+                all.Client.NewChannel(number),
+                all.Commands,
+                all.Client._requestTimeout,
+                all.Client._time,
+                all.Client.WarnOfLoss),
             (Client: this, Commands: commands));
         return known is RemoteGroup<TState> typed && typed.Commands == commands
             ? typed
@@ -196,4 +200,16 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         GroupChannel.AttemptTimeoutOf(_requestTimeout, (_members?.Current ?? _endpoints).Length);
 
     private GroupChannel NewChannel(ulong group) => new(group, _endpoints, _requestTimeout, _time);
+
+    private void WarnOfLoss(string loss)
+    {
+        if (Logger is { } logger)
+        {
+            Log.ValueLost(logger, loss);
+            return;
+        }
+
+        // The stores cannot notice this loss, and a client that the program has created itself has no log.
+        Console.Error.WriteLine($"Sampan: {loss}.");
+    }
 }

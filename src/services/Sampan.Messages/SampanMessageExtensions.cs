@@ -65,7 +65,7 @@ public static class SampanMessageExtensions
             var (client, settings) = (ClientOf(provider), Complete(builder, provider));
             if (client.Json.TryGetTypeInfo(typeof(T), out var json))
             {
-                UnreadValues.Report(client.Logger, $"a message of {settings.Topic}", json);
+                LossWarnings.ReportUnread(client.Logger, $"a message of {settings.Topic}", json);
             }
 
             var scopes = provider.GetRequiredService<IServiceScopeFactory>();

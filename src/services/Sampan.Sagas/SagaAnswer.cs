@@ -35,7 +35,7 @@ public sealed class SagaAnswer : IResult
     /// <inheritdoc/>
     [SuppressMessage("Design", "CA1062", Justification = "ASP.NET Core gives the request.")]
     public Task ExecuteAsync(HttpContext httpContext) => WriteResult is { } write
-        ? TypedResults.Text(write(ResultType.OptionsOf(httpContext.RequestServices)), "application/json")
+        ? TypedResults.Text(write(LossWarnings.ForResults(httpContext.RequestServices)), "application/json")
             .ExecuteAsync(httpContext)
         : Status == StatusCodes.Status200OK ? TypedResults.Ok().ExecuteAsync(httpContext)
         : TypedResults.Problem(Reason, statusCode: Status).ExecuteAsync(httpContext);

@@ -97,7 +97,7 @@ public sealed class SagaCall
     {
         ArgumentNullException.ThrowIfNull(httpContext);
         var call = Read(httpContext.Request.Headers[HeaderName].ToString());
-        call.Json = ResultType.OptionsOf(httpContext.RequestServices);
+        call.Json = LossWarnings.ForResults(httpContext.RequestServices);
         call.Attempts = httpContext.RequestServices?.GetService<InboxAttempts>();
         return ValueTask.FromResult(call);
     }

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
 using Sampan.Inbox;
+using Sampan.Json;
 using Sampan.Records;
 using Sampan.Running;
 using Sampan.Steps;
@@ -154,7 +155,7 @@ public static class SampanSagaExtensions
     {
         var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
         var reported = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
-        return DerivedValues.Watch(TypeOf<T>(provider), (input, loss) =>
+        var json = DerivedValues.Watch(TypeOf<T>(provider).Options, DerivedValues.FindLostProperty, (input, loss) =>
         {
             if (builder.RefusesPartialInput || input.Properties.Count == 0)
             {
@@ -166,6 +167,7 @@ public static class SampanSagaExtensions
                 Running.Log.PartialInput(logger, saga, loss);
             }
         });
+        return ResultType.JsonOf<T>(json);
     }
 
     private static Saga<T> Create<T>(SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider)
@@ -184,6 +186,11 @@ public static class SampanSagaExtensions
             definition.TimeLimit,
             definition.KeepResults,
             provider);
+        if (definition.HasCode)
+        {
+            LossWarnings.ReportUnread(context.Logger, $"the input of the saga {definition.Name}", json);
+        }
+
         return new Saga<T>(context, host, definition, input, builder.CreateSelection(provider), tenants);
     }
 }

@@ -93,6 +93,7 @@ internal static class ProjectTable
             [
                 "Answers", "AspNetCore", "Client", "ClusterTesting", "Embedding", "KeyValues", "Regions",
                 "Regions.Machine", "Regions.Tests", "Server", "Simulation", Workloads, "Queue", "Queue.Tests",
+                "Messages", "Sagas",
             ],
         },
         new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"])
@@ -313,7 +314,7 @@ internal static class ProjectTable
             MayLock = true,
             MayInject = true,
         },
-        new("Sagas", ProjectKind.Async, ["Alarms", "EtcdClient", "KeyValues"], FirstEventId: 20000)
+        new("Sagas", ProjectKind.Async, ["Alarms", "Commands", "EtcdClient", "KeyValues"], FirstEventId: 20000)
         {
             Namespace = Embedded,
             IsWeb = true,
@@ -332,7 +333,11 @@ internal static class ProjectTable
             IsWeb = true,
             MayLock = true,
         },
-        new("Messages", ProjectKind.Async, ["Alarms", "EtcdClient", "KeyValues", "Sagas"], FirstEventId: 24000)
+        new(
+            "Messages",
+            ProjectKind.Async,
+            ["Alarms", "Commands", "EtcdClient", "KeyValues", "Sagas"],
+            FirstEventId: 24000)
         {
             Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
             Friends = ["Messages.EntityFrameworkCore"],

@@ -59,6 +59,20 @@ public sealed class ClientTests : IDisposable
     }
 
     [Fact]
+    public async Task A_client_logs_what_the_JSON_of_its_command_loses()
+    {
+        await using var host = await StoreHost.StartAsync(_folder);
+        using var lines = new LogLines();
+        var services = new ServiceCollection().AddLogging(logging => logging.AddProvider(lines));
+        await using var provider = services.AddSampanClient(host.Address).BuildServiceProvider();
+        var counter = provider.GetRequiredService<SampanClient>().Group(2, Counter.NewCommands().Command<Pile>("pile"));
+
+        // The store does not know the command, so only the client can have written the warning.
+        await Assert.ThrowsAsync<RaftException>(() => counter.ProposeAsync(new Pile([])).AsTask());
+        Assert.Single(lines.All, line => line.Contains("Pile loses the order", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Each_command_takes_effect_once_although_answers_are_lost()
     {
         await using var host = await StoreHost.StartAsync(_folder);
@@ -155,5 +169,10 @@ public sealed class ClientTests : IDisposable
         return $"voters {string.Join(' ', voters)}, learners {string.Join(' ', learners)}";
 
         static StoreId StoreOf(Member member) => member.Store;
+    }
+
+    private sealed record Pile(Stack<int> Coins) : ICommand<Counter, int>
+    {
+        public int Apply(Counter state, CommandContext context) => Coins.Count;
     }
 }

@@ -4,27 +4,58 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Sampan.Messages.Tests;
 
-/// <summary>An application reports at its start which values of messages and results it would not read.</summary>
+/// <summary>An application reports which values of messages, inputs and results it would not read.</summary>
 public sealed class UnreadValueTests(SharedQueue queue) : IClassFixture<SharedQueue>
 {
     [Theory]
     [InlineData("a message of carts")]
     [InlineData("the result of the step fill")]
+    [InlineData("the input of the saga keep")]
     public async Task Stored_values_are_reported_and_computed_ones_are_not(string subject)
     {
         await using var app = await MessageApp.StartAsync(queue, services =>
         {
             services.AddMessageHandler<Cart, Reader>("carts");
             services.AddSaga<Order>("buy", saga => saga.Step<Reader, Cart>("fill"));
+            services.AddSaga<Cart>("keep", saga => saga.Step<Keeper>("keep"));
         });
 
         Assert.Equal(
             [
-                "the value of Cart.Lines", "the value of Cart.Discount", "the value of Cart.Notes",
-                "the value of Money.Cents", "the value of each BigInteger", "the order of each Stack",
+                "the value of Cart.Notes", "the value of Cart.Lines", "the value of Cart.Discount",
+                "the value of Cart.Tax", "the value of Money.Cents", "the value of each BigInteger",
+                "the order of each Stack",
             ],
             app.Log.All.Select(line => line.Split($"{subject} loses ")).Where(parts => parts.Length > 1)
                 .Select(parts => parts[1].Split(". ")[0]));
+    }
+
+    [Fact]
+    public async Task A_derived_result_is_reported_once()
+    {
+        await using var app = await MessageApp.StartAsync(
+            queue, services => services.AddSaga<Order>("quote", saga => saga.Step<Quoter, Price>("ask")));
+
+        await app.Services.GetRequiredService<Saga<Order>>().RunAsync(new Order("ann", 1));
+        await app.Services.GetRequiredService<Saga<Order>>().RunAsync(new Order("ann", 2));
+
+        Assert.Single(app.Log.All, line => line.Contains("the property off of Discounted", StringComparison.Ordinal));
+    }
+
+    private record Price(int Amount);
+
+    private sealed record Discounted(int Amount, int Off) : Price(Amount);
+
+    private sealed class Quoter : ISagaStep<Order>
+    {
+        public Task<SagaAnswer> RunAsync(Order input, SagaCall call, CancellationToken stop) =>
+            Task.FromResult(SagaAnswer.DoneWith<Price>(new Discounted(100, 30)));
+    }
+
+    private sealed class Keeper : ISagaStep<Cart>
+    {
+        public Task<SagaAnswer> RunAsync(Cart input, SagaCall call, CancellationToken stop) =>
+            Task.FromResult(SagaAnswer.Done);
     }
 
     private readonly struct Money(long cents)
@@ -55,6 +86,8 @@ public sealed class UnreadValueTests(SharedQueue queue) : IClassFixture<SharedQu
 
         [JsonIgnore]
         public int Ignored { get; }
+
+        internal int Tax { get; set; }
     }
 
     private sealed class Reader : IMessageHandler<Cart>, ISagaStep<Order>

@@ -148,7 +148,8 @@ internal sealed class ContractCheck
         }
     }
 
-    private static bool IsStored(JsonTypeInfo info, FieldInfo field)
+    /// <summary>Whether JSON restores a field, or the program has declared that it may be lost.</summary>
+    public static bool IsStored(JsonTypeInfo info, FieldInfo field)
     {
         var member = MemberFilling.PropertyOf(field) ?? field.Name;
         var own = info.Properties.FirstOrDefault(property =>

@@ -1,18 +1,15 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Sampan.Json;
 
 /// <summary>
 /// Encodes the result of one command or query: a byte that says what follows, and JSON or a message. One thread.
 /// </summary>
-internal sealed class ResultWriter
+internal sealed class ResultWriter(ValueWriter values)
 {
-    private readonly JsonSerializerOptions _options;
-
-    /// <summary>A writer with the JSON settings of a command set.</summary>
-    public ResultWriter(JsonSerializerOptions options) => _options = options;
+    /// <summary>Logs what the JSON of a result loses.</summary>
+    public Action<string>? Warn { get; set; }
 
     /// <summary>The last result. The array is not used again.</summary>
     public byte[] Written { get; private set; } = [];
@@ -22,8 +19,12 @@ internal sealed class ResultWriter
     {
         try
         {
-            var type = (JsonTypeInfo<TResult>)_options.GetTypeInfo(typeof(TResult));
-            Written = Encode(ResultKind.Value, JsonSerializer.SerializeToUtf8Bytes(result, type));
+            Written = Encode(ResultKind.Value, values.Write(result, typeof(TResult), Warn));
+        }
+        catch (CommandException loss) when (values.RefusesLoss)
+        {
+            // The caller must not conclude that its command had no effect.
+            Refuse(ResultKind.Unreadable, loss.Message);
         }
         catch (Exception exception) when (exception is JsonException or NotSupportedException or ArgumentException
             or InvalidOperationException)

@@ -65,23 +65,14 @@ internal static class TypeRules
     /// <summary>
     /// Checks a type in a state. Commands can have such members, because each store reads them from the same JSON.
     /// </summary>
-    public static string? OfStateType(Type type)
-    {
-        if (type == typeof(object))
-        {
-            return "JSON does not contain the types of its values, so use a concrete type or JsonElement";
-        }
+    public static string? OfStateType(Type type) =>
+        type == typeof(object) ? "JSON does not contain the types of its values, so use a concrete type or JsonElement"
+        : IsStack(type) ? "JSON reverses its order, so use List<T>"
+        : null;
 
-        for (var part = type; part is not null; part = part.BaseType)
-        {
-            if (part.IsGenericType && _reversed.Contains(part.GetGenericTypeDefinition()))
-            {
-                return "JSON reverses its order, so use List<T>";
-            }
-        }
-
-        return null;
-    }
+    /// <summary>Whether JSON reverses the order of a collection.</summary>
+    public static bool IsStack(Type type) => (type.IsGenericType && _reversed.Contains(type.GetGenericTypeDefinition()))
+        || (type.BaseType is { } parent && IsStack(parent));
 
     /// <summary>Checks the first value of a collection in a state that JSON replaces instead of filling it.</summary>
     public static string? OfReplaced(JsonTypeInfo info, IEnumerable first) =>

@@ -38,7 +38,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
         _sessions = sessions;
         _commands = commands;
         _json = commands.StateJson;
-        _result = new ResultWriter(commands.Json);
+        _result = new ResultWriter(commands.Values);
     }
 
     /// <summary>The state, for reads on the thread that applies commands.</summary>
@@ -49,6 +49,13 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
 
     /// <summary>Protects the state of an application. Null for Sampan's states, which JSON restores exactly.</summary>
     public StateGuard<TState>? Guard { get; init; }
+
+    /// <summary>Logs what the JSON of a result loses.</summary>
+    public Action<string>? Warn
+    {
+        get => _result.Warn;
+        init => _result.Warn = value;
+    }
 
     /// <summary>Completes when the state may have changed. Only the thread that applies commands can get it.</summary>
     public Task NextChange => (_nextChange ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;

@@ -56,6 +56,9 @@ internal sealed class StateGuards
     /// <summary>Logs a problem.</summary>
     public void Report(GroupId group, string problem) => _log.StateProblem(group.Value, problem);
 
+    /// <summary>Logs a problem of a command or a result.</summary>
+    public void Warn(string problem) => _log.StoreWarning(problem);
+
     /// <summary>Starts the jobs, after the store.</summary>
     public void Start()
     {

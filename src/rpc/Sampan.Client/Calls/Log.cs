@@ -11,4 +11,7 @@ internal static partial class Log
         "a write changes several keys, and will fail if a split of their region separates them. Set "
         + "SampanClientOptions.WritesAcrossRegions to true, unless a placement rule keeps the keys together")]
     public static partial void WriteConfined(ILogger logger);
+
+    [LoggerMessage(27001, LogLevel.Warning, "{Loss}")]
+    public static partial void ValueLost(ILogger logger, string loss);
 }

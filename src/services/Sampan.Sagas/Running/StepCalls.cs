@@ -40,7 +40,7 @@ internal sealed class StepCalls(
     public Func<JsonElement, string?> FindLoss { get; init; } = _ => null;
 
     /// <inheritdoc/>
-    public JsonSerializerOptions? Json { get; } = ResultType.OptionsOf(provider);
+    public JsonSerializerOptions? Json { get; } = LossWarnings.ForResults(provider);
 
     /// <inheritdoc/>
     public bool HasWaits => definition.Steps.Any(step => step.Record.Wait is not null);

@@ -47,7 +47,7 @@ internal sealed class CodeStep<
             {
                 200 => new CallOutcome(CallResult.Done, string.Empty)
                 {
-                    Value = answer.WriteResult is { } write ? JsonElement.Parse(write(json.Options)) : null,
+                    Value = answer.WriteResult is { } write ? JsonElement.Parse(write(call.Json)) : null,
                 },
                 422 => new CallOutcome(CallResult.Refused, answer.Reason),
                 _ => new CallOutcome(CallResult.Unknown, answer.Reason),

@@ -23,7 +23,7 @@ internal sealed record ResultType(Func<JsonElement, JsonElement> Read, Func<Json
         var json = SampanSagaExtensions.TypeOf<TResult>(provider);
         SagaInput<TResult>.RequireNoFields($"The result of the step \"{step}\"", json);
         var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
-        UnreadValues.Report(logger, $"the result of the step {step}", json);
+        LossWarnings.ReportUnread(logger, $"the result of the step {step}", json);
         return new ResultType(
             answer => JsonElement.Parse(
                 JsonSerializer.SerializeToUtf8Bytes(
