@@ -18,9 +18,13 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
 
     private static readonly Rule[] _rules =
     [
-        new("cluster.members", ["member_down"]) { Delay = _delay },
-        new("cluster.regions", ["unavailable", "placement"]) { Item = "placement", Delay = _delay },
-        new("cluster.space", ["quota"]) { Item = "quota" },
+        new("cluster.members", ["member_down", "member_failed"]) { Delay = _delay },
+        new("cluster.regions", ["unavailable", "placement", "part_missing", "keys_blocked"])
+        {
+            Item = "placement",
+            Delay = _delay,
+        },
+        new("cluster.space", ["quota", "etcd_alarm"]) { Item = "quota" },
         new("cluster.limits", ["limit"]) { Delay = _delay },
         new("cluster.clock", ["clock", "clock_jumped", "expiry_paused"]) { Delay = _delay },
         new("cluster.memory", ["memory"]) { IsOwn = true },

@@ -11,6 +11,7 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
     [
         // Without a majority, this member knows too little about the groups.
         .. health.HasMajority ? FindOfGroups().Concat(FindOfLearners()) : [DescribeMinority()],
+        .. health.HasMajority ? FindOfRemoved(isConnected) : [],
         .. members.Where(member => !health.Reports.ContainsKey(member.Store.Value))
             .Select(member => DescribeAbsent(member) with { MayPass = isConnected(member.Store) }),
         .. health.Reports.Values.SelectMany(report => report.Problems),
@@ -81,6 +82,17 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
             { MayPass = true };
         }
     }
+
+    // The answer to a removal cannot carry a warning, and does not wait for a slow group.
+    private IEnumerable<Problem> FindOfRemoved(Func<StoreId, bool> isConnected) =>
+        from member in health.Groups.SelectMany(one => one.Voters.Concat(one.OutgoingVoters)).Except(health.Members)
+        let groups = health.FindStopObstacles(member)
+        where groups.Length > 0 && isConnected(new StoreId(member))
+        let name = health.Placement.NameOf(member)
+        select new Problem(
+            "member_leaving", Severity.Warning, name,
+            $"Member {name} was removed, but these groups have no majority without it: {GroupHealth.NamesOf(groups)}.",
+            "Keep it running until it exits by itself.");
 
     private IEnumerable<Problem> FindOfLearners() =>
         from learner in health.Learners

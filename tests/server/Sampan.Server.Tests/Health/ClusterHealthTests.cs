@@ -174,6 +174,18 @@ public sealed class ClusterHealthTests
         Assert.Equal(expected, string.Join(' ', problems.Select(problem => problem.Code)));
     }
 
+    [Theory]
+    [InlineData("ur", "12", true, true)]
+    [InlineData("ur", "1/12", true, true)]
+    [InlineData("ur", "12", false, false)]
+    [InlineData("uur", "123", true, false)]
+    public void A_removed_member_is_reported_while_a_group_needs_it(
+        string cluster, string voters, bool isRunning, bool isReported)
+    {
+        var problems = new ClusterProblems(HealthOf(cluster, voters), id => $"m{id}").Find([], _ => isRunning);
+        Assert.Equal(isReported, problems.Any(problem => problem.Code is "member_leaving"));
+    }
+
     private static ulong[] IdsOf(string digits) => [.. digits.Select(digit => (ulong)(digit - '0'))];
 
     private static ReplicaReport Replica(
