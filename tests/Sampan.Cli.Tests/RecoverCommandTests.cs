@@ -53,6 +53,7 @@ public sealed class RecoverCommandTests : IDisposable
         Assert.Equal("held", await left.GetAsync("key"));
         Assert.InRange(await left.PutAsync("key", "alone"), 1_000_000_000_000_000, 1L << 53);
         Assert.NotNull(await left.GetAsync("/shop/restored"));
+        Assert.Matches("^A recovery", await left.GetAsync(Server.MemberRestore.ReadersKey));
         var history = Assert.Single(Directory.GetFiles(path, "before-recovery-*.db"));
         Assert.Equal(0, (await CommandRun.OfAsync("snapshot", "status", history)).Code);
         var status = await CommandRun.OfAsync("status", "--endpoints", options[0].ClientEndpoints[0].ToString());
@@ -159,6 +160,7 @@ public sealed class RecoverCommandTests : IDisposable
         await using var cluster = await TestCluster.StartAsync(options);
         await cluster.Stores[1].Server.Published;
         await cluster.Stores[1].PutAsync("/shop/sagas/transfer/open/1", "{}");
+        await cluster.Stores[1].PutAsync("/shop/kms/readers/api", "{}");
         await cluster.Stores[1].PutAsync("key", "held");
         Assert.Equal("held", await cluster.Stores[0].GetAsync("key"));
         return options;

@@ -7,6 +7,7 @@ using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Hosting;
 using Sampan.Storage.Recovery;
+using Spectre.Console;
 
 namespace Sampan.Cli.Inspect;
 
@@ -17,6 +18,7 @@ namespace Sampan.Cli.Inspect;
 internal static class RecoverCommand
 {
     private const string Confirmation = "--give-up-others";
+    private const string DiscardQueue = "--discard-queue";
 
     /// <summary>Creates the command.</summary>
     public static Command Create()
@@ -31,6 +33,10 @@ internal static class RecoverCommand
         var isConfirmed = new Option<bool>(Confirmation)
         {
             Description = "Runs the recovery. Without this flag, nothing is changed.",
+        };
+        var discardsQueue = new Option<bool>(DiscardQueue)
+        {
+            Description = "If the catalog of the queue is damaged, gives up all topics, messages and consumer groups.",
         };
         var command = new ExplainedCommand(
             "recover",
@@ -62,18 +68,19 @@ internal static class RecoverCommand
               sampan recover /var/lib/sampan {Confirmation}
             """)
         {
-            path, groups, isConfirmed,
+            path, groups, isConfirmed, discardsQueue,
         };
         command.SetAction((parsed, _) => RunAsync(
             parsed.GetValue(path) ?? string.Empty,
             parsed.GetValue(groups) ?? [],
             parsed.GetValue(isConfirmed),
+            parsed.GetValue(discardsQueue),
             parsed.InvocationConfiguration));
         return command;
     }
 
     private static async Task<int> RunAsync(
-        string path, ulong[] groups, bool isConfirmed, InvocationConfiguration console)
+        string path, ulong[] groups, bool isConfirmed, bool discardsQueue, InvocationConfiguration console)
     {
         RecoveryPlan? plan = null;
         var etcd = new EtcdRecovery(new OsFileSystem(), path);
@@ -82,12 +89,19 @@ internal static class RecoverCommand
         {
             // A region that cannot continue here is left out. The server then copies what its replica has.
             var wanted = groups.Length > 0 ? groups.Select(group => new GroupId(group)).ToHashSet() : null;
-            var all = wanted is null ? Recovery(path, etcd, null).Look().Groups : [];
-            var recovery = Recovery(path, etcd, all.Any(IsLeftOut)
+            var all = Recovery(path, etcd, null, discardsQueue: false).Look().Groups;
+            wanted ??= all.Any(IsLeftOut)
                 ? all.Where(group => !IsLeftOut(group)).Select(group => group.Found.Group).ToHashSet()
-                : wanted);
+                : null;
+            var discards = discardsQueue && LacksCatalog(all) && wanted?.Contains(CatalogAccess.Id) != false;
+            var recovery = Recovery(path, etcd, wanted, discards);
             var planned = recovery.Look();
             RecoveryView.Show(planned, isConfirmed, output);
+            if (DescribeDamage(all, discards) is { } damage)
+            {
+                output.WriteLine(damage);
+            }
+
             plan = isConfirmed ? recovery.Run() : planned;
         });
         if (plan is null)
@@ -114,6 +128,25 @@ internal static class RecoverCommand
         return plan.Refusals.Count == 0 ? 0 : Running.Failed;
     }
 
+    // The key-value store and the queue serve no client until the placement group and the catalog both run.
+    private static string? DescribeDamage(IReadOnlyList<RecoveryOfGroup> all, bool discardsQueue) =>
+        IsRefused(all, RegionNumber.Placement)
+            ? "Without the placement group, this member can serve neither the key-value store nor the queue. Recover "
+                + "another member, or restore a backup. To get only the other data, select its groups with --group."
+        : discardsQueue ? "Lost: all topics, messages and consumer groups, because the catalog is discarded."
+        : LacksCatalog(all)
+            ? "Without group 2, the catalog of the queue, this member can serve neither the key-value store nor the "
+                + "queue. Recover another member, or restore a backup. To keep the keys and give up all topics, "
+                + $"messages and consumer groups, use {DiscardQueue} without --group."
+        : null;
+
+    // In an embedded store, which has no queue regions, the ID of the catalog belongs to the application.
+    private static bool LacksCatalog(IReadOnlyList<RecoveryOfGroup> all) => IsRefused(all, CatalogAccess.Id)
+        && all.Any(group => RegionNumber.IsQueue(RegionNumber.Of(group.Found.Group)));
+
+    private static bool IsRefused(IReadOnlyList<RecoveryOfGroup> all, GroupId id) =>
+        all.Any(group => group.Found.Group == id && group.Outcome == RecoveryOutcome.Refused);
+
     private static bool IsLeftOut(RecoveryOfGroup group) =>
         group.Outcome == RecoveryOutcome.Refused && RegionNumber.Of(group.Found.Group) > 0;
 
@@ -121,12 +154,14 @@ internal static class RecoverCommand
         group.CompareTo(RegionNumber.Placement) < 0 && group != CatalogAccess.Id;
 
     // Regions have their state in RocksDB or in files of their own, not in snapshots.
-    private static MajorityRecovery Recovery(string path, EtcdRecovery etcd, IReadOnlySet<GroupId>? groups) =>
+    private static MajorityRecovery Recovery(
+        string path, EtcdRecovery etcd, IReadOnlySet<GroupId>? groups, bool discardsQueue) =>
         new(new OsFileSystem(), path)
         {
             Groups = groups,
             AppliedIndex = group => RegionNumber.Of(group) > 0 ? ulong.MaxValue : 0,
             TermTimeTicks = group => IsOfApplication(group) ? Durations.Now.UtcTicks : null,
             Rewrite = group => group == EtcdGroup.Id ? etcd.Rewrite : null,
+            Replace = group => discardsQueue && group == CatalogAccess.Id ? CatalogAccess.BeginEmptySnapshot : null,
         };
 }

@@ -97,8 +97,9 @@ internal static class RecoveryView
         if (plan.Groups.Any(group => group.Found.Group == CatalogAccess.Id))
         {
             console.WriteLine(
-                "Lost: the messages of queue regions without a replica on this member. The offsets of new messages "
-                + "begin at the time in microseconds, so that none gets the offset of a lost message.");
+                "Lost: the messages of queue regions without a replica on this member. After the start, the alarm "
+                + "cluster.loss names their partitions. The offsets of new messages begin at the time in microseconds, "
+                + "so that none gets the offset of a lost message.");
         }
 
         if (plan.Groups.Any(one => one.Outcome == RecoveryOutcome.LeftOut && RegionNumber.Of(one.Found.Group) == 0))

@@ -66,6 +66,7 @@ public sealed class MemberRestore
     public static ISnapshotWriter Recover(RestoredState state, DateTimeOffset now)
     {
         EndHold(state);
+        MaybeMarkReaders(state, "A recovery may have lost the latest changes to the readers of secrets.");
         state.RaiseRevisionTo(now.UtcTicks);
         MarkSagas(state, state.Revision.ToString(CultureInfo.InvariantCulture));
         return state.BeginSnapshot();
@@ -167,11 +168,13 @@ public sealed class MemberRestore
         (HasSagas(state) ? " marked" : string.Empty)
         + (FindOtherRestoredKeys(state).Length > 0 ? " roots" : string.Empty)
         + (DeadLetterChecks.MaybeMarkLost(state, messages) ? " lost" : string.Empty)
-        + (MaybeMarkReaders(state) ? " readers" : string.Empty)
+        + (MaybeMarkReaders(state, "A restore has brought back the readers of secrets from the time of the backup.")
+            ? " readers"
+            : string.Empty)
         + (messages?.Partitions.Count > 0 ? " messages" : string.Empty)
         + (backup?.Find(RecordKind.Topics) is null ? string.Empty : " offsets");
 
-    private static bool MaybeMarkReaders(RestoredState state)
+    private static bool MaybeMarkReaders(RestoredState state, string cause)
     {
         var hasReaders = state.FindKeys("/readers/")
             .Any(key => key.Split('/') is ["", .., "kms", "readers", _] or ["", .., "config", _, "readers", _]);
@@ -179,9 +182,8 @@ public sealed class MemberRestore
         {
             state.Put(
                 ReadersKey,
-                "A restore has brought back the readers of secrets from the time of the backup. Check `sampan kms "
-                + "readers` and `sampan config readers list`, and remove all readers that you had removed since, with "
-                + $"one command for each list. Then run `sampan alarms end {ReadersAlarm}`.");
+                $"{cause} Check `sampan kms readers` and `sampan config readers list`, and remove all readers that you "
+                + $"had removed since, with one command for each list. Then run `sampan alarms end {ReadersAlarm}`.");
         }
 
         return hasReaders;

@@ -51,6 +51,9 @@ public sealed class MajorityRecovery
     /// <summary>Returns a change for a group whose state has the fencing tokens instead, otherwise null.</summary>
     public Func<GroupId, StateRewrite?> Rewrite { get; init; } = _ => null;
 
+    /// <summary>Returns the new state of a group whose stored state is discarded, otherwise null.</summary>
+    public Func<GroupId, Func<ISnapshotWriter>?> Replace { get; init; } = _ => null;
+
     /// <summary>Returns the plan of the recovery, without changing anything.</summary>
     public RecoveryPlan Look()
     {
@@ -97,12 +100,15 @@ public sealed class MajorityRecovery
         if (durable.IsNeeded)
         {
             var snapshots = new SnapshotStorage(_files, directory.SnapshotPath);
-            durable.WriteTo(log, TermTimeTicks, (group, meta) => Rewrite(group.Group) is { } rewrite
+            durable.WriteTo(log, TermTimeTicks, (group, meta) => RewriteOf(group.Group) is { } rewrite
                 && new RewrittenGroup(group, log, snapshots).TryWrite(rewrite, meta));
         }
 
         return durable;
     }
+
+    private StateRewrite? RewriteOf(GroupId group) =>
+        Replace(group) is { } replace ? (_, _) => replace() : Rewrite(group);
 
     private RecoveryPlan PlanOf(
         StoreDirectory directory, IReadOnlyList<RecoveredGroup> groups, IReadOnlyList<StoreRecord> records)
@@ -113,7 +119,8 @@ public sealed class MajorityRecovery
             directory.Identity,
             groups,
             records,
-            group => group.Base.Index <= AppliedIndex(group.Group) || HasUsable(group, snapshots),
+            group => group.Base.Index <= AppliedIndex(group.Group) || HasUsable(group, snapshots)
+                || Replace(group.Group) is not null,
             Groups);
     }
 

@@ -1,6 +1,7 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Health;
+using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Backups;
@@ -94,6 +95,10 @@ internal sealed class CatalogAccess
             ? leader.Store.Value
             : 0;
 
+    /// <summary>Returns the snapshot of a catalog without topics and consumer groups.</summary>
+    public static ISnapshotWriter BeginEmptySnapshot() =>
+        new CommandStateMachine<CatalogState>(CatalogCommands.CreateSet()).BeginSnapshot();
+
     /// <summary>Demands the catalog, and waits until this member has registered its address.</summary>
     public Task EnsureAsync(CancellationToken cancellation) =>
         _registered.Task.IsCompleted ? Task.CompletedTask : DemandAsync(cancellation);
@@ -120,6 +125,17 @@ internal sealed class CatalogAccess
     {
         await ReadAsync(static _ => true, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
         return View;
+    }
+
+    /// <summary>Lists the first 100 partitions of a region in Kafka's notation, such as <c>orders-2</c>.</summary>
+    public async Task<string> NamePartitionsAsync(GroupId region, CancellationToken cancellation)
+    {
+        const int NamesMax = 100;
+        var view = Status is null ? CatalogView.Empty : await ReadViewAsync(cancellation).ConfigureAwait(false);
+        var names = view.Topics.SelectMany(
+            topic => OffsetSkip.PartitionsOf(topic, region), (topic, one) => $"{topic.Name}-{one.Number}").ToArray();
+        return string.Join(", ", names.Take(NamesMax))
+            + (names.Length > NamesMax ? $" and {names.Length - NamesMax} more" : string.Empty);
     }
 
     /// <summary>

@@ -69,6 +69,7 @@ internal sealed class QueueStore
         regions.Queue.SizeOf = region => Machines.Find(region)?.SizeBytes ?? 0;
         Skips = new OffsetSkip(this, host);
         regions.Queue.PlanSkipAsync = Skips.PlanAsync;
+        regions.Queue.NamePartitionsAsync = Catalog.NamePartitionsAsync;
     }
 
     /// <summary>The settings.</summary>

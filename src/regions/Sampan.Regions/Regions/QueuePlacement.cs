@@ -35,6 +35,10 @@ internal sealed class QueuePlacement(RegionReplicas replicas, GoalSignal goals)
     public Func<GroupId, bool, CancellationToken, Task<byte[]>> PlanSkipAsync { get; set; } =
         (_, _, _) => Task.FromResult<byte[]>([]);
 
+    /// <summary>Lists the partitions of a queue region for a message. Throws a <see cref="RaftException"/>.</summary>
+    public Func<GroupId, CancellationToken, Task<string>> NamePartitionsAsync { get; set; } =
+        (_, _) => Task.FromResult(string.Empty);
+
     /// <summary>
     /// Makes the cluster create the placement group and the queue regions, unless they exist, and returns those that
     /// may get partitions, by ascending ID: at least one. Waits until it is canceled if no region gets all its voters.

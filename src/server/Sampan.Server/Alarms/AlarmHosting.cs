@@ -50,6 +50,7 @@ internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
         [
             new ProblemAlarms(health.Problems, health.IsUnreported, host.Time), new DeadLetterChecks(queue),
             new BackupChecks(Keys.ReadAsync, host.Time),
+            new LossChecks(() => queue.Regions.Replicas.State, Keys.ReadAsync),
         ]);
         Array.ForEach(_roots[1..], root => root.Start(host, () => []));
         if (_file is not null)

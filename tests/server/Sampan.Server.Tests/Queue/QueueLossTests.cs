@@ -7,9 +7,11 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
 using Sampan.Server.Options;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using static Sampan.Server.Tests.Queue.QueueMembers;
 
 namespace Sampan.Server.Tests.Queue;
@@ -139,6 +141,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         Assert.Equal(("new", true), (value, offset > ClockMin));
         Assert.Matches("gone 1 1 .* orders 1 3 ", await RunAsync("topics"));
         Assert.Contains("its messages are lost", await RunAsync($"region history {RegionOf("gone")}"));
+        await Poll.UntilContainsAsync("the messages in the partitions gone-0.", () => RunAsync("alarms"));
 
         // A restart skips nothing more.
         await UntilAsync(() => State.Warnings.Length == 0);
@@ -146,6 +149,51 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await StartAsync(0);
         await SendAsync(producer, _orders, "d");
         Assert.Equal([(next, "c"), (next + 1, "d")], ReadToEnd(_orders, 2));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task A_member_with_a_damaged_catalog_keeps_its_keys_if_the_queue_is_discarded()
+    {
+        var backup = Path.Combine(_folder, "cluster.backup");
+        await StartClusterAsync(1);
+        await RunAsync("kv put ann 70");
+        using (var earlier = Producer())
+        {
+            await SendAsync(earlier, _orders, "lost");
+        }
+
+        await RunAsync($"backup save {backup} --messages");
+        await StopAsync(0);
+
+        // After a restore, the log cannot replace the snapshot.
+        await RestoreAsync(backup, OptionsOf(2, Path.Combine(_folder, "new")));
+        var path = _options[0].DataPath;
+        await StartAsync(0, 1);
+        Assert.Single(ReadToEnd(_orders, Offset.Beginning));
+        await RunAsync("kv put bob 30");
+        await StopAsync(0, 1);
+        Assert.DoesNotContain("discarded", (await CommandRun.OfAsync("recover", path, "--discard-queue")).Output);
+
+        Damage(path, CatalogAccess.Id);
+        var refused = await CommandRun.OfAsync("recover", path, "--give-up-others");
+        Assert.Equal((1, true), (refused.Code, refused.Output.Contains("--discard-queue", StringComparison.Ordinal)));
+        var done = await CommandRun.OfAsync("recover", path, "--give-up-others", "--discard-queue");
+        Assert.Matches("(?s)Lost: all topics.*Done:", done.Output);
+        await StartAsync(0);
+
+        using var producer = Producer();
+        await SendAsync(producer, _orders, "new");
+        Assert.InRange(Assert.Single(ReadToEnd(_orders, Offset.Beginning)).Offset, ClockMin, 1L << 53);
+        Assert.Equal("ann 70 bob 30", await RunAsync("kv scan"));
+
+        Damage(_options[1].DataPath, RegionNumber.Placement);
+        var other = await CommandRun.OfAsync("recover", _options[1].DataPath, "--discard-queue");
+        Assert.Equal((1, true), (other.Code, other.Output.Contains("restore a backup", StringComparison.Ordinal)));
+
+        static void Damage(string path, GroupId group) => Array.ForEach(
+            Directory.GetFiles($"{path}/snapshots/{group.Value}", "state.json", SearchOption.AllDirectories),
+            file => File.WriteAllText(file, "damaged"));
     }
 
     [Fact]
@@ -205,11 +253,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         foreach (var name in (string[])["second", "third"])
         {
             await StopAsync(0);
-            var options = first with { DataPath = Path.Combine(_folder, name) };
-            await CommandRun.OfAsync(
-                "backup", "restore", backup, "--name", first.Name, "--data-dir", options.DataPath, "--initial-cluster",
-                $"{first.Self}", "--initial-advertise-peer-urls", ClusterMember.Text(first.Self.PeerUrl));
-            _options = [InitialMember.Fit(options, "sampan-cluster", new OsFileSystem())];
+            await RestoreAsync(backup, first with { DataPath = Path.Combine(_folder, name) });
             await StartAsync(0);
 
             var before = (Revision: revision, Token: token);
@@ -352,6 +396,19 @@ public sealed partial class QueueLossTests : IAsyncLifetime
 
     private Task StopAsync(params int[] members) => Task.WhenAll(members.Select(
         member => _running.Remove(member, out var store) ? store.DisposeAsync().AsTask() : Task.CompletedTask));
+
+    private async Task RestoreAsync(string backup, params ServerOptions[] members)
+    {
+        foreach (var member in members)
+        {
+            await CommandRun.OfAsync(
+                "backup", "restore", backup, "--name", member.Name, "--data-dir", member.DataPath,
+                "--initial-cluster", string.Join(',', members.Select(one => one.Self)),
+                "--initial-advertise-peer-urls", ClusterMember.Text(member.Self.PeerUrl));
+        }
+
+        _options = Array.ConvertAll(members, one => InitialMember.Fit(one, "sampan-cluster", new OsFileSystem()));
+    }
 
     private async Task RemoveAsync(params int[] members)
     {

@@ -21,6 +21,9 @@ namespace Sampan.Regions.Agents;
 internal sealed class QueueRescue(
     StoreHost host, IGroupDirectory groups, IRaftGroup placement, CommandClient<PlacementState> client, LeaderTerm term)
 {
+    /// <summary>Begins the reason in the history for lost partitions. An alarm looks for this text.</summary>
+    public const string MessagesLost = "no member has a copy of it: its messages are lost, in the partitions ";
+
     private static readonly TimeSpan _limit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(100);
 
@@ -29,9 +32,11 @@ internal sealed class QueueRescue(
 
     /// <summary>Returns when each queue region has a majority. Throws a <see cref="RaftException"/>.</summary>
     /// <param name="stores">The members of the cluster, which must all answer.</param>
-    /// <param name="recovered">The queue, if the cluster was recovered from one member; otherwise null.</param>
-    public async Task RunAsync(StoreId[] stores, QueuePlacement? recovered)
+    /// <param name="queue">The queue of this store; null if it has none.</param>
+    /// <param name="isRecovery">Whether the cluster was recovered from one member.</param>
+    public async Task RunAsync(StoreId[] stores, QueuePlacement? queue, bool isRecovery)
     {
+        var recovered = isRecovery ? queue : null;
         var state = await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false);
         var (alone, continued) = (new List<GroupId>(), new List<ulong>());
         var all = state.Regions.Keys.Union(groups.List().Select(group => RegionNumber.Of(group.Id)));
@@ -55,7 +60,7 @@ internal sealed class QueueRescue(
             if (best.Members is null || RegionRescue.IsLost(best.Members, _cluster))
             {
                 var (store, reason) = best.Members is null
-                    ? (host.Store?.Identity.Store ?? default, "no member has a copy of it: its messages are lost")
+                    ? (host.Store?.Identity.Store ?? default, await NameLossAsync(region, queue).ConfigureAwait(false))
                     : (best.Store, "that member has its newest copy; the last messages may be missing");
                 await KeepFilesAsync(stores.Except([best.Store]), region, state).ConfigureAwait(false);
                 await client.ProposeAsync(new RescueQueueRegion(region, store.Value, reason), term.Token, term.Ended)
@@ -78,6 +83,12 @@ internal sealed class QueueRescue(
             await SkipAsync(alone[i], recovered).ConfigureAwait(false);
         }
     }
+
+    private async Task<string> NameLossAsync(ulong region, QueuePlacement? queue) => queue is not null
+        && await queue.NamePartitionsAsync(RegionNumber.ToGroup(region), term.Ended).ConfigureAwait(false)
+            is { Length: > 0 } partitions
+            ? MessagesLost + partitions
+            : "no member has a copy of it, and no topic has a partition in it";
 
     private async Task<(StoreId Store, Configuration? Members, ulong Index)> FindAsync(StoreId store, ulong region)
     {

@@ -23,6 +23,9 @@ namespace Sampan.Regions.Agents;
 internal sealed class RegionRescue(
     StoreHost host, IGroupDirectory groups, IRaftGroup placement, CommandClient<PlacementState> client, LeaderTerm term)
 {
+    /// <summary>The reason in the history for keys without a copy. An alarm looks for this text.</summary>
+    public const string KeysLost = "no member has a copy of these keys: their values are lost";
+
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(200);
 
@@ -73,7 +76,7 @@ internal sealed class RegionRescue(
             claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
         }
 
-        await new QueueRescue(host, groups, placement, client, term).RunAsync(stores, isRecovery ? queue : null)
+        await new QueueRescue(host, groups, placement, client, term).RunAsync(stores, queue, isRecovery)
             .ConfigureAwait(false);
         ulong[] lost = [.. _found.Where(found => hasKeys && found.Value?.IsLost != false).Select(one => one.Key)];
         await ProposeAsync(new EndRescue(lost, _cluster.RecoveryGeneration, recovered)).ConfigureAwait(false);
@@ -206,7 +209,7 @@ internal sealed class RegionRescue(
             return;
         }
 
-        var reason = step.Source is not { } source ? "no member has a copy of these keys: their values are lost"
+        var reason = step.Source is not { } source ? KeysLost
             : $"{_state.NameOf(source.Store.Value)} has their newest copy, in region {RegionNumber.Of(source.Region)}; "
                 + "the last writes may be missing";
         await ProposeAsync(step.Region is { } known
