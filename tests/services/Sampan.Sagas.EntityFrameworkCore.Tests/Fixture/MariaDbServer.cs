@@ -19,6 +19,7 @@ internal sealed class MariaDbServer : IDisposable
         $"--datadir={_folder}",
         $"--socket={_folder}/socket",
         "--skip-networking",
+        "--back-log=150", // A pool opens 100 connections at once, and a Unix socket refuses those above the backlog.
         "--skip-grant-tables",
         "--sql-mode=ANSI_QUOTES,STRICT_TRANS_TABLES",
         "--default-time-zone=+08:00",

@@ -103,12 +103,19 @@ internal sealed class SagaSystem : IAsyncDisposable
     {
         using var limit = new CancellationTokenSource(_timeLimit, TimeProvider.System);
         var waiting = wait(limit.Token);
-        await await Task.WhenAny(
+        var first = await Task.WhenAny(
         [
             .. Banks.Concat(Instances).Where(process => process.IsRunning)
                 .Select(process => process.WhileRunningAsync(waiting)),
             .. _cluster.Members.Where(member => member.IsRunning).Select(member => member.WhileRunningAsync(waiting)),
         ]);
+        if (first.IsCanceled)
+        {
+            var said = string.Join("\n---\n", Instances.Concat(Banks).Select(process => process.Output));
+            Assert.Fail($"Waited for {_timeLimit}. The instances and the banks said:\n{said}");
+        }
+
+        await first;
     }
 
     /// <summary>Kills all processes, also those of the databases, and starts them again.</summary>

@@ -17,6 +17,9 @@ internal sealed class ServiceProcess(params string[] arguments) : IDisposable
     /// <summary>Whether it runs.</summary>
     public bool IsRunning => _process is { IsRunning: true };
 
+    /// <summary>What it has written since its last start.</summary>
+    public string Output => Process.Output;
+
     private ChildProcess Process => _process ?? throw new InvalidOperationException("the process was not started");
 
     /// <summary>Starts it. Returns when it listens.</summary>
