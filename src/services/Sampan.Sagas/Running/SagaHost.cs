@@ -163,17 +163,19 @@ internal sealed class SagaHost : IHostedService, IAsyncDisposable
             IReadOnlyCollection<string> instances = [session.Id];
             var changed = cache.ReadNextAsync(ended);
             var orphaned = session.Orphaned.WaitAsync(ended);
-            var later = Task.CompletedTask;
+
+            // The delay before the next takeover; null if none is needed. It can end before the wait for it begins.
+            Task? later = null;
             while (!session.IsOutdated)
             {
-                await (later.IsCompleted ? Task.WhenAny(changed, orphaned) : Task.WhenAny(changed, orphaned, later))
+                await (later is null ? Task.WhenAny(changed, orphaned) : Task.WhenAny(changed, orphaned, later))
                     .ConfigureAwait(false);
                 ended.ThrowIfCancellationRequested();
                 if (orphaned.IsCompleted)
                 {
                     // Not at once, because the reason can be one that remains for a moment.
                     orphaned = session.Orphaned.WaitAsync(ended);
-                    later = later.IsCompleted ? Task.Delay(_timeForOthers, _context.Time, ended) : later;
+                    later ??= Task.Delay(_timeForOthers, _context.Time, ended);
                     continue;
                 }
 
@@ -192,7 +194,7 @@ internal sealed class SagaHost : IHostedService, IAsyncDisposable
                 }
 
                 later = await TryTakeOverAsync(session, instances, isLast).ConfigureAwait(false)
-                    ? Task.CompletedTask
+                    ? null
                     : Task.Delay(_timeForOthers, _context.Time, ended);
             }
         }
