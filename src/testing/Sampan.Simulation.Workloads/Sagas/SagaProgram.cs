@@ -132,7 +132,7 @@ internal sealed class SagaProgram
     private async Task FollowAsync(SagaSession session)
     {
         var keys = SagaChecker.Keys;
-        while (true)
+        while (!session.IsOutdated)
         {
             try
             {
