@@ -32,11 +32,20 @@ internal static class QueueFiles
         });
 
     /// <summary>Checks that no member had to fetch a file again, which would hide a missing sync.</summary>
-    public static void AssertNoDamage(MemberCluster cluster) => Assert.DoesNotContain(
-        cluster.Members.SelectMany(member => member.Said),
-        line => line.Contains("/queue/", StringComparison.Ordinal)
-            && (line.Contains("damaged", StringComparison.Ordinal)
-                || line.Contains("is missing", StringComparison.Ordinal)));
+    /// <param name="cluster">The members.</param>
+    /// <param name="hadPowerCuts">
+    /// Whether members ran on after their disks had lost power. The periodic file check cannot read any file then.
+    /// </param>
+    public static void AssertNoDamage(MemberCluster cluster, bool hadPowerCuts = false)
+    {
+        var reports = cluster.Members.SelectMany(member => member.Said)
+            .Where(line => line.Contains("/queue/", StringComparison.Ordinal)
+                && (line.Contains("damaged", StringComparison.Ordinal)
+                    || line.Contains("is missing", StringComparison.Ordinal))
+                && !(hadPowerCuts && line.Contains("Input/output error", StringComparison.Ordinal)))
+            .ToList();
+        Assert.True(reports.Count == 0, string.Join('\n', reports));
+    }
 
     private static byte[] Read(string path)
     {

@@ -71,7 +71,7 @@ public sealed class QueuePowerTests(ITestOutputHelper output)
 
         await clients.CheckAsync();
         await QueueFiles.AreCopiedAsync(cluster);
-        QueueFiles.AssertNoDamage(cluster);
+        QueueFiles.AssertNoDamage(cluster, hadPowerCuts: true);
         cluster.AssertNoUntoldFailure();
         Assert.True(disks.Any(disk => disk.Forgotten > 0), "no unsynced data was lost, so there was no power failure");
         _messages += clients.History.Acknowledged;
