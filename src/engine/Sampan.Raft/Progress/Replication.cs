@@ -444,6 +444,14 @@ internal sealed class Replication
     /// </summary>
     private bool SendNext(MemberProgress member)
     {
+        // A learner waits until this term has committed an entry. Otherwise it could outlive the leader with a newer
+        // log than all voters. A voter that still has an uncommitted promotion of that learner would need its vote and
+        // never get it, and the learner would not campaign itself.
+        if (member.IsLearner && _log.Commit < _state.TermStartIndex)
+        {
+            return false;
+        }
+
         if (member.State == ProgressState.Snapshot)
         {
             MaybeSendSnapshot(member);

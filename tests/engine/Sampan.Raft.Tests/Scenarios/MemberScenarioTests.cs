@@ -121,6 +121,55 @@ public sealed class MemberScenarioTests
         Assert.Contains("while it was away", cluster[4].AppliedCommands);
     }
 
+    /// <summary>
+    /// Only replica 1 has the promotion of the learner, so it needs the learner's vote, and replica 2 needs that of 1.
+    /// Replica 3 is elected, commits nothing, and is lost. In a second term, its first entry is an inherited one.
+    /// </summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_learner_does_not_block_the_election_after_an_interrupted_promotion(int terms)
+    {
+        var cluster = WithLearner();
+        cluster.Isolate(1);
+        cluster.ProposeChange(1, MembershipChange.AddVoter(Cluster.MemberOf(4)));
+        for (var term = 0; term < terms; term++)
+        {
+            cluster.Cut(2, 3);
+            cluster.Run(TimeSpan.FromSeconds(10));
+            cluster.Mend(2, 3);
+            cluster.Campaign(3);
+            for (var round = 0; round < 4 && cluster.Leader()?.Id.Value != 3; round++)
+            {
+                cluster.Deliver(3, 2);
+                cluster.Deliver(2, 3);
+            }
+
+            Assert.Equal(3UL, cluster.Leader()?.Id.Value);
+            cluster.DropAll(3, 2);
+            cluster.Cut(2, 3);
+            cluster.Stabilize();
+        }
+
+        cluster.Crash(3);
+        cluster.Heal();
+        cluster.Run(TimeSpan.FromSeconds(20));
+        Assert.Equal(1UL, cluster.Leader()?.Id.Value);
+        cluster.Propose(1, "a");
+        cluster.Stabilize();
+        Assert.Contains("a", cluster[4].AppliedCommands);
+    }
+
+    [Fact]
+    public void A_learner_gets_the_entries_of_a_new_leader_without_waiting_for_a_heartbeat()
+    {
+        var cluster = WithLearner();
+        cluster.Transfer(1, 2);
+        cluster.Stabilize();
+        Assert.Equal(2UL, cluster.Leader()?.Id.Value);
+        Assert.Equal(cluster[2].Status.LastIndex, cluster[4].Status.AppliedIndex);
+    }
+
     /// <summary>Creates a cluster with the voters 1, 2 and 3, of which 1 is the leader, and the learner 4.</summary>
     private static Cluster WithLearner()
     {
