@@ -142,7 +142,13 @@ internal sealed class QueueClients : IAsyncDisposable
             return reading <= 0;
         });
         Assert.True(History.HasReadAll(name));
-        History.CheckOrder();
+        History.CheckStored();
+
+        // A member always names the offset, also for a batch that it already has.
+        Assert.True(
+            History.WithoutOffset == 0
+                || _logs.Any(line => line.Contains("implicitly acked", StringComparison.Ordinal)),
+            $"{History.WithoutOffset} messages were acknowledged without an offset");
 
         // A new epoch stores a message twice only if a batch is in doubt at that moment, which is much rarer.
         Assert.True(_newEpochs.IsEmpty, string.Join('\n', _newEpochs));

@@ -1,3 +1,5 @@
+using Confluent.Kafka;
+
 namespace Sampan.Robustness.Tests.Queues;
 
 /// <summary>
@@ -12,6 +14,7 @@ internal sealed class QueueHistory
     private readonly Dictionary<(int Producer, int Number), (int Partition, long Offset)> _places = [];
     private readonly Dictionary<(string Group, int Partition), Progress> _groups = [];
     private readonly Dictionary<int, long> _ends = [];
+    private readonly List<(int Partition, (int Producer, int Number) Message)> _withoutOffset = [];
 
     /// <summary>The number of acknowledged messages.</summary>
     public int Acknowledged { get; private set; }
@@ -19,14 +22,26 @@ internal sealed class QueueHistory
     /// <summary>The number of acknowledged commits of offsets.</summary>
     public int Commits { get; private set; }
 
-    /// <summary>Records the acknowledgment of a message.</summary>
+    /// <summary>The number of messages that were acknowledged without an offset.</summary>
+    public int WithoutOffset => _withoutOffset.Count;
+
+    /// <summary>
+    /// Records the acknowledgment of a message. librdkafka reports no offset if it missed the answer for a batch, and
+    /// concludes from the success of a later batch that this one is stored.
+    /// </summary>
     public void Acknowledge(int partition, long offset, (int Producer, int Number) message)
     {
         lock (_gate)
         {
+            Acknowledged++;
+            if (offset == Offset.Unset)
+            {
+                _withoutOffset.Add((partition, message));
+                return;
+            }
+
             See(partition, offset, message);
             _ends[partition] = Math.Max(_ends.GetValueOrDefault(partition), offset + 1);
-            Acknowledged++;
         }
     }
 
@@ -80,11 +95,21 @@ internal sealed class QueueHistory
         }
     }
 
-    /// <summary>Checks that each partition has the messages of each producer in the order of their numbers.</summary>
-    public void CheckOrder()
+    /// <summary>
+    /// Checks that each partition has all messages of each producer, in the order of their numbers. A reader must have
+    /// read all partitions.
+    /// </summary>
+    public void CheckStored()
     {
         lock (_gate)
         {
+            foreach (var (partition, message) in _withoutOffset)
+            {
+                Assert.True(
+                    _places.TryGetValue(message, out var place) && place.Partition == partition,
+                    $"{message} was acknowledged, but is not in partition {partition}");
+            }
+
             foreach (var sent in _places.GroupBy(pair => (pair.Key.Producer, pair.Value.Partition)))
             {
                 Assert.Equal(sent.OrderBy(pair => pair.Key.Number), sent.OrderBy(pair => pair.Value.Offset));
