@@ -76,7 +76,7 @@ public sealed class SeedTests
 
     [Fact]
     public void A_saga_that_was_undone_after_the_backup_creates_no_money() => RunUntil(
-        RareSituation.RestoredUndoneSaga, new() { Seed = 1, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
+        RareSituation.RestoredUndoneSaga, new() { Seed = 14, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
 
     [Fact]
     [Trait("Level", "Slow")]

@@ -150,8 +150,10 @@ internal sealed class ProgramCluster : ISagaCluster
     private void Send(byte[] request, bool isRead, Action<ReadOnlyMemory<byte>?> answer)
     {
         var store = _world.Stores[_prng.NextBelow(_world.Stores.Count)];
+
+        // Each member answers a range itself. A leader of the earlier release would refuse a forwarded query.
         var isSent = isRead
-            ? _clients.TryAskLeader(store, _group, request, call => End(call, call.Seen.Answer))
+            ? _clients.TryAsk(store, _group, request, isFromLeader: false, call => End(call, call.Seen.Answer))
             : _clients.TrySend(store, _group, request, term: null, call => End(call, call.Written.Result));
         if (!isSent)
         {
