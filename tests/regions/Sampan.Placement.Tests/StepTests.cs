@@ -51,6 +51,25 @@ public sealed class StepTests
         Assert.Equal(step, Next(Region(1, 1, Three, keys), Goal.OfMembers([1], [])));
     }
 
+    /// <summary>A store can stop after the decision, or too shortly before it to count as silent (I-90).</summary>
+    [Theory]
+    [InlineData("1 2 3", "", "1 2", "2", "Impossible: region 1 would have no majority without b")]
+    [InlineData("1 2 3 4 5", "", "1 2 3", "2 3", "Impossible: region 1 would have no majority without b c")]
+    [InlineData("1", "2", "1 2", "2", "Impossible: region 1 would have no majority without b")]
+    [InlineData("1 2 3", "", "1 2", "3", "ChangeMembers Remove 3")]
+    [InlineData("1 2 3", "", "1 2 4", "2 4", "ChangeMembers Remove 3, AddVoter 4")]
+    public void Members_change_only_if_a_majority_of_the_new_voters_can_answer(
+        string voters, string learners, string wanted, string disconnected, string step)
+    {
+        var region = new PresentRegion
+        {
+            Region = 1, Store = 1, Members = Configuration.Of(Members(voters), Members(learners)), Range = null,
+            Bytes = 0, IsConnected = store => !Stores(disconnected).Contains(store),
+        };
+
+        Assert.Equal(step, Next(region, Goal.OfMembers(Stores(wanted), [])));
+    }
+
     [Fact]
     public void Store_that_lost_its_data_gets_a_new_member()
     {
@@ -189,12 +208,11 @@ public sealed class StepTests
 
     private static Configuration Three => Configuration.Of(Members("1 2 3"), []);
 
+    private static IEnumerable<ulong> Stores(string stores) =>
+        stores.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(ulong.Parse);
+
     private static Member[] Members(string stores) =>
-    [
-        .. stores.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Select(ulong.Parse)
-            .Select(store => new Member(new ReplicaId(store), new StoreId(store))),
-    ];
+        [.. Stores(stores).Select(store => new Member(new ReplicaId(store), new StoreId(store)))];
 
     private static PresentRegion Region(
         ulong region, ulong store, Configuration members, string? keys, long mebibytes = 0) => new()

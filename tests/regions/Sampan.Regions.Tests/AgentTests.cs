@@ -3,6 +3,7 @@ using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
+using Sampan.Placement.Rules;
 using Sampan.Placement.State;
 using Sampan.Regions.Agents;
 using Sampan.Regions.Machine.Moves;
@@ -81,6 +82,23 @@ public sealed class AgentTests
         var agent = new RegionAgent(store.Host, RegionsOf(store), ReporterOf(store), _late);
 
         Assert.False(await agent.StepAsync(1, state, new MoveSeries(store.Time), CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Agent_removes_no_voter_that_the_majority_needs()
+    {
+        await using var cluster = await StartAsync(3);
+        var leader = await cluster.LeaderAsync(_first.Value);
+        var (store, gone) = (cluster.Store(leader), (leader % 3) + 1);
+        var state = new PlacementState { Rules = { new PlacementRule { Prefix = [], Voters = 1 } } };
+        state.Regions[1] = new KnownRegion { Region = 1, Goal = Goal.OfMembers([leader, gone], []) };
+        cluster.Kill(gone);
+        await Poll.UntilAsync(() => store.Host.Transport?.IsConnected(new StoreId(gone)) != true);
+
+        var agent = new RegionAgent(store.Host, RegionsOf(store), ReporterOf(store), _late);
+
+        Assert.False(await agent.StepAsync(1, state, new MoveSeries(store.Time), CancellationToken.None));
+        Assert.Equal(3, ReporterOf(store).Find(1)?.Members.Voters.Length);
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public static class GoalSteps
 
         if (voters.Contains(region.Store))
         {
-            return Change(present, voters, learners);
+            return Change(state, region, voters, learners);
         }
 
         // The leader leaves last. If all other voters stay, the group knows best which one is alive and has the log.
@@ -63,12 +63,21 @@ public static class GoalSteps
             ? new RegionStep { Kind = StepKind.TransferLeadership }
             : present.Voters.FirstOrDefault(voters.Contains) is var next and > 0
                 ? Transfer(region, next)
-                : Change(present, [.. voters, region.Store], [.. learners.Where(store => store != region.Store)]);
+                : Change(state, region, [.. voters, region.Store], [.. learners.Where(store => store != region.Store)]);
     }
 
-    private static RegionStep Change(MemberStores present, ulong[] voters, ulong[] learners)
+    private static RegionStep Change(PlacementState state, PresentRegion region, ulong[] voters, ulong[] learners)
     {
+        // A change is in force before it is committed, so a leader without the new majority could not undo it (I-90).
+        // A new member counts as connected, because it votes only after it has received the log.
+        var present = MemberStores.Of(region.Members, state);
         var all = present.Voters.Concat(present.Learners);
+        var absent = voters.Intersect(all).Where(store => store != region.Store && !region.IsConnected(store)).ToList();
+        if (absent.Count * 2 >= voters.Length)
+        {
+            return Impossible($"region {region.Name} would have no majority without {state.NamesOf(absent)}");
+        }
+
         return new RegionStep
         {
             Kind = StepKind.ChangeMembers,

@@ -34,6 +34,9 @@ public sealed class PresentRegion
     /// <summary>Whether the last change of <see cref="Members"/> is not committed yet.</summary>
     internal bool HasUncommittedMembers { get; init; }
 
+    /// <summary>Whether <see cref="Store"/> has a connection to another store.</summary>
+    internal Func<ulong, bool> IsConnected { get; init; } = _ => true;
+
     /// <summary>The name of the region for messages.</summary>
     internal string Name => RegionNumber.NameOf(Region);
 }

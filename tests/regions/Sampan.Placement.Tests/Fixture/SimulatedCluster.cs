@@ -351,6 +351,9 @@ internal sealed class SimulatedCluster
                 case StepKind.ChangeMembers:
                     var before = CountCopies(region, state);
                     region.Members = Change(region.Members, step.Change?.Steps ?? []);
+                    Assert.True(
+                        HasMajority(region, IsRunning),
+                        $"decision {goal.Decision} leaves region {region.Region} without a majority (I-90)");
                     if ((region.Range is not null || region.IsQueue)
                         && CountCopies(region, state) < Math.Min(before, Voters))
                     {
@@ -390,13 +393,15 @@ internal sealed class SimulatedCluster
 
     private bool Has(SimulatedRegion region, ulong store) => VotersOf(region).Contains(store);
 
-    private static PresentRegion Present(SimulatedRegion region) => new()
+    // A store that has lost its data counts as disconnected until the region has a new member on it.
+    private PresentRegion Present(SimulatedRegion region) => new()
     {
         Region = region.Region,
         Store = region.Leader,
         Members = region.Members,
         Range = region.Range,
         Bytes = region.Bytes,
+        IsConnected = store => IsRunning(store) && Has(region, store),
     };
 
     private Configuration Change(Configuration configuration, IReadOnlyList<MemberChange> steps)

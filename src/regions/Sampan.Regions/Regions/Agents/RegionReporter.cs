@@ -84,6 +84,7 @@ internal sealed class RegionReporter
                 Store = Store.Value,
                 Members = status.Configuration,
                 HasUncommittedMembers = !status.IsConfigurationCommitted,
+                IsConnected = IsConnected,
                 Range = null,
                 Bytes = _regions.Queue.SizeOf(group),
             };
@@ -99,6 +100,7 @@ internal sealed class RegionReporter
                 Bytes = SizeOf(group, report.Range),
                 MiddleKey = middleKey is null ? default(ReadOnlyMemory<byte>?) : middleKey,
                 HasOpenMove = report.Move is not null,
+                IsConnected = IsConnected,
             }
             : null;
     }
@@ -139,6 +141,8 @@ internal sealed class RegionReporter
     }
 
     private StoreId Store => _host.Store?.Identity.Store ?? default;
+
+    private bool IsConnected(ulong store) => _host.Transport?.IsConnected(new StoreId(store)) != false;
 
     private ReportedRegion? Describe(ulong region, PlacementState state, bool isMeasured)
     {
