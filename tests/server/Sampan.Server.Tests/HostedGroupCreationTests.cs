@@ -1,10 +1,13 @@
+using Sampan.Composition;
 using Sampan.Io;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Tests.Fixture;
 using Sampan.Storage.Recovery;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Server.Tests;
 
@@ -136,6 +139,45 @@ public sealed class HostedGroupCreationTests : IDisposable
         await using var second = await HostedStores.JoinAsync(first, options[1], new CounterGroup());
         await counter.UntilMembersAsync([first, second]);
         Assert.Equal(hasGroup ? 8 : 3, await CounterGroup.AddAsync(second, 2));
+    }
+
+    /// <summary>A second group with the same ID would accept writes that the cluster never gets.</summary>
+    [Fact]
+    public async Task A_recovered_member_does_not_create_a_group_again_that_it_has_left()
+    {
+        var options = TestStore.OptionsOf(3, _folder);
+        var survivor = await JoinWithHigherIdAsync(options[0], options[1]);
+        new MajorityRecovery(new OsFileSystem(), survivor.DataPath).Run();
+        var (left, next) = (new CounterGroup(copiesMembers: false), new CounterGroup(copiesMembers: false));
+        await using var recovered = await HostedStores.StartAsync(survivor, left);
+        await left.UntilDecidedAsync(recoveries: 1);
+        await using var joined = await HostedStores.JoinAsync(recovered, options[2], next);
+        await joined.Server.Published;
+        var replacement = MembershipChange.Replace(new StoreId(survivor.Self.Id), new StoreId(joined.Options.Self.Id));
+        var replica = Assert.IsAssignableFrom<IRaftGroup>(left.Replica);
+        await replica.ChangeMembershipAsync(replacement, CancellationToken.None);
+        await Poll.UntilAsync(() => left.Replica != replica);
+
+        await new GroupFounding(recovered.Server.Host, [left.Hosted], new ChangeSignal(), new BootTimeProvider())
+            .CreateMissingAsync(isWoken: false, CancellationToken.None);
+
+        Assert.Null(left.Replica);
+        Assert.Equal(6, await CounterGroup.AddAsync(joined, 1));
+    }
+
+    // Returns the options of a stopped member that has joined the group. The IDs of its replicas follow the founder's,
+    // so they are lower than its own random ID, and their tombstones do not prevent a replica with that ID.
+    private static async Task<ServerOptions> JoinWithHigherIdAsync(ServerOptions founder, ServerOptions joining)
+    {
+        var counter = new CounterGroup();
+        var alone = HostedStores.AloneOf(founder with { Self = founder.Self with { Id = 1UL << 33 } });
+        await using var first = await HostedStores.StartAsync(alone, counter);
+        await CounterGroup.AddAsync(first, 1);
+        await using var second = await HostedStores.JoinAsync(first, joining, new CounterGroup());
+        await counter.UntilMembersAsync([first, second]);
+        await second.Server.Published;
+        await CounterGroup.AddAsync(second, 4);
+        return second.Options;
     }
 
     // Runs a cluster until it has decided to create the group. Members look for the decision only at their start, so

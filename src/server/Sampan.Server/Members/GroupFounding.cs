@@ -153,7 +153,8 @@ internal sealed class GroupFounding
         }
     }
 
-    private async Task CreateMissingAsync(bool isWoken, CancellationToken stopping)
+    /// <summary>Checks once which replicas are missing, and creates those of which this store is a founder.</summary>
+    public async Task CreateMissingAsync(bool isWoken, CancellationToken stopping)
     {
         // Only a group on demand has a request that waits for it.
         var checks = _groups.Where(group => group.IsOnDemand || !isWoken).Select(group => group.Id);
@@ -176,10 +177,33 @@ internal sealed class GroupFounding
         {
             if (records.TryGetValue(group.Value, out var record) && GroupRecord.FoundersIn(record) is { } founders
                 && Find(founders, store.Identity.Store) is { } self && founders.IsVoter(self.Replica)
-                && self.Incarnation == store.Identity.Incarnation)
+                && self.Incarnation == store.Identity.Incarnation
+                && !await HasLeftAsync(groups, group, etcd.Status.Configuration, stopping).ConfigureAwait(false))
             {
                 await CreateAsync(groups, group, founders, self, stopping).ConfigureAwait(false);
             }
+        }
+    }
+
+    // Whether this store has deleted its replica of a group that may continue on other members. Usually the tombstone
+    // prevents a second group. But after a recovery, the record can name a higher replica ID than this store had.
+    private static async Task<bool> HasLeftAsync(
+        IGroupDirectory groups, GroupId group, Configuration cluster, CancellationToken stopping)
+    {
+        if (cluster.RecoveryGeneration == 0 || cluster.Members.Length == 1)
+        {
+            return false;
+        }
+
+        try
+        {
+            // Without a replica, this changes nothing. It fails if there never was one.
+            await groups.RemoveAsync(group, stopping).ConfigureAwait(false);
+            return true;
+        }
+        catch (RaftException exception)
+        {
+            return exception.Code != RaftErrorCode.UnknownGroup;
         }
     }
 

@@ -119,13 +119,14 @@ internal sealed class CounterGroup
         }
     }
 
-    /// <summary>Waits until the cluster has decided to create the group.</summary>
-    public async Task UntilDecidedAsync()
+    /// <summary>Waits until the cluster has decided to create the group, after this number of recoveries.</summary>
+    public async Task UntilDecidedAsync(ulong recoveries = 0)
     {
         Assert.NotNull(_groups);
         var etcd = new GroupClient(EtcdGroup.Id, _groups, _requestTimeout, new BootTimeProvider());
         var records = new MemberListResponse();
-        while (records.Members.All(record => record.ID != _id.Value))
+        while (!records.Members.Any(
+            record => record.ID == _id.Value && GroupRecord.FoundersIn(record)?.RecoveryGeneration == recoveries))
         {
             var read = await etcd.ReadAsync(
                 EtcdCodec.Encode(EtcdQueryKind.MemberList, []), ReadConsistency.Linearizable, CancellationToken.None);
