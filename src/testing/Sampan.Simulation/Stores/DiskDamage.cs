@@ -147,7 +147,8 @@ internal sealed class DiskDamage
 
     private bool TryFlip(string[] paths)
     {
-        if (!TryDraw(paths, out var path))
+        // An earlier fault can have truncated the file.
+        if (!TryDraw(paths, out var path) || _view.Peek(path).Length == 0)
         {
             return false;
         }

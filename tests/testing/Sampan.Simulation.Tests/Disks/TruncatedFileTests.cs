@@ -28,4 +28,14 @@ public sealed class TruncatedFileTests
         Assert.True(damage.TryInflict(FaultKind.SnapshotTruncated, files));
         Assert.False(damage.TryInflict(FaultKind.SnapshotTruncated, files));
     }
+
+    /// <summary>In this seed, a second fault chooses the identity file, which the first one has emptied.</summary>
+    [Fact]
+    public void No_bit_of_an_empty_file_is_flipped()
+    {
+        var report = CheckedRun.Of(
+            new SimulationOptions { Seed = 197418732, Events = 2_000, Workload = SimulatedWorkload.Transactions });
+
+        Assert.Contains(FaultKind.IdentityMissing, report.Faults.Keys);
+    }
 }
