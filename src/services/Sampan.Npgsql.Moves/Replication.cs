@@ -179,8 +179,7 @@ internal sealed class Replication(MapServers servers, ShardDatabase copy, Shards
         const string Copying = "FROM pg_subscription_rel WHERE srsubstate <> 'r'";
         while (await session.GetAsync($"SELECT count(*)::text {Copying}").ConfigureAwait(false) is not "0" and var left)
         {
-            var isWorking = await Target.Session.HoldsAsync(Worker).ConfigureAwait(false);
-            workingAt = isWorking ? run.Time.GetTimestamp() : workingAt;
+            workingAt = await IsWorkingAsync(source).ConfigureAwait(false) ? run.Time.GetTimestamp() : workingAt;
             await CheckAsync(source, workingAt).ConfigureAwait(false);
             if (run.Time.GetElapsedTime(reportedAt) >= _reportInterval)
             {
@@ -285,8 +284,7 @@ internal sealed class Replication(MapServers servers, ShardDatabase copy, Shards
             // A large transaction takes long without progress. Only a closed shard cannot wait for it.
             var now = await session.GetAsync($"SELECT confirmed_flush_lsn::text {Slot}").ConfigureAwait(false);
             if (!string.Equals(now, confirmed, StringComparison.Ordinal)
-                || (source.State == DatabaseState.Open
-                && await Target.Session.HoldsAsync(Worker).ConfigureAwait(false)))
+                || (source.State == DatabaseState.Open && await IsWorkingAsync(source).ConfigureAwait(false)))
             {
                 (confirmed, changedAt) = (now, run.Time.GetTimestamp());
             }
@@ -295,6 +293,11 @@ internal sealed class Replication(MapServers servers, ShardDatabase copy, Shards
             await run.PauseAsync().ConfigureAwait(false);
         }
     }
+
+    // The existence of a worker is not enough: the target starts one again and again while it cannot reach the source.
+    private async Task<bool> IsWorkingAsync(ShardDatabase source) =>
+        await servers[source.Server].Session.HoldsAsync($"EXISTS (SELECT {Slot} AND active)").ConfigureAwait(false)
+        && await Target.Session.HoldsAsync(Worker).ConfigureAwait(false);
 
     private async Task CheckAsync(ShardDatabase source, long progressAt)
     {
@@ -309,8 +312,8 @@ internal sealed class Replication(MapServers servers, ShardDatabase copy, Shards
         if (run.Time.GetElapsedTime(progressAt) >= run.StallTimeout)
         {
             throw new ShardsException(
-                $"The subscription of {copy} makes no progress; see the log of server {copy.Server}, and its setting "
-                + "max_logical_replication_workers.");
+                $"The subscription of {copy} makes no progress; see the log of server {copy.Server}. Common causes are "
+                + $"that {copy.Server} cannot reach {source.Server}, and a low max_logical_replication_workers.");
         }
     }
 
