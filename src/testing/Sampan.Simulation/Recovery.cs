@@ -226,29 +226,32 @@ internal sealed class Recovery
             return false;
         }
 
+        var isLeaderMember = leader.Configuration.TryGetMember(leader.Leader, out var leading);
         foreach (var store in _world.Stores)
         {
             if (store.Groups is { } groups && groups.TryGet(group, out var raftGroup)
                 && !leader.Configuration.Contains(raftGroup.Status.Replica)
-                && CanLearnOfRemoval(raftGroup, leader.Term) && !IsGhost(store, group))
+                && CanLearnOfRemoval(raftGroup, leader.Term) && !IsGhost(store, group)
+                && !(isLeaderMember && Refuses(_world.StoreOf(leading.Store), store.Id, store.Image.Incarnation)))
             {
                 return false;
             }
         }
 
-        leader.Configuration.TryGetMember(leader.Leader, out var leading);
         return leader.Configuration.Members.ToArray()
             .All(member => HasItsReplica(group, member) || Refuses(_world.StoreOf(member.Store), leading));
     }
 
     // The faults can end when a store with a new disk is replaced in only some groups. A store that has none of these,
     // but others that still name the former incarnation, refuses it.
-    private static bool Refuses(SimulatedStore store, Member other)
+    private static bool Refuses(SimulatedStore store, Member other) => Refuses(store, other.Store, other.Incarnation);
+
+    private static bool Refuses(SimulatedStore store, StoreId peer, Incarnation incarnation)
     {
         var named = (store.Groups?.List() ?? []).SelectMany(group => group.Status.Configuration.Members.ToArray())
-            .Where(member => member.Store == other.Store && member.Incarnation.IsBound).ToArray();
-        return named.Length > 0 && other.Incarnation.IsBound
-            && Array.TrueForAll(named, member => member.Incarnation != other.Incarnation);
+            .Where(member => member.Store == peer && member.Incarnation.IsBound).ToArray();
+        return named.Length > 0 && incarnation.IsBound
+            && Array.TrueForAll(named, member => member.Incarnation != incarnation);
     }
 
     // Every member gets its incarnation and its replica, unless its store has lost the disk with that incarnation.
