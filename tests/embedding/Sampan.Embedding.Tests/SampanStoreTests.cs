@@ -133,7 +133,10 @@ public sealed class SampanStoreTests : IDisposable
     {
         await using var store = await StartAsync();
         await store.Group<Counter>().ProposeAsync(new Counter.Add(1));
-        Assert.Contains("group 1: leader, store 1 leads in term 1, voters: store 1, applied ", store.Describe());
+
+        // If the sync of its vote outlasts the election timeout, even the only voter needs a further term.
+        var term = store.Group<Counter>().Raft.Status.Term;
+        Assert.Contains($"group 1: leader, store 1 leads in term {term}, voters: store 1, applied ", store.Describe());
     }
 
     [Fact]

@@ -95,9 +95,10 @@ public sealed class HostTests : IDisposable
     [Fact]
     public async Task A_leader_that_stops_hands_over_and_the_others_continue()
     {
+        // A store that stops waits for its successor only for one election timeout.
         var settings = FreePorts.Take(3);
         var hosts = await Task.WhenAll(Enumerable.Range(1, 3).Select(store => TestHost.StartAsync(
-            Path.Combine(_folder, $"{store}"), [("Store", $"{store}"), .. settings])));
+            Path.Combine(_folder, $"{store}"), [("Store", $"{store}"), ("ElectionTimeout", "5s"), .. settings])));
         Assert.Equal([1, 2, 3], (await Task.WhenAll(hosts.Select(host => host.PostAsync(1)))).Order());
         var leader = hosts.First(host => host.Counter.Raft.Status.IsLeader);
         var others = hosts.Except([leader]).ToArray();
