@@ -14,7 +14,7 @@ foreach (var folder in new[] { "src", "tests", "samples", "bench", "eng" })
 var format = Run("format", "Sampan.slnx", "whitespace", "--no-restore", "--exclude", "tests/compatibility");
 return format != 0
     ? format
-    : Run("test", "tests/Sampan.Tidy.Tests", "-c", "Release", "--filter", "FullyQualifiedName~ApiSnapshot");
+    : Run("test", "tests/Sampan.Tidy.Tests", "-c", "Release", "-e", "TEST_LEVEL=slow", "--filter", "ApiSnapshot");
 
 void WrapFolder(string folder)
 {

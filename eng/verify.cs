@@ -8,7 +8,7 @@ var root = FindRoot();
 string[][] steps =
 [
     ["build", "Sampan.slnx", "-c", "Release", "-m:2", "-v", "quiet", "-warnaserror"],
-    ["test", "tests/Sampan.Tidy.Tests", "-c", "Release", "--no-build"],
+    ["test", "tests/Sampan.Tidy.Tests", "-c", "Release", "--no-build", "-e", "TEST_LEVEL=slow"],
     ["format", "Sampan.slnx", "whitespace", "--no-restore", "--verify-no-changes", "--exclude", "tests/compatibility"],
 ];
 foreach (var step in steps)

@@ -101,7 +101,7 @@ string[] Run(string project, int bug, string[]? only = null)
         WorkingDirectory = FolderOf(project),
         RedirectStandardOutput = true,
         RedirectStandardError = true,
-        Environment = { ["SAMPAN_SEEDED_BUG"] = bug.ToString(CultureInfo.InvariantCulture) },
+        Environment = { ["SAMPAN_SEEDED_BUG"] = bug.ToString(CultureInfo.InvariantCulture), ["TEST_LEVEL"] = "slow" },
     };
     using var run = Process.Start(start)!;
     var errors = run.StandardError.ReadToEndAsync();

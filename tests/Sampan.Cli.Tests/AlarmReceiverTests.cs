@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: commands show whether the receivers of alarms accept messages.</summary>
+[Trait("Level", "Slow")]
 public sealed class AlarmReceiverTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-cli-").FullName;

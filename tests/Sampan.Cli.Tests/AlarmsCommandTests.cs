@@ -5,6 +5,7 @@ namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: <c>sampan alarms</c> shows and changes alarms, and explains errors.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class AlarmsCommandTests(SharedClusters clusters)
 {
     [Theory]

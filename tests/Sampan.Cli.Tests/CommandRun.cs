@@ -8,7 +8,7 @@ namespace Sampan.Cli.Tests;
 /// <summary>The output and the exit code of a command.</summary>
 internal sealed record CommandRun(int Code, string Output, string Error)
 {
-    /// <summary>Runs the program with these arguments until it ends; in the quick level, inside this process.</summary>
+    /// <summary>Runs the program until it ends. Unless it is published, it runs inside this process.</summary>
     public static async Task<CommandRun> OfAsync(params string[] arguments)
     {
         if (!TestedProgram.IsPublished)
@@ -27,8 +27,9 @@ internal sealed record CommandRun(int Code, string Output, string Error)
         using var error = new StringWriter();
         var console = new InvocationConfiguration
         {
-            Output = output,
-            Error = error,
+            // Commands write from several threads, which the real console allows.
+            Output = TextWriter.Synchronized(output),
+            Error = TextWriter.Synchronized(error),
             ProcessTerminationTimeout = null,
         };
         var code = await SampanCommand.RunAsync(arguments, console, stop);

@@ -6,6 +6,7 @@ namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: <c>sampan config</c> changes running programs, shows what they use, and explains errors.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-cli-").FullName;

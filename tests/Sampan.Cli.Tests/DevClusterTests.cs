@@ -8,6 +8,7 @@ namespace Sampan.Cli.Tests;
 /// Purpose: a store of a development cluster that fails repeatedly is not restarted forever. The stores are scripts
 /// that write the same output as real ones.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class DevClusterTests
 {
     [Fact]

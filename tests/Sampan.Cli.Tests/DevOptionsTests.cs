@@ -31,6 +31,7 @@ public sealed class DevOptionsTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Each_store_has_its_own_port_for_Kafka_clients()
     {
         Assert.Equal([9000, 9001, 9002], DevCommand.KafkaPortsOf(2379, kafkaPort: 9000, nodes: 3));

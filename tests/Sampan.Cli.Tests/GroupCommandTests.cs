@@ -11,6 +11,7 @@ public sealed class GroupCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Members_are_shown_and_changed()
     {
         var hosts = await StoreHost.StartAsync(_folder, count: 3, founders: 1);
@@ -49,6 +50,7 @@ public sealed class GroupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_priority_is_set_and_shown_with_the_contact_and_the_lag()
     {
         await using var host = await StoreHost.StartAsync(
@@ -70,6 +72,7 @@ public sealed class GroupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_group_is_saved_and_restored()
     {
         var path = Path.Combine(_folder, "counter.backup");
@@ -118,6 +121,7 @@ public sealed class GroupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Credentials_are_sent_as_a_header()
     {
         await using var host = await StoreHost.StartAsync(

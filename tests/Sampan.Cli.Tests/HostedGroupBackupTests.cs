@@ -10,6 +10,7 @@ using Sampan.TestClusters;
 namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: the further groups of a server are saved and restored like those of programs.</summary>
+[Trait("Level", "Slow")]
 public sealed class HostedGroupBackupTests : IDisposable
 {
     private static readonly GroupId _id = new(3);

@@ -9,6 +9,7 @@ namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: <c>sampan jobs</c> shows and changes the jobs of a running program, and explains errors.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class JobsCommandTests(SharedClusters clusters)
 {
     private string _endpoint = string.Empty;

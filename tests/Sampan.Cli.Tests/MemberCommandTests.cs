@@ -1,6 +1,7 @@
 namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: <c>sampan member</c> changes the members of a real store and explains what is wrong.</summary>
+[Trait("Level", "Slow")]
 public sealed class MemberCommandTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-cli-").FullName;

@@ -6,6 +6,7 @@ using Sampan.TestClusters;
 namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: <c>sampan member replace</c> removes no member that it cannot add again.</summary>
+[Trait("Level", "Slow")]
 public sealed class MemberReplaceTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-replace-").FullName;
@@ -50,7 +51,6 @@ public sealed class MemberReplaceTests : IDisposable
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task Nothing_changes_while_another_voter_is_down()
     {
         await using var cluster = await StartAsync(5);

@@ -9,6 +9,7 @@ namespace Sampan.Cli.Tests;
 /// Purpose: an operator who has lost two of three stores sees the effects of a recovery, cannot start it by accident,
 /// and then has a working store. A refused recovery changes nothing (I-36).
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class RecoverCommandTests : IDisposable
 {
     private const string Confirmation = "--give-up-others";

@@ -7,6 +7,7 @@ namespace Sampan.Cli.Tests;
 /// Purpose: `sampan server` accepts flags in etcd's forms. Each command line ends with an error that shows the parsed
 /// value.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class ServerFlagsTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-flags-").FullName;

@@ -7,6 +7,7 @@ using Sampan.TestSupport;
 namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: a service of <c>Type=notify</c> is started and stopped as its service manager expects.</summary>
+[Trait("Level", "Slow")]
 public sealed class ServiceNotifierTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-notify-").FullName;

@@ -4,6 +4,7 @@ namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: <c>sampan services</c> shows the registry, disables instances, and explains errors.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class ServicesCommandTests(SharedClusters clusters)
 {
     private string _endpoint = string.Empty;

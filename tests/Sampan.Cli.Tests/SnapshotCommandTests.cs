@@ -6,6 +6,7 @@ namespace Sampan.Cli.Tests;
 /// <summary>
 /// Purpose: a saved cluster can be restored as a new one, which has other IDs. A command that fails changes nothing.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class SnapshotCommandTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-snapshot-").FullName;

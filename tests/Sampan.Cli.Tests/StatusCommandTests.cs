@@ -5,6 +5,7 @@ using Sampan.Protocol.Etcd;
 namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: <c>sampan status</c> shows the members of a cluster, also if it has users.</summary>
+[Trait("Level", "Slow")]
 public sealed class StatusCommandTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-cli-").FullName;

@@ -16,6 +16,7 @@ public sealed class StoreCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Load_is_measured_and_status_shows_the_store()
     {
         await using var store = await RunningStore.StartAsync(DataPath);
@@ -41,6 +42,7 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task An_endpoint_that_does_not_answer_is_told_and_the_others_are_shown()
     {
         await using var store = await RunningStore.StartAsync(DataPath);
@@ -58,6 +60,7 @@ public sealed class StoreCommandTests : IDisposable
 
     /// <summary>A hundred of these values exceed the size of a request.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Large_values_are_put_before_they_are_read()
     {
         await using var store = await RunningStore.StartAsync(DataPath);
@@ -70,6 +73,7 @@ public sealed class StoreCommandTests : IDisposable
 
     /// <summary>The server accepts connections and never answers, like a suspended process.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_load_on_a_member_that_does_not_answer_ends_and_counts_it()
     {
         using var frozen = new TcpListener(IPAddress.Loopback, 0);
@@ -111,6 +115,7 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_stopped_store_is_inspected_and_left_as_it_is()
     {
         await using (var store = await RunningStore.StartAsync(DataPath))
@@ -141,6 +146,7 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Damage_is_told()
     {
         await using (var store = await RunningStore.StartAsync(DataPath))
@@ -171,6 +177,7 @@ public sealed class StoreCommandTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Level", "Slow")]
     public async Task A_segment_without_its_header_or_its_end_is_told(bool isHeader)
     {
         await using (var store = await RunningStore.StartAsync(DataPath))
@@ -188,6 +195,7 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Snapshots_that_the_log_marks_and_nobody_has_are_told()
     {
         await using (var store = await RunningStore.StartAsync(DataPath, ("snapshot-count", "10")))
@@ -210,6 +218,7 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_load_with_failures_ends_with_code_1_and_the_most_frequent_cause()
     {
         await using var store = await RunningStore.StartAsync(DataPath, ("max-request-bytes", "1000"));

@@ -14,6 +14,7 @@ public sealed class TlsArgumentsTests : IDisposable
     private string[] Certificate => ["--cert", PathOf("certificate.pem"), "--key", PathOf("key.pem")];
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Commands_use_certificates()
     {
         await using var store = await StartAsync();
@@ -29,6 +30,7 @@ public sealed class TlsArgumentsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_refusal_says_which_side_refuses()
     {
         await using var store = await StartAsync();

@@ -3,6 +3,7 @@ using static System.StringComparison;
 namespace Sampan.Cli.Tests;
 
 /// <summary>Purpose: no new format is used between <c>sampan upgrade hold</c> and <c>finish</c>.</summary>
+[Trait("Level", "Slow")]
 public sealed class UpgradeCommandTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-cli-").FullName;

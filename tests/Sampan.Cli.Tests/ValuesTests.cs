@@ -8,6 +8,8 @@ namespace Sampan.Cli.Tests;
 /// <summary>Purpose: no value of an option or argument is taken for something else.</summary>
 public sealed class ValuesTests
 {
+    private static readonly Command _root = SampanCommand.Create();
+
     public static TheoryData<string> Values =>
     [
         "@data", "@", "--", "-", "-h", "--help", "--name", "--name=b", "-w=json", "a=b", "=", "a:b", "[suggest]", "",
@@ -19,7 +21,7 @@ public sealed class ValuesTests
     public void Each_option_of_each_command_gets_its_value_as_it_is(string value)
     {
         var count = 0;
-        foreach (var (path, command) in Commands(SampanCommand.Create(), []))
+        foreach (var (path, command) in Commands(_root, []))
         {
             foreach (var option in command.Options.Where(option => option.Arity.MinimumNumberOfValues > 0))
             {
@@ -45,7 +47,7 @@ public sealed class ValuesTests
     public void Each_argument_gets_its_value_as_it_is(string value)
     {
         var count = 0;
-        foreach (var (path, command) in Commands(SampanCommand.Create(), []))
+        foreach (var (path, command) in Commands(_root, []))
         {
             var values = Enumerable.Repeat(value, command.Arguments.Count).ToArray();
             Assert.Equal(values, ArgumentsOf([.. path, "--", .. values]));
@@ -93,7 +95,7 @@ public sealed class ValuesTests
     [InlineData("-z")]
     public void Each_command_refuses_an_unknown_option(string word)
     {
-        foreach (var (path, _) in Commands(SampanCommand.Create(), []))
+        foreach (var (path, _) in Commands(_root, []))
         {
             var mistake = MistakeOf([.. path, word]);
             Assert.StartsWith($"there is no option '{word.Split('=')[0]}'", mistake, StringComparison.Ordinal);
@@ -135,11 +137,11 @@ public sealed class ValuesTests
         MistakeOf(["kv", "get", "a", "--endpoints", endpoints]));
 
     private static string? MistakeOf(string[] arguments) =>
-        SampanCommand.FindMistake(SampanCommand.Parse(arguments), arguments);
+        SampanCommand.FindMistake(SampanCommand.Parse(_root, arguments), arguments);
 
     private static void AssertGets(string value, string[] arguments, string option)
     {
-        var parsed = SampanCommand.Parse(arguments);
+        var parsed = SampanCommand.Parse(_root, arguments);
         var given = Assert.IsType<OptionResult>(parsed.GetResult(option)).Tokens.Select(token => token.Value);
         Assert.Equal(
             (string.Join(' ', arguments), value, string.Empty),
@@ -147,7 +149,7 @@ public sealed class ValuesTests
     }
 
     private static string[] ArgumentsOf(string[] arguments) =>
-        [.. SampanCommand.Parse(arguments).CommandResult.Tokens.Select(token => token.Value)];
+        [.. SampanCommand.Parse(_root, arguments).CommandResult.Tokens.Select(token => token.Value)];
 
     private static IEnumerable<(string[] Path, Command Command)> Commands(Command command, string[] path) =>
         command.Subcommands.SelectMany(inner => Commands(inner, [.. path, inner.Name])).Append((path, command));

@@ -9,6 +9,7 @@ namespace Sampan.Cli.Tests;
 /// text of a limited length.
 /// </summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class WrongRecordsTests(SharedClusters clusters)
 {
     private const string Time = "2026-12-21T06:00:00+00:00";

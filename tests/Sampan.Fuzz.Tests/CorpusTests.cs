@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Fuzz.Tests;
 
@@ -29,12 +30,13 @@ public sealed class CorpusTests
 
     [Theory]
     [MemberData(nameof(Targets))]
+    [Trait("Level", "Sweep")]
     public void Every_truncation_and_flipped_bit_keeps_the_contract(string name)
     {
         var target = Find(name);
         foreach (var seed in target.Seeds())
         {
-            for (var i = 0; i < seed.Length; i += i < target.HeadBytes ? 1 : CarriedStep)
+            for (var i = 0; i < seed.Length; i += TestLevel.Stride * (i < target.HeadBytes ? 1 : CarriedStep))
             {
                 target.Try(seed[..i]);
                 for (var bit = 0; bit < 8; bit++)

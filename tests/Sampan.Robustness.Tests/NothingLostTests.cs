@@ -23,6 +23,7 @@ public sealed class NothingLostTests
     public NothingLostTests(ITestOutputHelper output) => _output = output;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task What_was_acknowledged_survives_a_kill_of_the_leader_and_of_all_members()
     {
         using var cluster = new MemberCluster();

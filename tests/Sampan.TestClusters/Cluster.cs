@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Grpc.Core;
 using Grpc.Net.Client;
 using Sampan.Cli;
 using Sampan.Protocol.Etcd;
@@ -7,7 +6,7 @@ using Sampan.TestSupport.Processes;
 
 namespace Sampan.TestClusters;
 
-/// <summary>A running cluster of one kind of server. Only in the quick level, Sampan runs in this process.</summary>
+/// <summary>A running cluster of one kind of server. Sampan runs in this process unless it is published.</summary>
 public sealed class Cluster : IAsyncDisposable
 {
     private readonly List<TestStore> _stores = [];
@@ -111,17 +110,8 @@ public sealed class Cluster : IAsyncDisposable
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
-        while (true)
-        {
-            try
-            {
-                return await (channel ?? _channels[0]).CallAsync<TRequest, TResponse>(request, default);
-            }
-            catch (RpcException exception) when (exception.StatusCode == StatusCode.Unavailable)
-            {
-                // The member is starting, or waits for a leader.
-            }
-        }
+        return await AvailableCall.RunAsync(
+            () => (channel ?? _channels[0]).CallAsync<TRequest, TResponse>(request, default));
     }
 
     public async ValueTask DisposeAsync()

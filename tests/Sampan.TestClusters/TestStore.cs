@@ -10,6 +10,7 @@ using Sampan.Protocol.Etcd;
 using Sampan.Server;
 using Sampan.Server.Options;
 using Sampan.TestSupport;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.TestClusters;
 
@@ -75,11 +76,12 @@ public sealed class TestStore : IAsyncDisposable
 
     public async Task<TestStore> StartAsync()
     {
+        TestLevel.RequireSlow();
         await Server.StartAsync(CancellationToken.None);
         return this;
     }
 
-    /// <summary>Puts a key. Repeats the request until there is a leader, without a time limit.</summary>
+    /// <summary>Puts a key. Repeats the request until there is a leader.</summary>
     public async Task<long> PutAsync(string key, string value)
     {
         var request = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) };
@@ -114,16 +116,6 @@ public sealed class TestStore : IAsyncDisposable
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
-        while (true)
-        {
-            try
-            {
-                return await CallAsync<TRequest, TResponse>(request);
-            }
-            catch (RpcException exception) when (exception.StatusCode == StatusCode.Unavailable)
-            {
-                // The server waits for a leader before it answers, so this loop does not spin.
-            }
-        }
+        return await AvailableCall.RunAsync(() => CallAsync<TRequest, TResponse>(request));
     }
 }

@@ -82,9 +82,11 @@ internal static class SampanCommand
     }
 
     /// <summary>Parses a command line. Each value is taken as it is.</summary>
-    public static ParseResult Parse(IReadOnlyList<string> arguments)
+    public static ParseResult Parse(IReadOnlyList<string> arguments) => Parse(Create(), arguments);
+
+    /// <summary>Parses a command line with an existing tree of commands.</summary>
+    internal static ParseResult Parse(Command root, IReadOnlyList<string> arguments)
     {
-        var root = Create();
         return root.Parse(
             OptionValues.Join(root, arguments is ["help", ..] ? [.. arguments.Skip(1), "--help"] : arguments),
             // Otherwise, a value that begins with @ names a file of arguments.

@@ -29,6 +29,7 @@ public sealed class BackupCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_stored_backup_of_three_members_is_restored_on_one()
     {
         Assert.Matches(@"(?s)key-value keys\W+4.*topics\W+1.*no messages", await RunAsync("backup", "status", _stored));
@@ -47,6 +48,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_revision_can_be_raised_for_many_restores()
     {
         await using var member = await RestoreAsync(_stored, "--bump-revision", "5000000000");
@@ -54,6 +56,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_restore_ends_the_alarm_of_its_backup_and_raises_one_for_the_readers_of_secrets()
     {
         const string Overdue = "2020-01-01 00:00:00Z";
@@ -76,6 +79,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_restore_names_the_users_shard_maps_and_revisions_that_go_back()
     {
         await using (var old = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync())
@@ -96,6 +100,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_first_logins_after_a_restore_all_get_valid_tokens()
     {
         await using (var old = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync())
@@ -124,6 +129,7 @@ public sealed class BackupCommandTests : IDisposable
     [InlineData("backup", "save")]
     [InlineData("snapshot", "save")]
     [InlineData("kv", "export")]
+    [Trait("Level", "Slow")]
     public async Task A_save_replaces_the_target_of_a_link_and_never_a_special_file(string command, string verb)
     {
         await using var store = await RunningStore.StartAsync(DataPath);
@@ -205,6 +211,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_restore_before_each_start_runs_only_before_the_first()
     {
         string[] restore = ["backup", "restore", _stored, "--once", "--data-dir"];
@@ -242,6 +249,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task An_import_of_a_backup_names_the_right_command()
     {
         await using var store = await RunningStore.StartAsync(DataPath);
@@ -253,6 +261,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_failed_backup_raises_an_alarm_until_the_next_one_succeeds()
     {
         await using var member = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -271,6 +280,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task An_export_of_a_prefix_keeps_expiry_times()
     {
         await using var store = await RunningStore.StartAsync(DataPath);
@@ -290,6 +300,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task An_embedded_store_gets_its_keys_and_declared_rules_back_with_higher_tokens()
     {
         var options = new SampanOptions { DataPath = DataPath, RequestTimeout = TimeSpan.FromMinutes(3) };

@@ -13,6 +13,7 @@ public sealed class KvCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Keys_are_written_and_read()
     {
         await using var store = await RunningStore.StartAsync(_folder);
@@ -53,6 +54,7 @@ public sealed class KvCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Many_keys_are_written_exported_and_imported()
     {
         await using var store = await RunningStore.StartAsync(_folder);
@@ -85,6 +87,7 @@ public sealed class KvCommandTests : IDisposable
 
     /// <summary>A role gives access to keys of the store by those of etcd behind a prefix.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Users_need_permissions()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();

@@ -8,6 +8,7 @@ using Sampan.TestSupport;
 namespace Sampan.Cli.Tests.KeyValues;
 
 /// <summary>Purpose: operators back up and restore the key-value store, and see its failures.</summary>
+[Trait("Level", "Slow")]
 public sealed class KvOperationTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-kv-").FullName;
@@ -92,7 +93,6 @@ public sealed class KvOperationTests : IDisposable
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task Status_and_metrics_show_a_region_without_a_majority()
     {
         var stores = TestStore.OptionsOf(3, _folder).Select(options => new TestStore(options)).ToList();

@@ -13,6 +13,7 @@ public sealed class RegionCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Regions_are_split_and_merged()
     {
         await using var store = await RunningStore.StartAsync(_folder, ("zone", "north"));
@@ -77,6 +78,7 @@ public sealed class RegionCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Commands_directly_after_the_first_put_find_the_first_region()
     {
         await using var store = await RunningStore.StartAsync(_folder);

@@ -7,6 +7,7 @@ using Sampan.TestSupport;
 namespace Sampan.Cli.Tests.Queue;
 
 /// <summary>Purpose: administrators see and change topics, consumer groups and queue regions.</summary>
+[Trait("Level", "Slow")]
 public sealed partial class QueueCommandTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-queue-").FullName;

@@ -10,6 +10,7 @@ namespace Sampan.Cli.Tests.Sagas;
 /// Purpose: <c>sampan sagas</c> shows the sagas of a running program, repairs them, and explains errors.
 /// </summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class SagasCommandTests(SharedClusters clusters)
 {
     private string _endpoint = string.Empty;

@@ -7,6 +7,7 @@ namespace Sampan.Cli.Tests.Troubleshooting;
 /// <summary>
 /// Purpose: messages about a data directory, with the page's answers, lead to a server that serves.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class DirectoryEntriesTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-directories-").FullName;

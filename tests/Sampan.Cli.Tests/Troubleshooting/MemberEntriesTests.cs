@@ -8,6 +8,7 @@ namespace Sampan.Cli.Tests.Troubleshooting;
 /// <summary>
 /// Purpose: messages about members, with the page's answers, lead to a cluster in which all members serve.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class MemberEntriesTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-members-").FullName;

@@ -6,6 +6,7 @@ using Sampan.TestSupport.Clocks;
 namespace Sampan.Cli.Tests.Troubleshooting;
 
 /// <summary>Purpose: warnings about other servers, with the page's answers, lead to a cluster that serves.</summary>
+[Trait("Level", "Slow")]
 public sealed class PeerEntriesTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-peers-").FullName;

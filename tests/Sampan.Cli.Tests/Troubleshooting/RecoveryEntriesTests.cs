@@ -7,6 +7,7 @@ namespace Sampan.Cli.Tests.Troubleshooting;
 /// <summary>
 /// Purpose: messages after <c>sampan recover</c>, with the page's answers, lead to one cluster that serves.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class RecoveryEntriesTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-recovery-").FullName;

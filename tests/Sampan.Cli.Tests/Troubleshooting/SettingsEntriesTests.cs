@@ -12,6 +12,7 @@ namespace Sampan.Cli.Tests.Troubleshooting;
 /// <summary>
 /// Purpose: messages about settings and ports, with the page's answers, lead to a server that serves.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class SettingsEntriesTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-settings-").FullName;

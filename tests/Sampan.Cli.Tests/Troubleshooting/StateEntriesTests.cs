@@ -16,6 +16,7 @@ namespace Sampan.Cli.Tests.Troubleshooting;
 /// <summary>
 /// Purpose: the page's answers to messages about the data of a running server lead to a server that serves.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class StateEntriesTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-state-").FullName;

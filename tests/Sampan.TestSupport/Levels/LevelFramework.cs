@@ -1,17 +1,23 @@
+using System.Reflection;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
 namespace Sampan.TestSupport.Levels;
 
 /// <summary>
-/// xUnit, which also gives the trait <c>Level=Slow</c> to each test case that needs other programs. A trait attribute
-/// cannot do this, because it applies to all cases of a theory: also to the case with Sampan next to the one with etcd.
+/// xUnit, which finds only the tests up to the <see cref="TestLevel"/> of this run, and limits their time. It gives the
+/// trait <c>Level=Slow</c> to each test case that needs other programs. A trait attribute cannot do this, because it
+/// applies to all cases of a theory: also to the case with Sampan next to the one with etcd.
 /// </summary>
 public sealed class LevelFramework(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
 {
     /// <inheritdoc/>
     protected override ITestFrameworkDiscoverer CreateDiscoverer(IAssemblyInfo assemblyInfo) =>
         new Discoverer(assemblyInfo, SourceInformationProvider, DiagnosticMessageSink);
+
+    /// <inheritdoc/>
+    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
+        new LimitedExecutor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
 
     private sealed class Discoverer(IAssemblyInfo assembly, ISourceInformationProvider sources, IMessageSink sink)
         : XunitTestFrameworkDiscoverer(assembly, sources, sink)
@@ -32,13 +38,18 @@ public sealed class LevelFramework(IMessageSink diagnostics) : XunitTestFramewor
     {
         public bool QueueMessage(IMessageSinkMessage message)
         {
-            if (message is ITestCaseDiscoveryMessage { TestCase: var found }
-                && Array.Exists(attributes, attribute => attribute.NeedsPrograms(found.TestMethodArguments ?? [])))
+            if (message is not ITestCaseDiscoveryMessage { TestCase: var found })
             {
-                found.Traits.TryAdd("Level", ["Slow"]);
+                return inner.QueueMessage(message);
             }
 
-            return inner.QueueMessage(message);
+            var levels = found.Traits.GetValueOrDefault("Level") ?? [];
+            if (Array.Exists(attributes, attribute => attribute.NeedsPrograms(found.TestMethodArguments ?? [])))
+            {
+                levels = found.Traits["Level"] = [.. levels.Union(["Slow"], StringComparer.Ordinal)];
+            }
+
+            return !levels.TrueForAll(TestLevel.Includes) || inner.QueueMessage(message);
         }
 
         public void Dispose()

@@ -27,7 +27,7 @@ public sealed class WorkflowTests
 
         Assert.Equal(parts, Find(Find(Read(".github/workflows/nightly.yml"), "part: (.+)")[0], @"([\w-]+)"));
         Assert.Equal(parts, Find(tests, """Trait\("Part", "(.+?)"\)"""));
-        Assert.Equal(["Nightly", "Slow"], Find(tests, """Trait\("Level", "(.+?)"\)"""));
+        Assert.Equal(["Nightly", "Slow", "Sweep"], Find(tests, """Trait\("Level", "(.+?)"\)"""));
         Assert.Equal(["Part"], Find(tests, """Trait\("Level", "Nightly"\)\W+(?:Trait\(")?(\w+)"""));
     }
 

@@ -16,7 +16,6 @@ public sealed class RegionHealthTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task A_store_is_healthy_after_the_first_region_has_moved_away()
     {
         var hosts = await Task.WhenAll(Enumerable.Range(0, 4).Select(StartAsync));
@@ -24,10 +23,7 @@ public sealed class RegionHealthTests : IDisposable
         {
             var store = _services[3].GetRequiredService<SampanStore>();
             var placement = store.Group<PlacementState>();
-            while (!await placement.ReadAsync(state => state.Stores.Count == 4))
-            {
-                // Each read waits for the leader.
-            }
+            await Poll.UntilAsync(async () => await placement.ReadAsync(state => state.Stores.Count == 4));
 
             await placement.ProposeAsync(new DrainStore(4, IsDraining: true));
             while (store.Raft.TryGet(RegionNumber.ToGroup(RegionNumber.First), out _))

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Machine;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Commands.Tests;
 
@@ -15,9 +16,10 @@ public sealed class GeneratedStateTests
     }
 
     [Fact]
+    [Trait("Level", "Sweep")]
     public void A_restart_changes_nothing()
     {
-        for (var seed = 1UL; seed <= 40; seed++)
+        for (var seed = 1UL; seed <= (ulong)TestLevel.Cases(40); seed++)
         {
             var random = new Prng(seed);
             Action<Prng, int> nest = seed % 2 == 0 ? Nest<Tags> : Nest<Text>;

@@ -8,6 +8,7 @@ using Sampan.TestSupport;
 namespace Sampan.Embedding.Tests;
 
 /// <summary>Purpose: a group survives the loss of all its stores, if there is a backup.</summary>
+[Trait("Level", "Slow")]
 public sealed class BackupTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-backup-").FullName;

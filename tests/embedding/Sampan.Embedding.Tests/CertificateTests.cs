@@ -16,6 +16,7 @@ public sealed class CertificateTests : IDisposable
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Level", "Slow")]
     public async Task Stores_with_certificates_replicate(int count)
     {
         var stores = await Task.WhenAll(
@@ -29,6 +30,7 @@ public sealed class CertificateTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_store_without_certificates_does_not_take_part()
     {
         await using var one = await StartAsync(OptionsOf(1, 2));

@@ -7,6 +7,7 @@ using Sampan.TestSupport;
 namespace Sampan.Embedding.Tests;
 
 /// <summary>Purpose: a command or a result arrives whole, or its loss is logged or refused.</summary>
+[Trait("Level", "Slow")]
 public sealed class PartialValueTests : IDisposable
 {
     private static readonly Dictionary<string, Func<Group<Till>, Task>> _calls = new(StringComparer.Ordinal)

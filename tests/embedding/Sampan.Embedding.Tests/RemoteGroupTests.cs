@@ -6,6 +6,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Embedding.Tests;
 
 /// <summary>Purpose: a program uses groups of which its store has no replica.</summary>
+[Trait("Level", "Slow")]
 public sealed class RemoteGroupTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-remote-").FullName;

@@ -9,6 +9,7 @@ using Sampan.TestSupport;
 namespace Sampan.Embedding.Tests;
 
 /// <summary>Purpose: the replicas of a state stay equal or report that they differ, and each can be watched.</summary>
+[Trait("Level", "Slow")]
 public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-replicas-").FullName;

@@ -6,6 +6,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Embedding.Tests;
 
 /// <summary>Purpose: a program gets a durable replicated state from a few lines, and clear errors.</summary>
+[Trait("Level", "Slow")]
 public sealed class SampanStoreTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-embedding-").FullName;

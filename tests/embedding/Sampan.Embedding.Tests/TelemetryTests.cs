@@ -5,6 +5,7 @@ using System.Diagnostics.Metrics;
 namespace Sampan.Embedding.Tests;
 
 /// <summary>Purpose: metrics and traces show what callers see, without further settings.</summary>
+[Trait("Level", "Slow")]
 public sealed class TelemetryTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-telemetry-").FullName;

@@ -6,6 +6,7 @@ using Sampan.TestSupport;
 namespace Sampan.Embedding.Tests;
 
 /// <summary>Purpose: an application can inspect, balance and delete the groups of its tenants.</summary>
+[Trait("Level", "Slow")]
 public sealed class TenantGroupTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-tenants-").FullName;

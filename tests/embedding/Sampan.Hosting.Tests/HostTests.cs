@@ -14,6 +14,7 @@ public sealed class HostTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-hosting-").FullName;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_quick_start_keeps_its_state()
     {
         for (var run = 1; run <= 2; run++)
@@ -28,6 +29,7 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_state_that_throws_makes_the_store_unhealthy_and_loses_nothing()
     {
         await using (var host = await TestHost.StartAsync(_folder))
@@ -62,6 +64,7 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_port_in_use_fails_the_start_with_one_sentence()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
@@ -75,6 +78,7 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_directory_of_another_store_is_refused()
     {
         await using (await TestHost.StartAsync(_folder, ("Cluster", "one")))
@@ -93,6 +97,7 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_leader_that_stops_hands_over_and_the_others_continue()
     {
         // A store that stops waits for its successor only for one election timeout.
@@ -114,6 +119,7 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_store_that_waits_for_others_is_degraded_and_says_why()
     {
         await using var host = await TestHost.StartAsync(_folder, [.. FreePorts.Take(3), ("RequestTimeout", "200ms")]);
@@ -132,6 +138,7 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_store_that_began_alone_grows_although_the_others_call_themselves_founders()
     {
         var settings = FreePorts.Take(4);
@@ -161,6 +168,7 @@ public sealed class HostTests : IDisposable
 
     /// <summary>Settings stay as they are when founders leave, and other stores do not need all of them.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Founders_matter_only_for_the_first_start()
     {
         var own = FreePorts.Take(1)[0];
@@ -177,6 +185,7 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_store_that_is_no_member_is_degraded_and_says_why()
     {
         await using var host = await TestHost.StartAsync(_folder, FreePorts.Take(1)[0], ("Founders", "9"));
@@ -189,6 +198,7 @@ public sealed class HostTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Level", "Slow")]
     public async Task A_store_that_was_removed_or_lost_its_disk_is_unready(bool isLost)
     {
         var settings = FreePorts.Take(3);
@@ -219,6 +229,7 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_group_that_was_not_added_is_named()
     {
         await using var host = await TestHost.StartAsync(_folder);
@@ -230,6 +241,7 @@ public sealed class HostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_corrected_address_takes_effect_without_a_restart()
     {
         var (first, second, wrong) = FreePorts.Take(3) is [var a, var b, var c] ? (a, b, c.Value) : default;

@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Engine.Tests;
 
@@ -15,6 +16,7 @@ public sealed class BTreeEngineTests
     [InlineData(4, 100_000, 2)]
     [InlineData(5, 100_000, 40)]
     [InlineData(6, 3_000, 300)]
+    [Trait("Level", "Sweep")]
     public void Random_operations_agree_with_a_sorted_dictionary(ulong seed, int keys, int lengthMax)
     {
         var prng = new Prng(seed);
@@ -23,7 +25,7 @@ public sealed class BTreeEngineTests
         var twin = new SortedDictionary<byte[], byte[]>(ByBytes);
         var views = new List<(IKvView View, KeyValuePair<byte[], byte[]>[] Expected)>();
         var read = new List<(ReadOnlyMemory<byte> Value, byte[] Expected)>();
-        for (var step = 0; step < 60_000; step++)
+        for (var step = 0; step < TestLevel.Cases(60_000); step++)
         {
             var key = Key(prng, keys, lengthMax);
             // Long phases in which the tree grows alternate with long ones in which it shrinks.
@@ -79,6 +81,7 @@ public sealed class BTreeEngineTests
 
     /// <summary>Two trees share values, as the versions of keys do, and most of them are removed.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void Blocks_of_removed_values_are_freed_and_views_keep_theirs()
     {
         var prng = new Prng(1);

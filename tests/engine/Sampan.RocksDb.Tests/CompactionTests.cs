@@ -5,6 +5,7 @@ using Sampan.Io;
 namespace Sampan.RocksDb.Tests;
 
 /// <summary>Purpose: deleted keys leave the files without further writes, so scans need not skip them.</summary>
+[Trait("Level", "Slow")]
 public sealed class CompactionTests : IDisposable
 {
     private readonly TemporaryDatabase _database = new();

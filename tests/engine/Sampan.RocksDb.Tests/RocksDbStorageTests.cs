@@ -13,6 +13,7 @@ public sealed class RocksDbStorageTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Cases))]
+    [Trait("Level", "Slow")]
     public void It_passes_the_suite(string name)
     {
         using var storage = _database.Open();
@@ -21,6 +22,7 @@ public sealed class RocksDbStorageTests : IDisposable
 
     /// <summary>Otherwise a large database would need the descriptors that clients may use.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void Only_some_tables_stay_open()
     {
         const int Tables = 60, OpenMax = 32;
@@ -42,6 +44,7 @@ public sealed class RocksDbStorageTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Views_outlive_the_storage_and_close_the_database()
     {
         var storage = _database.Open();
@@ -70,6 +73,7 @@ public sealed class RocksDbStorageTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Calls_of_other_threads_end_before_the_database_closes()
     {
         var storage = _database.Open();
@@ -93,6 +97,7 @@ public sealed class RocksDbStorageTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_damaged_file_is_a_failed_device()
     {
         using (var storage = _database.Open())
@@ -117,6 +122,7 @@ public sealed class RocksDbStorageTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_full_disk_is_no_failed_device()
     {
         using var storage = _database.Open();
@@ -136,6 +142,7 @@ public sealed class RocksDbStorageTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Only_the_owner_may_read_the_folder()
     {
         _database.Open().Dispose();

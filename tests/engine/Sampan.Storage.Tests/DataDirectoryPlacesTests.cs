@@ -31,6 +31,7 @@ public sealed class DataDirectoryPlacesTests : IDisposable
     [InlineData("./link/../data")]
     [InlineData("link")]
     [InlineData("link/")]
+    [Trait("Level", "Slow")]
     public void Paths_of_every_form_work(string form)
     {
         Directory.CreateDirectory($"{_root}/target");

@@ -14,6 +14,7 @@ public sealed class FailedSyncTests
     private const int Syncs = 500;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void After_a_failed_sync_the_store_stops_and_nothing_is_acknowledged_that_rests_on_it()
     {
         var all = AllSyncs();

@@ -36,6 +36,7 @@ public sealed class FaultSweepTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Two_ends_anywhere_lose_nothing_that_was_acknowledged()
     {
         var whole = Begun();

@@ -1,5 +1,6 @@
 using Sampan.Io;
 using Sampan.Testing.Files;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Store.Tests;
 
@@ -16,6 +17,7 @@ public sealed class RequestSweepTests
     [InlineData(FileFailure.Device, true)]
     [InlineData(FileFailure.NoSpace, false)]
     [InlineData(FileFailure.NoSpace, true)]
+    [Trait("Level", "Slow")]
     public void Every_request_is_answered_whichever_call_of_the_disk_fails(FileFailure failure, bool isLasting)
     {
         var clean = new ProcessUnderTest();
@@ -38,9 +40,10 @@ public sealed class RequestSweepTests
     }
 
     [Fact]
+    [Trait("Level", "Sweep")]
     public void Every_request_is_answered_whenever_the_store_is_stopped()
     {
-        for (var i = 0; i < 400; i++)
+        for (var i = 0; i < TestLevel.Cases(400); i++)
         {
             var life = new ProcessUnderTest();
             life.Script(TimeSpan.FromMicroseconds(i * 533));

@@ -5,6 +5,7 @@ using Sampan.Storage.Identity;
 namespace Sampan.Store.Tests;
 
 /// <summary>Tests that a store with real dependencies works, and finds all its data after a restart.</summary>
+[Trait("Level", "Slow")]
 public sealed class StoreBuilderTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-store-").FullName;

@@ -14,6 +14,7 @@ public sealed class BothDialTests : IDisposable
 
     /// <summary>The store with the larger ID knows the other one's address, which knows none.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void The_larger_ID_connects_too()
     {
         var (one, two) = (new TestHandler(1, 10), new TestHandler(2, 20));
@@ -29,6 +30,7 @@ public sealed class BothDialTests : IDisposable
     /// another connection, both would be closed, again and again.
     /// </summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void Stores_that_connect_at_the_same_moment_keep_the_same_connection()
     {
         const int Rounds = 100;
@@ -57,6 +59,7 @@ public sealed class BothDialTests : IDisposable
 
     /// <summary>The other store has the larger ID, and has opened the second and the third connection.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void Of_crossing_connections_that_of_the_smaller_ID_stays_unless_it_was_lost()
     {
         var handler = new TestHandler(1, 10);
@@ -79,6 +82,7 @@ public sealed class BothDialTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void An_address_that_changes_takes_effect_without_a_restart()
     {
         var (one, two, moved) = (new TestHandler(1, 10), new TestHandler(2, 20), new TestHandler(2, 21));
@@ -103,6 +107,7 @@ public sealed class BothDialTests : IDisposable
     /// Two stores that were recovered separately know each other only from their settings. One attempt tells both.
     /// </summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_store_is_contacted_once_although_the_settings_no_longer_name_it()
     {
         var (one, two) = (new TestHandler(1, 10), new TestHandler(2, 20));
@@ -118,6 +123,7 @@ public sealed class BothDialTests : IDisposable
     /// The reported address is the newest, but it may be wrong: then the one from the settings is tried.
     /// </summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void All_known_addresses_are_tried()
     {
         var (one, two) = (new TestHandler(1, 10), new TestHandler(2, 20));
@@ -139,6 +145,7 @@ public sealed class BothDialTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_store_can_stop_while_it_learns_addresses_and_connects()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -20,6 +20,7 @@ public sealed class CertificateFileTests : IDisposable
     public CertificateFileTests() => _files = _stores.FilesOf(1);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Files_may_have_other_line_ends_marks_and_comments()
     {
         foreach (var path in (string[])[_files.CertificatePath, _files.KeyPath, _files.AuthorityPath])
@@ -34,6 +35,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Keys_may_have_any_common_format()
     {
         using var rsa = RSA.Create(2048);
@@ -50,6 +52,7 @@ public sealed class CertificateFileTests : IDisposable
 
     /// <summary>Files are often joined without a line end between them.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void The_chain_and_several_authorities_may_be_in_one_file()
     {
         using var middle = _stores.Authority.Delegate("middle");
@@ -114,6 +117,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void The_certificate_must_be_valid_for_the_address_that_is_reported_to_others()
     {
         var options = TlsStores.OptionsOf(1, _files);

@@ -19,6 +19,7 @@ public sealed class CertificateRulesTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Level", "Slow")]
     public void A_revoked_certificate_is_refused_by_either_side(bool isPem)
     {
         var files = _stores.FilesOf(1);
@@ -74,6 +75,7 @@ public sealed class CertificateRulesTests : IDisposable
     [InlineData("store-3", null, false)]
     [InlineData(null, "127.0.0.1", true)]
     [InlineData(null, "store-2", false)]
+    [Trait("Level", "Slow")]
     public void Only_allowed_names_connect(string? name, string? host, bool isAllowed)
     {
         var rules = SettingsOf(1) with
@@ -96,6 +98,7 @@ public sealed class CertificateRulesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Opened_and_accepted_connections_may_have_different_certificates()
     {
         var two = SettingsWithTwo(2);
@@ -108,6 +111,7 @@ public sealed class CertificateRulesTests : IDisposable
 
     /// <summary>As in Go's programs, every certificate in the file is trusted, not only roots.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void An_intermediate_authority_is_trusted_like_a_root()
     {
         using var middle = _stores.Authority.Delegate("middle");
@@ -125,6 +129,7 @@ public sealed class CertificateRulesTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Level", "Slow")]
     public void A_forged_intermediate_authority_is_not_trusted(bool isSent)
     {
         using var middle = _stores.Authority.Delegate("middle");
@@ -147,6 +152,7 @@ public sealed class CertificateRulesTests : IDisposable
 
     /// <summary>The same with root authorities.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void An_authority_that_was_created_again_is_another_one()
     {
         using var again = new TestAuthority("authority");
@@ -160,6 +166,7 @@ public sealed class CertificateRulesTests : IDisposable
 
     /// <summary>Clients of the server often have certificates of the same authority.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_certificate_for_clients_is_not_one_of_a_store()
     {
         var client = SettingsWithTwo(1) with { IsMutual = false };
@@ -172,6 +179,7 @@ public sealed class CertificateRulesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Stores_with_their_own_certificates_encrypt_without_checks()
     {
         var settings = new TlsSettings { SelfSigned = new SelfSignedCertificate(["a"], 1, _stores.Time, null) };
@@ -183,6 +191,7 @@ public sealed class CertificateRulesTests : IDisposable
     [InlineData(SslProtocols.Tls12, SslProtocols.Tls13, false)]
     [InlineData(SslProtocols.Tls13, SslProtocols.Tls12 | SslProtocols.Tls13, true)]
     [InlineData(SslProtocols.Tls12, SslProtocols.Tls12 | SslProtocols.Tls13, true)]
+    [Trait("Level", "Slow")]
     public void Versions_must_overlap(SslProtocols one, SslProtocols two, bool isOpen)
     {
         var second = Start(_two, 2, SettingsOf(2) with { Protocols = two });
@@ -195,6 +204,7 @@ public sealed class CertificateRulesTests : IDisposable
     [InlineData("TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", SslProtocols.Tls12, true)]
     [InlineData("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305", SslProtocols.Tls12, false)]
     [InlineData("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305", SslProtocols.Tls13, true)]
+    [Trait("Level", "Slow")]
     public void Cipher_suites_are_limited(string name, SslProtocols version, bool isOpen)
     {
         var suite = CipherSuites.Find(name) ?? default(TlsCipherSuite);

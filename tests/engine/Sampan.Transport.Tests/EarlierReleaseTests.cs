@@ -9,6 +9,7 @@ using Sampan.Transport.Wire;
 namespace Sampan.Transport.Tests;
 
 /// <summary>Purpose: stores exchange messages with those that only know version 4 of the protocol.</summary>
+[Trait("Level", "Slow")]
 public sealed class EarlierReleaseTests : IDisposable
 {
     private const int TermBytes = sizeof(ulong);

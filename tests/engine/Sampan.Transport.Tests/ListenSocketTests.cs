@@ -24,6 +24,7 @@ public sealed class ListenSocketTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void An_address_stands_for_itself()
     {
         using var socket = ListenSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0));

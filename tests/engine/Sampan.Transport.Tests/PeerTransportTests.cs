@@ -10,6 +10,7 @@ namespace Sampan.Transport.Tests;
 /// <summary>
 /// Tests two stores on the loopback interface. Every wait is for an event; its limit only ends a failing test.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class PeerTransportTests : IDisposable
 {
     private readonly List<PeerTransport> _running = [];

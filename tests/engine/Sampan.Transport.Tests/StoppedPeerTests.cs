@@ -11,6 +11,7 @@ namespace Sampan.Transport.Tests;
 /// Purpose: after the loss of a connection, a store learns at once whether the other process has ended. A connection
 /// that can be opened again is no evidence of this.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class StoppedPeerTests : IDisposable
 {
     private readonly List<PeerTransport> _running = [];

@@ -8,6 +8,7 @@ namespace Sampan.Transport.Tests;
 /// Tests that a store continues for any message of a member, whether damaged, misplaced or invalid, and restarts with
 /// the data that it has written (I-38, I-39).
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class StoreUnderFireTests : IDisposable
 {
     private readonly string _path = Path.Combine(Directory.CreateTempSubdirectory("sampan-fire-").FullName, "data");

@@ -10,6 +10,7 @@ namespace Sampan.Transport.Tests;
 /// <summary>
 /// Purpose: connections with TLS keep the guarantees of plain ones, and only stores with a valid certificate connect.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class TlsTests : IDisposable
 {
     private readonly TlsStores _stores = new();

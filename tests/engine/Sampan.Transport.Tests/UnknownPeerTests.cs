@@ -13,6 +13,7 @@ namespace Sampan.Transport.Tests;
 /// Tests that a process that connects to the peer port without being a store learns nothing, blocks no store, and stops
 /// nothing. The same applies to a store with damaged data.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class UnknownPeerTests : IDisposable
 {
     private readonly TestHandler _handler = new(2, 20);

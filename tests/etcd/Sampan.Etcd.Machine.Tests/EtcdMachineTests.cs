@@ -312,6 +312,7 @@ public sealed class EtcdMachineTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_damaged_snapshot_is_refused()
     {
         var machine = new MachineUnderTest();

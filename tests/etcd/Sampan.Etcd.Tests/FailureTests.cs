@@ -90,6 +90,7 @@ public sealed class FailureTests
     /// rarely.
     /// </summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Many_who_wait_for_a_leader_ask_no_more_often_than_some()
     {
         const int Callers = 5_000;

@@ -39,6 +39,7 @@ public sealed class ServiceFuzzTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Every_truncation_and_every_flipped_bit_is_answered()
     {
         var prng = new Prng(5);

@@ -9,6 +9,7 @@ namespace Sampan.Queue.Catalog.Tests;
 public sealed class DeterminismTests
 {
     [Fact]
+    [Trait("Level", "Slow")]
     public void All_members_reach_the_same_state() => StateSimulation.Run(
         CatalogCommands.CreateSet(),
         DrawCommand,

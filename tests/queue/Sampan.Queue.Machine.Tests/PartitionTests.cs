@@ -277,6 +277,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Reads_and_checkpoints_on_other_threads_see_no_damage()
     {
         var folder = Directory.CreateTempSubdirectory("sampan-queue").FullName;

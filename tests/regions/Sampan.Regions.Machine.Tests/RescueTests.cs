@@ -4,6 +4,7 @@ using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Rescue;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Tests.Fixture;
+using Sampan.TestSupport.Levels;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
 
 namespace Sampan.Regions.Machine.Tests;
@@ -22,10 +23,11 @@ public sealed class RescueTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Level", "Sweep")]
     public void Each_key_gets_one_owner_and_its_newest_value(bool isRecovery)
     {
         var kinds = new SortedSet<string>(StringComparer.Ordinal);
-        for (var seed = 1UL; seed <= 300; seed++)
+        for (var seed = 1UL; seed <= (ulong)TestLevel.Cases(300); seed++)
         {
             var prng = new Prng(seed);
             var (regions, lost) = (new List<TestRegion>(), new HashSet<TestRegion>());

@@ -21,6 +21,7 @@ public sealed class AgentTests
     private static readonly TimeSpan _late = TimeSpan.FromMinutes(1);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Placement_leader_waits_for_the_first_reports_of_voters()
     {
         await using var cluster = await StartAsync(1);
@@ -36,6 +37,7 @@ public sealed class AgentTests
 
     /// <summary>An exception would stop the store. Here the proposal of a warning fails because of its term.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Placement_leader_survives_a_failed_proposal()
     {
         await using var cluster = await StartAsync(1);
@@ -48,6 +50,7 @@ public sealed class AgentTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Goals_wake_the_jobs_and_reports_do_not()
     {
         await using var cluster = await StartAsync(1);
@@ -69,6 +72,7 @@ public sealed class AgentTests
 
     /// <summary>A transfer would refuse the region's writes for an election timeout, and then throw.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Agent_transfers_no_leadership_to_a_disconnected_store()
     {
         await using var cluster = await StartAsync(3);
@@ -85,6 +89,7 @@ public sealed class AgentTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Agent_removes_no_voter_that_the_majority_needs()
     {
         await using var cluster = await StartAsync(3);
@@ -102,6 +107,7 @@ public sealed class AgentTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Follower_knows_the_load_when_it_begins_to_lead()
     {
         await using var cluster = await StartAsync(3);
@@ -118,6 +124,7 @@ public sealed class AgentTests
 
     /// <summary>Otherwise the region would be split at its end again and again, each time by one chunk.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Region_grows_at_its_end_only_while_writes_ascend_there()
     {
         await using var cluster = await StartAsync(1);
@@ -174,6 +181,7 @@ public sealed class AgentTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Each_move_finds_the_next_one()
     {
         await using var cluster = await StartAsync(1);

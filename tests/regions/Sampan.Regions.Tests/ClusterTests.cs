@@ -4,6 +4,7 @@ using Sampan.Placement;
 namespace Sampan.Regions.Tests;
 
 /// <summary>Real stores, sockets and databases.</summary>
+[Trait("Level", "Slow")]
 public sealed class ClusterTests
 {
     private static readonly ulong _first = RegionNumber.ToGroup(RegionNumber.First).Value;

@@ -16,6 +16,7 @@ public sealed class MissingLibraryTests
     private string? _problem;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_store_keeps_its_regions_until_it_has_the_library_again()
     {
         await using var cluster = await StartAsync(1);

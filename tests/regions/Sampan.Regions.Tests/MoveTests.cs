@@ -11,6 +11,7 @@ using static Sampan.Regions.Tests.Fixture.Decisions;
 namespace Sampan.Regions.Tests;
 
 /// <summary>Regions split and merge while clients write.</summary>
+[Trait("Level", "Slow")]
 public sealed class MoveTests
 {
     private const int Writers = 8;

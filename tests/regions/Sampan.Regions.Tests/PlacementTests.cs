@@ -6,6 +6,7 @@ using Sampan.Placement.Commands;
 namespace Sampan.Regions.Tests;
 
 /// <summary>Regions spread over more stores than each has replicas.</summary>
+[Trait("Level", "Slow")]
 public sealed class PlacementTests
 {
     private const int Writes = 25;

@@ -14,6 +14,7 @@ namespace Sampan.Regions.Tests;
 /// <summary>
 /// Purpose: stores create, report and move queue regions, whatever their state machine is, and without RocksDB.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class QueuePlacementTests
 {
     private static readonly ulong _first = RegionNumber.OfQueue(1);

@@ -6,6 +6,7 @@ using static Sampan.Regions.Tests.Fixture.Decisions;
 namespace Sampan.Regions.Tests;
 
 /// <summary>Purpose: the keys of a region that has lost its majority become available again.</summary>
+[Trait("Level", "Slow")]
 public sealed class RescueTests
 {
     [Theory]

@@ -2,11 +2,13 @@ using Sampan.KeyValues.Tests.RheaKv;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.State;
+using Sampan.TestSupport;
 using static Sampan.Regions.Tests.Fixture.Decisions;
 
 namespace Sampan.Regions.Tests;
 
 /// <summary>RheaKV's own test cases, and situations that its users reported, with real stores and databases.</summary>
+[Trait("Level", "Slow")]
 public sealed class RheaKvTests
 {
     /// <summary>
@@ -16,7 +18,12 @@ public sealed class RheaKvTests
     [Fact]
     public async Task Results_are_those_of_RheaKV_while_a_region_splits_and_a_store_is_away()
     {
-        await using var cluster = await TestCluster.StartAsync(3, groups => groups.AddKeyValues());
+        // A split waits for an absent store for 60 election timeouts, which is then as long as any wait of a test.
+        await using var cluster = await TestCluster.StartAsync(
+            3,
+            groups => groups.AddKeyValues(),
+            options => (options.ElectionTimeout, options.RequestTimeout) =
+                (TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(2)));
         var stores = new[] { cluster.Store(1).KeyValues(), cluster.Store(2).KeyValues() };
         var placement = cluster.Group<PlacementState>(1);
         await DecideAsync(placement, 1, Goal.OfSplit(target: 0, "g"u8.ToArray()));
@@ -33,7 +40,6 @@ public sealed class RheaKvTests
         }
 
         await cluster.StartAsync(3);
-        await FinishSplitAsync(placement);
         await WaitForAsync(placement, "(first) .. g", "g .. (last)");
         await stores[0].PutAsync("a", "1");
         Assert.Equal(1, await stores[0].NextAsync("sequence", count: 10));
@@ -42,25 +48,7 @@ public sealed class RheaKvTests
         {
             Assert.Equal(11 + i, await store.NextAsync("sequence"));
             Assert.Equal("1", (await store.GetAsync("a"))?.Value.ToString());
-            while (await store.GetAsync("sequence", ReadConsistency.Local) is null)
-            {
-                // This store has not applied the write yet.
-            }
-        }
-    }
-
-    // The split fails if the store is away for long, as on a slow machine.
-    private static async Task FinishSplitAsync(Group<PlacementState> placement)
-    {
-        while (await placement.ReadAsync(state => (
-            IsIdle: state.Regions.Values.All(region => region.Goal is null),
-            HasFailed: state.Decisions.FindLast(one => one.Region == 1)?.Failure is not null))
-            is not (true, false) and var split)
-        {
-            if (split.IsIdle)
-            {
-                await DecideAsync(placement, 1, Goal.OfSplit(target: 0, "g"u8.ToArray()));
-            }
+            await Poll.UntilAsync(async () => await store.GetAsync("sequence", ReadConsistency.Local) is not null);
         }
     }
 

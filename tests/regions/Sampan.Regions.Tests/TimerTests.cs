@@ -4,6 +4,7 @@ using Sampan.Regions.Machine.State;
 
 namespace Sampan.Regions.Tests;
 
+[Trait("Level", "Slow")]
 public sealed class TimerTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Sampan.TestSupport;
 namespace Sampan.Regions.Tests;
 
 /// <summary>Purpose: no store of an earlier release gets a region command that it does not know.</summary>
+[Trait("Level", "Slow")]
 public sealed class UpgradeTests
 {
     [Fact]

@@ -13,6 +13,7 @@ namespace Sampan.Grpc.Tests;
 /// Tests that a call is answered for any authority that its client sends, in any encoding and on any stream of a
 /// connection. gRPC clients send their raw target.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class AuthorityTests
 {
     private const string Raw = "http://127.0.0.1:2379";

@@ -45,6 +45,7 @@ public sealed class DeadlineTests
     /// status.
     /// </summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_server_ends_a_call_at_its_deadline()
     {
         var time = new ManualTime();
@@ -73,6 +74,7 @@ public sealed class DeadlineTests
     [Theory]
     [InlineData("0n", GrpcStatusCode.DeadlineExceeded)]
     [InlineData("soon", GrpcStatusCode.Internal)]
+    [Trait("Level", "Slow")]
     public async Task A_bad_deadline_reaches_no_handler(string timeout, GrpcStatusCode expected)
     {
         await using var server = await ParrotServer.StartAsync(
@@ -88,6 +90,7 @@ public sealed class DeadlineTests
 
     /// <summary>A call with an incomplete body also ends at its deadline.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_deadline_ends_the_wait_for_a_body()
     {
         var time = new ManualTime();

@@ -65,6 +65,7 @@ public sealed class FrameFuzzTests
     /// connection.
     /// </summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_damaged_conversation_ends_and_harms_nobody()
     {
         await using var server = await ParrotServer.StartEchoAsync();

@@ -49,6 +49,7 @@ public sealed class KestrelTests
 
     /// <summary>Connections without data count too, and existing connections stay open.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task One_connection_too_many_is_closed()
     {
         await using var server = await ParrotServer.StartEchoAsync(
@@ -68,6 +69,7 @@ public sealed class KestrelTests
     /// HTTP/2 reports the limit to the clients. If a client ignores it, only the additional call is refused.
     /// </summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task One_call_too_many_on_a_connection_is_refused_and_the_others_go_on()
     {
         await using var server = await ParrotServer.StartEchoAsync(
@@ -93,6 +95,7 @@ public sealed class KestrelTests
     [InlineData("GET /a HTTP/1.1\r\nHost: a\r\n\r\nGET /b HTTP/1.1\r\nHost: a\r\n\r\n", "HTTP/1.1 /b")]
     [InlineData("GET /old HTTP/1.0\r\n\r\n", "HTTP/1.0 /old")]
     [InlineData("GET /health HTT", "400 Bad Request")]
+    [Trait("Level", "Slow")]
     public async Task A_client_that_ends_its_side_is_answered(string request, string answer)
     {
         await using var server = await ParrotServer.StartEchoAsync();
@@ -133,6 +136,7 @@ public sealed class KestrelTests
 
     /// <summary>With TLS, the protocol is negotiated.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Calls_work_under_tls()
     {
         using var certificate = CreateCertificate();
@@ -146,6 +150,7 @@ public sealed class KestrelTests
 
     /// <summary>With TLS, too, the authority does not have to be a host.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Any_authority_is_served_under_tls()
     {
         using var certificate = CreateCertificate();
@@ -162,6 +167,7 @@ public sealed class KestrelTests
 
     /// <summary>The test client may send from several tasks at once, also with TLS.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Frames_of_several_tasks_are_sent_one_after_another()
     {
         using var certificate = CreateCertificate();
@@ -185,6 +191,7 @@ public sealed class KestrelTests
     [InlineData("OU=users", "none")]
     [InlineData("", "none")]
     [InlineData(null, "none")]
+    [Trait("Level", "Slow")]
     public async Task The_name_of_the_client_is_known(string? subject, string expected)
     {
         using var certificate = CreateCertificate();
@@ -199,6 +206,7 @@ public sealed class KestrelTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_name_of_the_client_can_be_ignored()
     {
         using var certificate = CreateCertificate();

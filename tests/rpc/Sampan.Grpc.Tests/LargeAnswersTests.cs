@@ -10,6 +10,7 @@ namespace Sampan.Grpc.Tests;
 /// Tests that large responses are sent in parts, at the speed at which the client reads, and that a client must read
 /// them.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class LargeAnswersTests
 {
     private static readonly byte[] _phrase = new Phrase { Text = new string('x', 600_000) }.ToByteArray();

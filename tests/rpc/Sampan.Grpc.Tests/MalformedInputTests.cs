@@ -14,6 +14,7 @@ namespace Sampan.Grpc.Tests;
 /// Tests that any input is answered with the right status or a closed connection, and that the server continues to
 /// work (I-57).
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class MalformedInputTests
 {
     private static readonly KeyValuePair<string, string> _gzip = new("grpc-encoding", "gzip");

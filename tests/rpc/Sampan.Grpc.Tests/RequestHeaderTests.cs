@@ -5,6 +5,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.Grpc.Tests;
 
 /// <summary>Tests that calls are accepted with the headers that proxies and gRPC clients send.</summary>
+[Trait("Level", "Slow")]
 public sealed class RequestHeaderTests
 {
     /// <summary>A proxy that ends TLS sends the scheme of its client over a connection without TLS.</summary>

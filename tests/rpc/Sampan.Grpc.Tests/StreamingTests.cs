@@ -8,6 +8,7 @@ namespace Sampan.Grpc.Tests;
 /// <summary>
 /// Tests that streams transport any number of messages in both directions, and all ways in which they can end.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class StreamingTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.Grpc.Tests;
 
 /// <summary>Tests that incomplete requests use a limited number of bytes for a limited time.</summary>
+[Trait("Level", "Slow")]
 public sealed class UnfinishedBodiesTests
 {
     private const int BodyBytes = 30_000;

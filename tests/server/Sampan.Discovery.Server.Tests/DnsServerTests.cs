@@ -8,6 +8,7 @@ using Sampan.TestSupport.Clocks;
 namespace Sampan.Discovery.Server.Tests;
 
 /// <summary>Purpose: the server answers by UDP and TCP, and no client can hold its connections for long.</summary>
+[Trait("Level", "Slow")]
 public sealed class DnsServerTests : IAsyncLifetime
 {
     private static readonly TimeSpan _idleMax = TimeSpan.FromSeconds(5);

@@ -7,6 +7,7 @@ namespace Sampan.Discovery.Server.Tests;
 
 /// <summary>Purpose: DNS, Prometheus and Consul's API get the newest services, also after a failure.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class RegistryFollowerTests(SharedClusters clusters)
 {
     private static readonly RegistryChange _instance = new(

@@ -13,6 +13,7 @@ using Sampan.TestSupport;
 namespace Sampan.Discovery.Server.Tests;
 
 /// <summary>Purpose: a store serves its own registry, by DNS and to Prometheus.</summary>
+[Trait("Level", "Slow")]
 public sealed class StoreDiscoveryTests : IAsyncLifetime
 {
     private const string Path = "/discovery/prometheus";

@@ -9,6 +9,7 @@ namespace Sampan.Discovery.Server.Tests;
 
 /// <summary>Purpose: whatever other clients write, DNS, Prometheus and Consul's API have the correct records.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class WrongRecordsTests(SharedClusters clusters)
 {
     // The tests do not start the checks, so no request goes to these addresses.

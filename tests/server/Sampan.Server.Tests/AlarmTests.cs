@@ -15,6 +15,7 @@ public sealed class AlarmTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_leader_logs_an_alarm_and_the_next_one_does_not_repeat_it()
     {
         await using var cluster = await TestCluster.StartAsync(TestStore.OptionsOf(3, _folder));
@@ -36,6 +37,7 @@ public sealed class AlarmTests : IDisposable
     [Theory]
     [InlineData("/sampan")]
     [InlineData("/shop")]
+    [Trait("Level", "Slow")]
     public async Task The_leader_reports_services_and_sagas_without_instances(string root)
     {
         var time = new AdvancedTime();
@@ -60,6 +62,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_root_whose_alarms_are_not_sent_is_a_problem()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -76,6 +79,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_wrong_file_of_receivers_is_refused_before_anything_is_written()
     {
         var path = Path.Combine(_folder, "alarms.json");
@@ -89,6 +93,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task An_address_instead_of_the_file_is_not_shown()
     {
         var options = TestStore.OptionsOf(1, _folder, ("alarm-file", "http://127.0.0.1/send?access_token=abc"))[0];
@@ -106,6 +111,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_changed_file_of_receivers_is_used_unless_it_is_wrong()
     {
         var path = Path.Combine(_folder, "alarms.json");

@@ -17,6 +17,7 @@ public sealed class AuditTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Requests_of_all_protocols_are_logged()
     {
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
@@ -62,6 +63,7 @@ public sealed class AuditTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Denials_and_requests_name_their_user()
     {
         await using var member = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();

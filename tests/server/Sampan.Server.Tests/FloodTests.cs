@@ -13,6 +13,7 @@ namespace Sampan.Server.Tests;
 /// not block other clients, and leaves nothing behind. SAMPAN_FUZZ sets the number of calls of each attacker.
 /// </summary>
 [Collection(MemoryIsMeasured.Name)]
+[Trait("Level", "Slow")]
 public sealed class FloodTests : IDisposable
 {
     private const int Attackers = 4;

@@ -12,6 +12,7 @@ using Sampan.TestSupport;
 namespace Sampan.Server.Tests;
 
 /// <summary>Purpose: a cluster creates each group once, and does so although members are lost meanwhile.</summary>
+[Trait("Level", "Slow")]
 public sealed class HostedGroupCreationTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-hosted-").FullName;

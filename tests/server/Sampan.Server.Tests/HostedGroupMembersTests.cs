@@ -5,10 +5,12 @@ using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Tests.Fixture;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Server.Tests;
 
 /// <summary>Purpose: all groups have the members of the cluster, whatever happens while they change.</summary>
+[Trait("Level", "Slow")]
 public sealed class HostedGroupMembersTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-hosted-").FullName;
@@ -44,34 +46,23 @@ public sealed class HostedGroupMembersTests : IDisposable
     public async Task A_removed_member_that_restarts_still_leaves_all_groups()
     {
         var options = TestStore.OptionsOf(2, _folder);
-        var here = new CounterGroup();
-        var copies = new PausedTimers(MemberCopy.Interval) { IsPaused = false };
-        await using var first = await HostedStores.StartAsync(HostedStores.AloneOf(options[0]), here, copies);
-        await CounterGroup.AddAsync(first, 5);
-        ServerOptions removed;
-        var watch = new PausedTimers(MemberWatch.Interval);
-        await using (var second = await HostedStores.JoinAsync(first, options[1], new CounterGroup(), time: watch))
+
+        // No member copies the removal to the counter's group, and the removed member does not act before its restart.
+        var here = new CounterGroup(copiesMembers: false);
+        var starting = HostedStores.StartAsync(
+            options[1], new CounterGroup(copiesMembers: false), new PausedTimers(MemberWatch.Interval));
+        await using var first = await HostedStores.StartAsync(options[0], here);
+        await using (var second = await starting)
         {
+            await CounterGroup.AddAsync(first, 5);
+            await Task.WhenAll(first.Server.Published, second.Server.Published);
+            await HostedStores.RemoveAsync(first, options[1]);
+            await Poll.UntilAsync(() => second.Server.Status is null);
             await here.UntilMembersAsync([first, second]);
-            removed = second.Options;
-            copies.IsPaused = true;
-            await HostedStores.RemoveAsync(first, removed);
-            while (second.Server.Status is not null)
-            {
-                await first.PutAsync("waits", "for the deletion");
-            }
         }
 
-        try
-        {
-            await using var again = await HostedStores.StartAsync(removed, new CounterGroup());
-            Assert.Contains("delete it", await again.Server.Failure, StringComparison.Ordinal);
-        }
-        catch (ServerFailedException refusal) when (refusal.IsRemoved)
-        {
-            // The pause does not stop a check that is already due, so the member can leave before its restart.
-        }
-
+        await using var again = await HostedStores.StartAsync(options[1], new CounterGroup(copiesMembers: false));
+        Assert.Contains("delete it", await again.Server.Failure, StringComparison.Ordinal);
         await here.UntilMembersAsync([first]);
         Assert.Equal(6, await CounterGroup.AddAsync(first, 1));
     }

@@ -21,6 +21,7 @@ public sealed class HostedGroupTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_second_group_is_served_beside_etcds_and_keeps_its_state_over_a_restart()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -41,6 +42,7 @@ public sealed class HostedGroupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_group_that_the_program_does_not_know_stops_nothing_else()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -64,6 +66,7 @@ public sealed class HostedGroupTests : IDisposable
         TestStore.OptionsOf(1, _folder)[0], moreGroups: [new CounterGroup().Hosted, new CounterGroup().Hosted]));
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_leader_job_that_fails_stops_the_store()
     {
         var group = new CounterGroup().Hosted with
@@ -76,6 +79,7 @@ public sealed class HostedGroupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Clients_see_nothing_of_the_record()
     {
         await using var store = await HostedStores.StartAsync(TestStore.OptionsOf(1, _folder)[0], new CounterGroup());
@@ -89,6 +93,7 @@ public sealed class HostedGroupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_restored_backup_is_a_new_cluster_and_begins_with_an_empty_group()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];

@@ -5,6 +5,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests;
 
 /// <summary>Purpose: a member that exits during a handshake causes no error in the logs of the others.</summary>
+[Trait("Level", "Slow")]
 public sealed class InterruptedHandshakeTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-handshake-").FullName;

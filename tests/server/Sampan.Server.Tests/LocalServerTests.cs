@@ -13,6 +13,7 @@ public sealed class LocalServerTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Tests_have_clusters_of_their_own()
     {
         await using var one = await LocalServer.StartAsync();
@@ -25,6 +26,7 @@ public sealed class LocalServerTests : IDisposable
     [Theory]
     [InlineData(Setting, "http://127.0.0.1:{0}")]
     [InlineData(Setting + ":0", "localhost:{0}")]
+    [Trait("Level", "Slow")]
     public async Task A_cluster_starts_where_the_program_looks_for_one(string setting, string endpoint)
     {
         var port = Ports.Take(1)[0];

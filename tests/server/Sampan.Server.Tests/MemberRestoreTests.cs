@@ -8,6 +8,7 @@ using Sampan.Storage.Identity;
 namespace Sampan.Server.Tests;
 
 /// <summary>Purpose: a restore that fails leaves nothing that could start as an empty member.</summary>
+[Trait("Level", "Slow")]
 public sealed class MemberRestoreTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-restore-").FullName;

@@ -15,6 +15,7 @@ namespace Sampan.Server.Tests;
 /// <summary>
 /// Purpose: members join a running cluster, are replaced and leave it, with real disks and sockets.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class MembersTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-members-").FullName;

@@ -6,6 +6,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests;
 
 /// <summary>Purpose: a client that stops reading a snapshot gets an error, over a real connection.</summary>
+[Trait("Level", "Slow")]
 public sealed class SnapshotReaderTests : IDisposable
 {
     private static readonly Method<SnapshotRequest, SnapshotResponse> _snapshot = new(

@@ -18,6 +18,7 @@ public sealed class StoreServerTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Three_stores_serve_at_each_member_and_keep_everything_over_a_restart()
     {
         var options = TestStore.OptionsOf(3, _folder);
@@ -39,6 +40,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_store_that_lost_its_disk_is_refused_says_what_to_do_and_serves_no_linearizable_read()
     {
         var options = TestStore.OptionsOf(3, _folder);
@@ -68,6 +70,7 @@ public sealed class StoreServerTests : IDisposable
 
     /// <summary>A store must continue if its log goes to a full disk or to a pipe without a reader (I-71).</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_log_that_fails_ends_nothing()
     {
         var options = TestStore.OptionsOf(2, _folder);
@@ -82,6 +85,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_path_that_is_too_long_is_refused_with_a_sentence()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -92,6 +96,7 @@ public sealed class StoreServerTests : IDisposable
 
     /// <summary>The error for data that a first start with wrong members left behind says how to continue.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_first_start_with_wrong_members_can_be_undone()
     {
         var options = TestStore.OptionsOf(3, _folder);
@@ -107,6 +112,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_leader_hands_over_when_it_is_told_to_stop()
     {
         await using var cluster = await TestCluster.StartAsync(TestStore.OptionsOf(3, _folder));
@@ -118,6 +124,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_single_store_hands_over_nothing()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -127,6 +134,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_disk_that_fails_ends_the_store_with_a_sentence()
     {
         var files = new FailingFiles();
@@ -147,6 +155,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_full_disk_is_told_and_so_is_its_end()
     {
         var files = new FailingFiles();
@@ -173,6 +182,7 @@ public sealed class StoreServerTests : IDisposable
 
     /// <summary>A leader cannot answer linearizable reads before it has written an entry.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_disk_that_is_full_since_the_start_is_told_as_that()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -208,6 +218,7 @@ public sealed class StoreServerTests : IDisposable
     [Theory]
     [InlineData(true, "The data directory cannot be used: fdatasync of ")]
     [InlineData(false, "The store stops because its disk can no longer be trusted: fdatasync of ")]
+    [Trait("Level", "Slow")]
     public async Task A_disk_that_fails_during_the_first_start_ends_it_with_a_sentence(bool isAtOnce, string sentence)
     {
         var files = new FailingFiles { IsBroken = isAtOnce, IsBrokenForWriter = true };
@@ -217,6 +228,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_disk_that_cannot_even_be_looked_at_is_told_in_a_sentence()
     {
         await using var store = new TestStore(TestStore.OptionsOf(1, _folder)[0], new FailingFiles { IsGone = true });
@@ -225,6 +237,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_peer_port_in_use_is_told_before_anything_is_written()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -239,6 +252,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_client_port_in_use_is_told_before_anything_is_written()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -256,6 +270,7 @@ public sealed class StoreServerTests : IDisposable
     [InlineData("clients", "Cannot listen for clients at 192.0.2.7:", "(--listen-client-urls): ")]
     [InlineData("peers", "Cannot listen for peers at 192.0.2.7:", "(--listen-peer-urls): ")]
     [InlineData("more peers", "Cannot listen for peers at 192.0.2.7:", "(--listen-peer-urls): ")]
+    [Trait("Level", "Slow")]
     public async Task An_address_of_another_machine_is_told_with_its_setting(
         string whose, string what, string setting)
     {
@@ -274,6 +289,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_member_of_a_cluster_that_exists_starts_as_such()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -287,6 +303,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Without_a_majority_the_health_names_the_missing_members()
     {
         await using var cluster = await TestCluster.StartAsync(TestStore.OptionsOf(3, _folder));
@@ -312,6 +329,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_first_start_says_for_whom_it_waits()
     {
         var options = TestStore.OptionsOf(3, _folder);
@@ -331,6 +349,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_start_that_failed_does_not_say_that_it_stopped()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -342,6 +361,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_directory_of_another_cluster_a_later_version_or_a_running_store_is_refused()
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -369,6 +389,7 @@ public sealed class StoreServerTests : IDisposable
     [Theory]
     [InlineData(true, "log damaged: batch [0-9]+ is bad, but .*\\.log; groups: 1\\)\\. ")]
     [InlineData(false, "log damaged: this store has run before, but its log is gone .*\\)\\. ")]
+    [Trait("Level", "Slow")]
     public async Task A_damaged_log_is_refused_with_what_to_do(bool isThere, string sentence)
     {
         var options = TestStore.OptionsOf(1, _folder)[0];
@@ -397,6 +418,7 @@ public sealed class StoreServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Folders_above_the_data_directory_are_made()
     {
         var options = TestStore.OptionsOf(1, Path.Combine(_folder, "a", "b"))[0];

@@ -12,6 +12,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.Server.Tests;
 
 /// <summary>Purpose: servers with certificates serve clients and each other with TLS, and refuse all others.</summary>
+[Trait("Level", "Slow")]
 public sealed class TlsServerTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-tls-server-").FullName;

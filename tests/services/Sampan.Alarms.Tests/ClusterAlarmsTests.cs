@@ -3,6 +3,7 @@ using Sampan.TestClusters;
 namespace Sampan.Alarms.Tests;
 
 /// <summary>Tests what programs can do with alarms, also with etcd.</summary>
+[Trait("Level", "Slow")]
 public sealed class ClusterAlarmsTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

@@ -10,6 +10,7 @@ using Sampan.TestSupport;
 namespace Sampan.Configuration.Tests;
 
 /// <summary>Purpose: the messages of a configuration source reach the log of its host without a setting.</summary>
+[Trait("Level", "Slow")]
 public sealed class HostLogTests(SharedClusters clusters) : IDisposable, IClassFixture<SharedClusters>
 {
     private readonly LogLines _lines = new();

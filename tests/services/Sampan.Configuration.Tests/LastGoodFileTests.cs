@@ -5,6 +5,7 @@ using Sampan.TestSupport.Clocks;
 namespace Sampan.Configuration.Tests;
 
 /// <summary>Purpose: a program finds the values of its last run, and otherwise says why not.</summary>
+[Trait("Level", "Slow")]
 public sealed class LastGoodFileTests : IDisposable, IClassFixture<SharedClusters>
 {
     private const string StateVariable = "STATE_DIRECTORY";

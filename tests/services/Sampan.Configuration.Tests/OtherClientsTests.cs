@@ -7,6 +7,7 @@ using Sampan.TestClusters;
 namespace Sampan.Configuration.Tests;
 
 /// <summary>Purpose: a running program follows the changes that client libraries of other projects write.</summary>
+[Trait("Level", "Slow")]
 public sealed class OtherClientsTests(SharedClusters clusters) : IDisposable, IClassFixture<SharedClusters>
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-configuration-").FullName;

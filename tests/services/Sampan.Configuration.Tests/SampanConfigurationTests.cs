@@ -17,6 +17,7 @@ using Sampan.TestSupport.Processes;
 namespace Sampan.Configuration.Tests;
 
 /// <summary>Purpose: a running program has the newest correct values, whatever happens to the cluster.</summary>
+[Trait("Level", "Slow")]
 public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposable, IClassFixture<SharedClusters>
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-configuration-").FullName;

@@ -11,6 +11,7 @@ using Sampan.TestSupport.Clocks;
 namespace Sampan.Configuration.Tests;
 
 /// <summary>Purpose: secrets reach their readers like other values, and an instance with a wrong key fails.</summary>
+[Trait("Level", "Slow")]
 public sealed class SecretTests(SharedClusters clusters) : IAsyncLifetime, IClassFixture<SharedClusters>
 {
     private const string Name = "Db:Password", Plain = "Correct Horse";

@@ -8,6 +8,7 @@ namespace Sampan.Configuration.Tests;
 /// <summary>
 /// Purpose: when a program gets its first values, the log, the last-good file and the health check agree with them.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class StartTests(SharedClusters clusters) : IDisposable, IClassFixture<SharedClusters>
 {
     // Another thread does the work, and it could be early by chance in a single start.

@@ -5,6 +5,7 @@ using Sampan.TestSupport;
 namespace Sampan.Configuration.Tests;
 
 /// <summary>Purpose: an application can refuse to start with a certificate that does not work.</summary>
+[Trait("Level", "Slow")]
 public sealed class WrongCertificateTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-certificate-").FullName;

@@ -11,6 +11,7 @@ using Sampan.TestSupport.Clocks;
 namespace Sampan.Discovery.Tests;
 
 /// <summary>Purpose: a gRPC client uses all instances of a service, and no call fails because one stops.</summary>
+[Trait("Level", "Slow")]
 public sealed class GrpcClientTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private static readonly TimeSpan _drainTime = TimeSpan.FromSeconds(20);

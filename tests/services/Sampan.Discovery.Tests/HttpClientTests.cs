@@ -12,6 +12,7 @@ using Sampan.TestSupport.Clocks;
 namespace Sampan.Discovery.Tests;
 
 /// <summary>Purpose: an <c>HttpClient</c> finds the instances of a service by its name, and follows them.</summary>
+[Trait("Level", "Slow")]
 public sealed class HttpClientTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

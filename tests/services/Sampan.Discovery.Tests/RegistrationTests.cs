@@ -16,6 +16,7 @@ using Sampan.TestSupport.Clocks;
 namespace Sampan.Discovery.Tests;
 
 /// <summary>Purpose: the registry has an instance exactly while it can serve requests.</summary>
+[Trait("Level", "Slow")]
 public sealed class RegistrationTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private static readonly TimeSpan _drainTime = TimeSpan.FromSeconds(20);

@@ -7,6 +7,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.Discovery.Tests;
 
 /// <summary>Purpose: the first call to a service succeeds while the cluster is unavailable.</summary>
+[Trait("Level", "Slow")]
 public sealed class SavedRegistryTests(SharedClusters clusters) : IClassFixture<SharedClusters>, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-registry-").FullName;

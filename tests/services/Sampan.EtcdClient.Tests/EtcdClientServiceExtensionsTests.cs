@@ -7,6 +7,7 @@ using Sampan.TestSupport.Clocks;
 namespace Sampan.EtcdClient.Tests;
 
 /// <summary>Purpose: a program has one connection and one session, and both end with it.</summary>
+[Trait("Level", "Slow")]
 public sealed class EtcdClientServiceExtensionsTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private static readonly TimeSpan _ttl = TimeSpan.FromSeconds(300);

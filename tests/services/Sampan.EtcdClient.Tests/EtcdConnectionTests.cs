@@ -12,6 +12,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.EtcdClient.Tests;
 
 /// <summary>Purpose: reads and writes work with any member, and a write takes effect once.</summary>
+[Trait("Level", "Slow")]
 public sealed class EtcdConnectionTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

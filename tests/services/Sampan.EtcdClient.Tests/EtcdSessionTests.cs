@@ -9,6 +9,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.EtcdClient.Tests;
 
 /// <summary>Purpose: a session lasts while its process runs, and ends before the cluster deletes its keys.</summary>
+[Trait("Level", "Slow")]
 public sealed class EtcdSessionTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private static readonly TimeSpan _ttl = TimeSpan.FromSeconds(300);

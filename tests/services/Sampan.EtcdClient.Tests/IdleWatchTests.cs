@@ -6,6 +6,7 @@ using Sampan.Watches;
 namespace Sampan.EtcdClient.Tests;
 
 /// <summary>Purpose: a watch distinguishes a cluster without changes from a member that does not answer.</summary>
+[Trait("Level", "Slow")]
 public sealed class IdleWatchTests
 {
     private const long StartRevision = 8;

@@ -7,6 +7,7 @@ using Sampan.Watches;
 namespace Sampan.EtcdClient.Tests;
 
 /// <summary>Purpose: a cache has what the cluster has, whatever happens to the connection and to the history.</summary>
+[Trait("Level", "Slow")]
 public sealed class KeyRangeCacheTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

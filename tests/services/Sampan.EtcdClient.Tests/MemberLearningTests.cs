@@ -7,6 +7,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.EtcdClient.Tests;
 
 /// <summary>Purpose: a connection outlasts its configured members, and learns only addresses that work.</summary>
+[Trait("Level", "Slow")]
 public sealed class MemberLearningTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-learning-").FullName;

@@ -7,6 +7,7 @@ namespace Sampan.EtcdClient.Tests;
 /// <summary>
 /// Purpose: the changes that a cache reports lead to the keys of the cluster, after any mixture of changes and faults.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class RandomChangesTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private const int Steps = 400;

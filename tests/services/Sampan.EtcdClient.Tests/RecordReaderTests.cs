@@ -10,6 +10,7 @@ using Sampan.TestClusters;
 namespace Sampan.EtcdClient.Tests;
 
 /// <summary>Purpose: a wrong key or value is skipped with one warning, and never reaches the code behind.</summary>
+[Trait("Level", "Slow")]
 public sealed partial class RecordReaderTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private const string NotRecord = "its value is not the expected record, or lacks a required member";

@@ -6,6 +6,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.EtcdClient.Tests;
 
 /// <summary>Purpose: a renewal fails in one way when its connection breaks, at whatever moment.</summary>
+[Trait("Level", "Slow")]
 public sealed class RenewalStreamTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     // The connection has to break during a write, which happens in some of these attempts.

@@ -8,6 +8,7 @@ using Sampan.TestSupport.Processes;
 namespace Sampan.Locks.Tests;
 
 /// <summary>Purpose: one process holds a lock, and the next holder has a larger token.</summary>
+[Trait("Level", "Slow")]
 public sealed class EtcdLockTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

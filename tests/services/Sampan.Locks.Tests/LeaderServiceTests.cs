@@ -6,6 +6,7 @@ using Sampan.TestSupport;
 namespace Sampan.Locks.Tests;
 
 /// <summary>Purpose: a leader service runs on one instance, and another one continues with a larger token.</summary>
+[Trait("Level", "Slow")]
 public sealed class LeaderServiceTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

@@ -9,6 +9,7 @@ using Sampan.TestSupport;
 namespace Sampan.Locks.Tests;
 
 /// <summary>Purpose: each shard runs on one instance, and the instances share them evenly.</summary>
+[Trait("Level", "Slow")]
 public sealed class ShardTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

@@ -7,6 +7,7 @@ using Sampan.Messaging;
 namespace Sampan.Messages.Tests;
 
 /// <summary>A stored message reaches a handler with the right values, or is rejected with a readable reason.</summary>
+[Trait("Level", "Slow")]
 public sealed class HandlerCallTests(SharedQueue queue) : IClassFixture<SharedQueue>
 {
     [Theory]

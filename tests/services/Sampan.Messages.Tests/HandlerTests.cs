@@ -9,6 +9,7 @@ using static Sampan.Messages.Tests.MessageApp;
 namespace Sampan.Messages.Tests;
 
 /// <summary>Handlers and senders with a real cluster.</summary>
+[Trait("Level", "Slow")]
 public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
 {
     private static readonly TimeSpan _soon = TimeSpan.FromMilliseconds(1);

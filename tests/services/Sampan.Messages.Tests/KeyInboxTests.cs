@@ -8,6 +8,7 @@ using KeyValueStore = store::Sampan.KeyValueStore;
 namespace Sampan.Messages.Tests;
 
 /// <summary>Purpose: a saga's step and a message's handler change the key-value store once.</summary>
+[Trait("Level", "Slow")]
 public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue>, IDisposable
 {
     private readonly string _saga = $"{Guid.CreateVersion7()}";

@@ -8,6 +8,7 @@ using Sampan.Server;
 namespace Sampan.Messages.Tests;
 
 /// <summary>The service of the manual, with a scoped dependency like a database context, under load.</summary>
+[Trait("Level", "Slow")]
 public sealed class ManualTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-manual-").FullName;

@@ -16,6 +16,7 @@ using static Sampan.Messages.Tests.MessageApp;
 namespace Sampan.Messages.Tests;
 
 /// <summary>A busy key, a slow tenant, a deployment and another environment delay only themselves.</summary>
+[Trait("Level", "Slow")]
 public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue>
 {
     private static readonly TimeSpan _soon = TimeSpan.FromMilliseconds(20);

@@ -9,6 +9,7 @@ using static Sampan.Messages.Tests.MessageApp;
 namespace Sampan.Messages.Tests;
 
 /// <summary>An application survives the return of a cluster that has left its requests unanswered.</summary>
+[Trait("Level", "Slow")]
 public sealed class OutageTests(SharedQueue queue) : IClassFixture<SharedQueue>
 {
     private const string Topic = "orders";

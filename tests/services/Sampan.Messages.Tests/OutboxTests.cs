@@ -9,6 +9,7 @@ namespace Sampan.Messages.Tests;
 
 /// <summary>A message of the outbox is sent exactly if its transaction commits, in the order of the commits.</summary>
 [Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
 public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClassFixture<SharedQueue>
 {
     private readonly string _topic = $"orders-{Guid.NewGuid():N}";

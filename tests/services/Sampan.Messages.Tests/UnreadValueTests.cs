@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Sampan.Messages.Tests;
 
 /// <summary>An application reports which values of messages, inputs and results it would not read.</summary>
+[Trait("Level", "Slow")]
 public sealed class UnreadValueTests(SharedQueue queue) : IClassFixture<SharedQueue>
 {
     [Theory]

@@ -10,6 +10,7 @@ using static Sampan.Messages.Tests.MessageApp;
 namespace Sampan.Messages.Tests;
 
 /// <summary>Ordinary values arrive whole, or are refused.</summary>
+[Trait("Level", "Slow")]
 public sealed class ValueTests(SharedQueue queue) : IClassFixture<SharedQueue>
 {
     private readonly string _topic = $"values-{Guid.NewGuid():N}";

@@ -8,6 +8,7 @@ namespace Sampan.Quartz.Tests;
 
 /// <summary>A schedule that differs from what the application intends is refused or reported.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class DeclarationTests(SharedStores stores)
 {
     private static readonly DateTimeOffset _later = new(2099, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -5,6 +5,7 @@ namespace Sampan.Quartz.Tests;
 
 /// <summary>Purpose: jobs start and end as with Quartz's own store.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class FiringBehaviorTests(SharedStores stores)
 {
     private static readonly JobKey _job = new("job", "group");
@@ -336,9 +337,7 @@ public sealed class FiringBehaviorTests(SharedStores stores)
 
     private static async Task UntilAsync(JobProgram program, string trigger, TriggerState state)
     {
-        while (await program.Scheduler.GetTriggerState(new TriggerKey(trigger, "group")) != state)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () =>
+            await program.Scheduler.GetTriggerState(new TriggerKey(trigger, "group")) == state);
     }
 }

@@ -1,11 +1,13 @@
 using Microsoft.Extensions.DependencyInjection;
 using Quartz;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Quartz.Tests;
 
 /// <summary>Tests the alarm of a job that fails.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class JobAlarmTests(SharedStores stores)
 {
     [Theory]
@@ -22,23 +24,15 @@ public sealed class JobAlarmTests(SharedStores stores)
         await program.StartAsync();
         await program.Scheduler.TriggerJob(job.Key);
         var alarms = new ClusterAlarms(program.Services.GetRequiredService<EtcdConnection>());
-        Alarm? alarm;
-        do
-        {
-            alarm = await FindAsync();
-        }
-        while (alarm is null);
-
+        var alarm = await Poll.UntilAsync(FindAsync, found => found is not null);
+        Assert.NotNull(alarm);
         Assert.Equal("DEFAULT.report", alarm.Items[0].Name);
         Assert.StartsWith("The job DEFAULT.report has failed on ", alarm.Items[0].Text, StringComparison.Ordinal);
         Assert.EndsWith(": no paper", alarm.Items[0].Text, StringComparison.Ordinal);
 
         program.Probe.Work = (_, _) => Task.CompletedTask;
         await program.Scheduler.TriggerJob(job.Key);
-        while (await FindAsync() is not null)
-        {
-            // The job has not ended yet.
-        }
+        await Poll.UntilAsync(async () => await FindAsync() is null);
 
         async Task<Alarm?> FindAsync() => (await alarms.ReadAsync()).SingleOrDefault(
             one => one.Name.Equals("jobs.nightly-reports", StringComparison.Ordinal));

@@ -14,6 +14,7 @@ namespace Sampan.Quartz.Tests;
 
 /// <summary>Purpose: the store reads what is stored, explains errors, and starts no job with a wrong clock.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class JobStoreTests(SharedStores stores)
 {
     [Theory]

@@ -10,6 +10,7 @@ namespace Sampan.Quartz.Tests;
 
 /// <summary>Purpose: several instances share the jobs, and replace each other.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class NodeTests(SharedStores stores)
 {
     private static readonly JobKey _job = new("job");
@@ -63,7 +64,6 @@ public sealed class NodeTests(SharedStores stores)
     [Theory]
     [OnServer(ServerKind.Sampan)]
     [OnServer(ServerKind.Etcd)]
-    [Trait("Level", "Slow")]
     public async Task A_killed_process_is_replaced(ServerKind kind)
     {
         var cluster = await stores.GetAsync(kind);
@@ -197,11 +197,7 @@ public sealed class NodeTests(SharedStores stores)
         await first.Scheduler.Start();
         await first.Scheduler.ScheduleJob(Job(), TriggerBuilder.Create().WithIdentity("once").StartNow().Build());
         var running = await first.Probe.NextAsync("once");
-        while (!await second.Scheduler.InterruptFireInstance(running.FireInstanceId))
-        {
-            // The second node does not know yet that the job runs.
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => await second.Scheduler.InterruptFireInstance(running.FireInstanceId));
 
         await Poll.UntilAsync(async () => await first.Scheduler.GetTriggerState(new("once")) == TriggerState.None);
     }

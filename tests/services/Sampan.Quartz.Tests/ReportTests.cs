@@ -2,12 +2,14 @@ using Quartz;
 using Quartz.Impl.Calendar;
 using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Network;
 
 namespace Sampan.Quartz.Tests;
 
 /// <summary>Purpose: what users have reported about other clustered stores works with this one.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class ReportTests(SharedStores stores)
 {
     [Theory]
@@ -30,10 +32,8 @@ public sealed class ReportTests(SharedStores stores)
             })));
         foreach (var program in programs)
         {
-            while ((await program.Scheduler.QueryTriggers(new TriggerQuery())).Items.Count < 2)
-            {
-                await Task.Yield();
-            }
+            await Poll.UntilAsync(async () =>
+                (await program.Scheduler.QueryTriggers(new TriggerQuery())).Items.Count >= 2);
 
             await program.DisposeAsync();
         }
@@ -144,10 +144,7 @@ public sealed class ReportTests(SharedStores stores)
         await program.Scheduler.Start();
         await program.Scheduler.ScheduleJob(job, TriggerBuilder.Create().WithIdentity(key).StartNow().Build());
         await program.Probe.NextAsync("own");
-        while (await program.Scheduler.GetTriggerState(key) != TriggerState.Normal)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => await program.Scheduler.GetTriggerState(key) == TriggerState.Normal);
 
         Assert.IsAssignableFrom<ICronTrigger>(await program.Scheduler.GetTrigger(key));
         Assert.Equal(1, Convert.ToInt32((await program.Scheduler.GetJobDetail(job.Key))?.JobDataMap["runs"], null));

@@ -5,6 +5,7 @@ namespace Sampan.Quartz.Tests;
 
 /// <summary>Purpose: jobs and triggers are stored, changed, paused and listed as with Quartz's own store.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class SchedulingBehaviorTests(SharedStores stores)
 {
     private static readonly JobKey _job = new("job/1", "group");

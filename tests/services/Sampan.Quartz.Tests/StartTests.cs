@@ -9,6 +9,7 @@ namespace Sampan.Quartz.Tests;
 
 /// <summary>Purpose: a program starts and serves while the cluster is down, and its jobs follow.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class StartTests(SharedStores stores)
 {
     [Theory]

@@ -12,6 +12,7 @@ namespace Sampan.Quartz.Tests;
 
 /// <summary>A job belongs to the tenant that has scheduled it.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class TenantJobTests(SharedStores stores)
 {
     private static readonly JobKey _job = new("report");

@@ -12,6 +12,7 @@ namespace Sampan.Quartz.Tests;
 
 /// <summary>Purpose: instances with different versions of a program share their jobs.</summary>
 [Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class VersionTests(SharedStores stores)
 {
     private const string OldName = "Acme.Jobs.NightlyReport, Acme.Jobs";

@@ -6,12 +6,14 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Sampan.Limits.Shares;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Clocks;
 using Sampan.TestSupport.Network;
 
 namespace Sampan.RateLimiting.Tests;
 
 /// <summary>Purpose: instances of a program share the permits of a quota, and users see what they configured.</summary>
+[Trait("Level", "Slow")]
 public sealed class QuotaTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]
@@ -130,10 +132,8 @@ public sealed class QuotaTests(SharedClusters clusters) : IClassFixture<SharedCl
         await using var program = await LimitedProgram.StartAsync($"{servers.Addresses[0]}", ["damaged:PerSecond=9"]);
         await program.UntilShareAsync("damaged", 9);
         await servers.PutAsync(table, damaged);
-        while ((await program.Connection.ReadAsync(EtcdRange.Key(table), default)).Find(table)?.Text == damaged)
-        {
-            // An instance writes the next table when it has read this one.
-        }
+        await Poll.UntilAsync(async () =>
+            (await program.Connection.ReadAsync(EtcdRange.Key(table), default)).Find(table)?.Text != damaged);
 
         await program.UntilShareAsync("damaged", 9);
     }

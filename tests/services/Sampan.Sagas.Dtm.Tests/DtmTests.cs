@@ -12,6 +12,7 @@ using Sampan.TestClusters;
 namespace Sampan.Sagas.Dtm.Tests;
 
 /// <summary>Tests the requests that clients of DTM send, with their forms of JSON.</summary>
+[Trait("Level", "Slow")]
 public sealed class DtmTests(SharedClusters clusters) : IAsyncLifetime, IDisposable, IClassFixture<SharedClusters>
 {
     private static readonly JsonSerializerOptions _indented = new() { WriteIndented = true };
@@ -151,7 +152,6 @@ public sealed class DtmTests(SharedClusters clusters) : IAsyncLifetime, IDisposa
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task An_unknown_outcome_is_not_a_failure()
     {
         await using var server = await WebProgram.StartAsync(

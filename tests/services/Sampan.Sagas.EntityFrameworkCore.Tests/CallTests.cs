@@ -4,6 +4,7 @@ namespace Sampan.Sagas.EntityFrameworkCore.Tests;
 
 /// <summary>What calls of one step do in the database of a service, one after the other.</summary>
 [Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
 public sealed class CallTests(Databases databases)
 {
     // A call is "step", "final" or "undo". With "!" the work refuses, with "?" it fails.

@@ -6,6 +6,7 @@ namespace Sampan.Sagas.EntityFrameworkCore.Tests;
 
 /// <summary>Calls of one step at the same time.</summary>
 [Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
 public sealed class ConcurrentCallTests(Databases databases)
 {
     private enum End
@@ -41,7 +42,6 @@ public sealed class ConcurrentCallTests(Databases databases)
     public Task A_repeated_undo_runs_if_the_first_fails() => OverlapAsync(true, true, End.Failed, "500 200", "100");
 
     [PostgresFact]
-    [Trait("Level", "Slow")]
     public async Task Many_sagas_change_one_account()
     {
         var bank = await databases.CreateAsync(Access.PostgresContext);

@@ -9,6 +9,7 @@ namespace Sampan.Sagas.EntityFrameworkCore.Tests;
 
 /// <summary>What users of similar packages have reported about contexts and transactions.</summary>
 [Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
 public sealed class ContextTests(Databases databases)
 {
     private static readonly Access[] _contexts = [Access.PostgresContext, Access.SqliteContext];
@@ -101,7 +102,6 @@ public sealed class ContextTests(Databases databases)
 
     // PostgreSQL would turn the commit into a rollback, and report success.
     [PostgresFact]
-    [Trait("Level", "Slow")]
     public async Task Work_that_ignores_an_error_of_the_database_is_not_done()
     {
         var bank = await databases.CreateAsync(Access.PostgresContext);

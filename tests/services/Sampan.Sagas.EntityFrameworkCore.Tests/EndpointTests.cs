@@ -12,6 +12,7 @@ namespace Sampan.Sagas.EntityFrameworkCore.Tests;
 
 /// <summary>The endpoints of a service, as the manual shows them.</summary>
 [Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
 public sealed class EndpointTests(Databases databases)
 {
     private const string Saga = "0198c5ba-0d2f-7000-8000-000000000001";

@@ -6,6 +6,7 @@ namespace Sampan.Sagas.EntityFrameworkCore.Tests;
 
 /// <summary>The table in databases with different rights and schemas.</summary>
 [Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
 public sealed class InboxTableTests(Databases databases)
 {
     [Theory]

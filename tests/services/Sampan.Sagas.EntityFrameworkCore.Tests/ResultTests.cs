@@ -5,6 +5,7 @@ namespace Sampan.Sagas.EntityFrameworkCore.Tests;
 
 /// <summary>Tests the results that the inbox stores, and a dialect of the user.</summary>
 [Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
 public sealed class ResultTests(Databases databases)
 {
     [Theory]

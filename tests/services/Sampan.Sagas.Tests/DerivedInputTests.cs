@@ -7,6 +7,7 @@ using Sampan.TestSupport;
 namespace Sampan.Sagas.Tests;
 
 /// <summary>An input never loses the properties of a derived class without an error or a warning.</summary>
+[Trait("Level", "Slow")]
 public sealed class DerivedInputTests(SharedClusters clusters) : IClassFixture<SharedClusters>, IDisposable
 {
     private readonly LogLines _log = new();

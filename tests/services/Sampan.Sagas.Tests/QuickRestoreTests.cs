@@ -5,6 +5,7 @@ using Sampan.TestClusters;
 namespace Sampan.Sagas.Tests;
 
 /// <summary>A restore can be over before the sessions of the running instances expire.</summary>
+[Trait("Level", "Slow")]
 public sealed class QuickRestoreTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Fact]

@@ -9,6 +9,7 @@ using Sampan.TestClusters;
 namespace Sampan.Sagas.Tests;
 
 /// <summary>Tests sagas as programs use them, with HTTP services and a cluster of Sampan or etcd.</summary>
+[Trait("Level", "Slow")]
 public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

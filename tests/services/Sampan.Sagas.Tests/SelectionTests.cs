@@ -8,6 +8,7 @@ using Sampan.TestClusters;
 namespace Sampan.Sagas.Tests;
 
 /// <summary>Conditions, lists and reservations, as in a shop.</summary>
+[Trait("Level", "Slow")]
 public sealed class SelectionTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private readonly ConcurrentQueue<string> _calls = new();

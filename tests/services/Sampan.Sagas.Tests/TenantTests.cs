@@ -9,6 +9,7 @@ using Sampan.TestClusters;
 namespace Sampan.Sagas.Tests;
 
 /// <summary>A saga keeps its tenant and its baggage, and nothing else of its request.</summary>
+[Trait("Level", "Slow")]
 public sealed class TenantTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private readonly string _root = $"/{Guid.NewGuid():N}";

@@ -16,6 +16,7 @@ using Sampan.Testing;
 namespace Sampan.Sagas.Tests;
 
 /// <summary>Tests results, signals and the settings of steps as applications use them.</summary>
+[Trait("Level", "Slow")]
 public sealed class TripTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private const string Url = "http://127.0.0.1:1";

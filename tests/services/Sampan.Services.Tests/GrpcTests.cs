@@ -9,6 +9,7 @@ using Sampan.TestClusters;
 namespace Sampan.Services.Tests;
 
 /// <summary>Purpose: gRPC clients work with the defaults of <c>HttpClient</c>.</summary>
+[Trait("Level", "Slow")]
 public sealed class GrpcTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Fact]

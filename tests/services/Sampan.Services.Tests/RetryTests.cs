@@ -11,6 +11,7 @@ using Sampan.TestClusters;
 namespace Sampan.Services.Tests;
 
 /// <summary>Purpose: failed requests are repeated, unless this could do something twice.</summary>
+[Trait("Level", "Slow")]
 public sealed class RetryTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Theory]

@@ -9,6 +9,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.Services.Tests;
 
 /// <summary>Purpose: one call configures, registers and connects a service. No request fails when it stops.</summary>
+[Trait("Level", "Slow")]
 public sealed class SampanServicesTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private const string DrainTime = "--SampanServices:DrainTime=00:00:20";

@@ -13,6 +13,7 @@ namespace Sampan.Services.Tests;
 /// <summary>
 /// Purpose: leader services and jobs start after the instance is registered, and stop before its web server does.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class StartStopTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private const string Service = "ordered";

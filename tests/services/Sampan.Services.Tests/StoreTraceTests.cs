@@ -7,6 +7,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.Services.Tests;
 
 /// <summary>Purpose: the default telemetry shows the key-value requests and SQL commands of a request.</summary>
+[Trait("Level", "Slow")]
 public sealed class StoreTraceTests
 {
     [Fact]

@@ -11,6 +11,7 @@ using Sampan.TestSupport.Network;
 namespace Sampan.Services.Tests;
 
 /// <summary>Purpose: traces show how services call each other, and metrics show the state of the kit.</summary>
+[Trait("Level", "Slow")]
 public sealed class TelemetryTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private const string NoDrainTime = "--SampanServices:DrainTime=00:00:00";

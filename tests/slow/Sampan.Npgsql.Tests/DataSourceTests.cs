@@ -166,10 +166,7 @@ public sealed class DataSourceTests(Site site)
         {
             // The record of the map is written after its file.
             await WaitForAsync(map, release: 1);
-            while (!File.Exists(file))
-            {
-                await Task.Yield();
-            }
+            await Poll.UntilAsync(() => File.Exists(file));
         }
 
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);

@@ -64,10 +64,8 @@ public sealed class SecretPasswordTests : IDisposable
             await QueryAsync(pool);
 
             await SampanAsync("config set orders --secret Db:Port --percent 100", _secret);
-            while (!(await SampanAsync("config status orders")).Contains("Db:Port", StringComparison.Ordinal))
-            {
-                // The instance reports its rejection in the background.
-            }
+            await Poll.UntilAsync(async () =>
+                (await SampanAsync("config status orders")).Contains("Db:Port", StringComparison.Ordinal));
 
             await SampanAsync("config get orders -w json");
             await SampanAsync("snapshot save backup.db");

@@ -1,5 +1,6 @@
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.TestSupport;
 
 namespace Sampan.ClusterTesting.Tests;
 
@@ -11,6 +12,7 @@ public sealed class TestClusterTests
     private const int Callers = 4;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_killed_leader_loses_and_repeats_nothing()
     {
         await using var cluster = await StartAsync(3);
@@ -45,6 +47,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task An_isolated_leader_is_replaced_and_returns_as_a_follower()
     {
         await using var cluster = await StartAsync(3);
@@ -62,6 +65,7 @@ public sealed class TestClusterTests
 
     /// <summary>The first upgraded store uses a command that the others do not have yet.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_new_command_waits_for_the_end_of_a_rolling_upgrade()
     {
         var isLater = false;
@@ -90,6 +94,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Two_stores_that_are_cut_work_through_the_third()
     {
         await using var cluster = await StartAsync(3);
@@ -99,6 +104,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_new_store_joins_at_run_time()
     {
         await using var cluster = await StartAsync(3);
@@ -111,6 +117,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task All_stores_start_again_with_their_data()
     {
         await using var cluster = await StartAsync(3);
@@ -123,6 +130,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_store_that_does_not_run_is_named_with_the_remedy()
     {
         await using var cluster = await StartAsync(1);
@@ -155,8 +163,6 @@ public sealed class TestClusterTests
 
     private static async Task WaitForAsync(Group<Inventory> group, Predicate<List<long>> isReached)
     {
-        while (!await group.ReadAsync(state => isReached(state.Numbers)))
-        {
-        }
+        await Poll.UntilAsync(async () => await group.ReadAsync(state => isReached(state.Numbers)));
     }
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using Sampan.Base;
 using Sampan.Simulation.Faults;
 using Sampan.Simulation.Transactions;
+using Sampan.TestSupport.Levels;
 using Xunit.Abstractions;
 
 namespace Sampan.Simulation.Tests;
@@ -29,8 +30,11 @@ public sealed class SeedTests
 
     [Theory]
     [MemberData(nameof(Workloads))]
+    [Trait("Level", "Sweep")]
     public void A_short_run_of_each_workload_keeps_every_promise(SimulatedWorkload workload) =>
-        RunAll(ShortRunSeeds, seed => new SimulationOptions { Seed = 1000 + seed, Workload = workload });
+        RunAll(
+            (ulong)TestLevel.Cases(ShortRunSeeds),
+            seed => new SimulationOptions { Seed = 1000 + seed, Workload = workload });
 
     /// <summary>Each seed runs at least 5,000 events. <c>SAMPAN_SEEDS</c> sets the number of seeds.</summary>
     [Fact]
@@ -71,10 +75,12 @@ public sealed class SeedTests
         SagaSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Sagas });
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_start_that_arrives_after_the_result_has_expired_is_refused() => RunUntil(
         RareSituation.LateSagaStart, new() { Seed = 10, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_saga_that_was_undone_after_the_backup_creates_no_money() => RunUntil(
         RareSituation.RestoredUndoneSaga, new() { Seed = 14, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
 

@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.MultiRaft.Peers;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.MultiRaft.Tests.Peers;
 
@@ -136,10 +137,11 @@ public sealed class ActivationTests
     /// returns. It must not get enough confirmations from these together with a wiped minority.
     /// </summary>
     [Fact]
+    [Trait("Level", "Sweep")]
     public void A_wiped_minority_and_those_who_never_met_it_do_not_suffice()
     {
         var prng = new Prng(17);
-        for (var round = 0; round < 300; round++)
+        for (var round = 0; round < TestLevel.Cases(300); round++)
         {
             var voters = prng.NextBetween(3, 7);
             var stores = Fresh(voters);

@@ -1,6 +1,7 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Raft.Log;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Raft.Tests.Log;
 
@@ -15,10 +16,11 @@ public sealed class RaftLogPropertyTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("Level", "Sweep")]
     public void A_log_says_what_its_naive_twin_says(int seed)
     {
         var prng = new Prng((ulong)seed);
-        for (var round = 0; round < 500; round++)
+        for (var round = 0; round < TestLevel.Cases(500); round++)
         {
             new Run(prng).Play(steps: 60);
         }

@@ -1,6 +1,7 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Raft.Log;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Raft.Tests.Log;
 
@@ -8,10 +9,11 @@ namespace Sampan.Raft.Tests.Log;
 public sealed class TermRunsTests
 {
     [Fact]
+    [Trait("Level", "Sweep")]
     public void Runs_say_what_a_list_of_all_terms_says()
     {
         var prng = new Prng(11);
-        for (var round = 0; round < 2_000; round++)
+        for (var round = 0; round < TestLevel.Cases(2_000); round++)
         {
             var runs = new TermRuns();
             var first = 1 + prng.NextBelow(5UL);

@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.Raft.Membership;
 using Sampan.Raft.Quorum;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Raft.Tests.Membership;
 
@@ -16,12 +17,13 @@ public sealed class ConfigurationChangerPropertyTests
     private const ulong ReplicaMax = 7;
 
     [Fact]
+    [Trait("Level", "Sweep")]
     public void Quorums_of_successive_configurations_overlap()
     {
         var prng = new Prng(0xC0FF);
         var joints = 0;
         var simples = 0;
-        for (var sequence = 0; sequence < Sequences; sequence++)
+        for (var sequence = 0; sequence < TestLevel.Cases(Sequences); sequence++)
         {
             var current = Configuration.Of([new Member(new ReplicaId(1), new StoreId(1))], []);
             for (var i = 0; i < ChangesEach; i++)
@@ -42,7 +44,8 @@ public sealed class ConfigurationChangerPropertyTests
         }
 
         // Without these assertions, the test would also pass if the generator was broken and all changes were refused.
-        Assert.True(joints > Sequences && simples > Sequences, $"{joints} joint and {simples} simple changes");
+        Assert.True(
+            Math.Min(joints, simples) > TestLevel.Cases(Sequences), $"{joints} joint and {simples} simple changes");
     }
 
     [Fact]

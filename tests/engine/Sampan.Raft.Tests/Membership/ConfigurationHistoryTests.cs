@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.Raft.Membership;
 using Sampan.Raft.Tests.Fixture;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Raft.Tests.Membership;
 
@@ -12,10 +13,11 @@ namespace Sampan.Raft.Tests.Membership;
 public sealed class ConfigurationHistoryTests
 {
     [Fact]
+    [Trait("Level", "Sweep")]
     public void History_says_what_a_list_of_all_configurations_says()
     {
         var prng = new Prng(9);
-        for (var round = 0; round < 3_000; round++)
+        for (var round = 0; round < TestLevel.Cases(3_000); round++)
         {
             Play(prng, steps: 25);
         }

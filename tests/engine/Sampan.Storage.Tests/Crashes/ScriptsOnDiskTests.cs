@@ -7,6 +7,7 @@ namespace Sampan.Storage.Tests.Crashes;
 /// Runs the scripts of <see cref="CrashPointScripts"/> with files of the operating system, to check that simulated
 /// files behave like real ones. A killed process simply does not close its files.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class ScriptsOnDiskTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-scripts-").FullName;

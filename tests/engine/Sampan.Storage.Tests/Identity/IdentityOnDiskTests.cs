@@ -3,6 +3,7 @@ using Sampan.Storage.Tests.Fixture;
 namespace Sampan.Storage.Tests.Identity;
 
 /// <summary>Runs <see cref="IdentitySuite"/> on real files.</summary>
+[Trait("Level", "Slow")]
 public sealed class IdentityOnDiskTests : IdentitySuite, IDisposable
 {
     private readonly RootedFiles _files;

@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.Storage.Log;
 using Sampan.Testing.Files;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Storage.Tests.Log;
 
@@ -20,10 +21,11 @@ public sealed class LogCrashTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("Level", "Sweep")]
     public void Random_histories_survive_crashes(ulong seed)
     {
         var prng = new Prng(seed);
-        for (var history = 0; history < 20; history++)
+        for (var history = 0; history < TestLevel.Cases(20); history++)
         {
             LogLives.Run(prng.Fork(), lives: 14);
         }

@@ -8,6 +8,7 @@ namespace Sampan.Storage.Tests.Log;
 /// Tests the same histories with files of the operating system. Here, a crashed process simply does not mark the end of
 /// its log.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class LogOnDiskTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-log-").FullName;

@@ -3,6 +3,7 @@ using Sampan.Storage.Tests.Fixture;
 namespace Sampan.Storage.Tests.Log;
 
 /// <summary>Runs <see cref="LogStartMatrixSuite"/> on real files.</summary>
+[Trait("Level", "Slow")]
 public sealed class LogStartMatrixOnDiskTests : LogStartMatrixSuite, IDisposable
 {
     private readonly RootedFiles _files;

@@ -10,6 +10,7 @@ namespace Sampan.Storage.Tests.Log;
 /// Tests that a thread can read entries while another one appends, overwrites, compacts, copies and recycles. Each read
 /// must return complete entries that were written at this position, or nothing.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class LogThreadTests : IDisposable
 {
     private const int Rounds = 300;

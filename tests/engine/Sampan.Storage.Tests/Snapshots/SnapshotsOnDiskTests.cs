@@ -3,6 +3,7 @@ using Sampan.Storage.Tests.Fixture;
 namespace Sampan.Storage.Tests.Snapshots;
 
 /// <summary>Runs <see cref="SnapshotSuite"/> on real files.</summary>
+[Trait("Level", "Slow")]
 public sealed class SnapshotsOnDiskTests : SnapshotSuite, IDisposable
 {
     private readonly RootedFiles _files;

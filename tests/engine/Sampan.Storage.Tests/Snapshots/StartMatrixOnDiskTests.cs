@@ -4,6 +4,7 @@ using Sampan.Storage.Tests.Fixture;
 namespace Sampan.Storage.Tests.Snapshots;
 
 /// <summary>Runs <see cref="StartMatrixSuite"/> on real files.</summary>
+[Trait("Level", "Slow")]
 public sealed class StartMatrixOnDiskTests : StartMatrixSuite, IDisposable
 {
     private readonly List<RootedFiles> _made = [];

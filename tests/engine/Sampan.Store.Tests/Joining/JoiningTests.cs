@@ -6,6 +6,7 @@ namespace Sampan.Store.Tests.Joining;
 /// <summary>
 /// Purpose: a store that no other one lists can join a running group, whatever its ID and whichever stores it lists.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class JoiningTests : IDisposable
 {
     private readonly string _path = Directory.CreateTempSubdirectory("sampan-joining").FullName;

@@ -14,6 +14,7 @@ namespace Sampan.Store.Tests.Stress;
 /// </summary>
 [CollectionDefinition(nameof(StressTests), DisableParallelization = true)]
 [Collection(nameof(StressTests))]
+[Trait("Level", "Slow")]
 public sealed class StressTests : IDisposable
 {
     private const int StoreCount = 3;

@@ -28,6 +28,7 @@ public sealed class JwtTests
     [InlineData("HS256")]
     [InlineData("HS384")]
     [InlineData("HS512")]
+    [Trait("Level", "Slow")]
     public async Task A_token_is_valid_until_it_expires_or_the_password_changes(string algorithm)
     {
         var services = With(Options(algorithm));

@@ -24,6 +24,7 @@ public sealed class PasswordHashTests
     [InlineData(72, "$2a$")]
     [InlineData(73, "pbkdf2-sha512$")]
     [InlineData(500, "pbkdf2-sha512$")]
+    [Trait("Level", "Slow")]
     public void All_of_a_long_password_counts(int length, string start)
     {
         var password = new string('a', length);

@@ -11,6 +11,7 @@ namespace Sampan.Kubernetes.Tests.Kms;
 
 /// <summary>Purpose: the commands keep every key readable for exactly the readers, and refuse bad input.</summary>
 [SupportedOSPlatform("linux")]
+[Trait("Level", "Slow")]
 public sealed class KmsCommandTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private const string Serve = "serve --private-key ~/node1.key --socket ";

@@ -14,6 +14,7 @@ namespace Sampan.Kubernetes.Tests.Kms;
 
 /// <summary>Purpose: what one plug-in has encrypted stays readable, and a plug-in's failure is visible.</summary>
 [SupportedOSPlatform("linux")]
+[Trait("Level", "Slow")]
 public sealed class KmsPluginTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private const string AddNode2 = "readers add ~/node2.pub --private-key ~/recovery.key";

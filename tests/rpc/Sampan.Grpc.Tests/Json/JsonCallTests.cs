@@ -21,6 +21,7 @@ public sealed class JsonCallTests
     };
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_unary_call_has_one_object()
     {
         await using var server = await ParrotServer.StartEchoAsync(gateway: _gateway);
@@ -35,6 +36,7 @@ public sealed class JsonCallTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_stream_has_a_line_for_each_message()
     {
         await using var server = await ParrotServer.StartEchoAsync(gateway: _gateway);
@@ -53,6 +55,7 @@ public sealed class JsonCallTests
     /// The request continues while responses arrive. Each part of it is sent after the last response.
     /// </summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_stream_works_in_both_directions()
     {
         await using var server = await ParrotServer.StartEchoAsync(gateway: _gateway);
@@ -66,6 +69,7 @@ public sealed class JsonCallTests
 
     /// <summary>Some clients take each chunk of HTTP/1.1 as a message, whatever its size.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Each_message_of_a_stream_is_one_chunk()
     {
         int[] sizes = [0, 10, 3_000, 5_000, 70_000, 1_000_000, 20, 30];
@@ -105,6 +109,7 @@ public sealed class JsonCallTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Errors_have_the_form_of_grpc_gateway()
     {
         await using var server = await ParrotServer.StartAsync(
@@ -147,6 +152,7 @@ public sealed class JsonCallTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Only_post_requests_are_calls()
     {
         await using var server = await ParrotServer.StartEchoAsync(gateway: _gateway);
@@ -159,6 +165,7 @@ public sealed class JsonCallTests
 
     /// <summary>Otherwise each page in a browser could use a server that the browser reaches.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Web_pages_need_permission()
     {
         await using var server = await ParrotServer.StartEchoAsync(gateway: _gateway);
@@ -180,6 +187,7 @@ public sealed class JsonCallTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Headers_become_metadata_as_in_grpc_gateway()
     {
         await using var server = await ParrotServer.StartAsync(
@@ -204,6 +212,7 @@ public sealed class JsonCallTests
     [Theory]
     [InlineData("Say")]
     [InlineData("Chat")]
+    [Trait("Level", "Slow")]
     public async Task A_client_that_leaves_ends_its_call(string method)
     {
         var begun = new TaskCompletionSource();
@@ -241,6 +250,7 @@ public sealed class JsonCallTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Requests_and_calls_have_the_limits_of_grpc()
     {
         var limits = new GrpcServerOptions { ReceiveBytesMax = 100_000, CallsMax = 1 };
@@ -265,6 +275,7 @@ public sealed class JsonCallTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Large_responses_are_sent_in_parts()
     {
         var payload = new byte[1_000_000];

@@ -5,6 +5,7 @@ namespace Sampan.Discovery.Server.Tests.Consul;
 
 /// <summary>Purpose: keys, locks and sessions have the rules of Consul.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class ConsulKeysTests(SharedClusters clusters)
 {
     [Theory]

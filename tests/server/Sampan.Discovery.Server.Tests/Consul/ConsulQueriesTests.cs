@@ -5,6 +5,7 @@ namespace Sampan.Discovery.Server.Tests.Consul;
 
 /// <summary>Purpose: queries wait for changes, and requests that the server does not support are refused.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class ConsulQueriesTests(SharedClusters clusters)
 {
     [Theory]

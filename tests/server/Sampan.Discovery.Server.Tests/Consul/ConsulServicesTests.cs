@@ -7,6 +7,7 @@ namespace Sampan.Discovery.Server.Tests.Consul;
 
 /// <summary>Purpose: clients of Consul and .NET programs find the services of each other.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class ConsulServicesTests(SharedClusters clusters)
 {
     private const string Passing = "health/service/orders?passing=true";

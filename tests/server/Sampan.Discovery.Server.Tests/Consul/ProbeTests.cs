@@ -16,6 +16,7 @@ namespace Sampan.Discovery.Server.Tests.Consul;
 
 /// <summary>Purpose: one server checks the services that do not report their state.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Level", "Slow")]
 public sealed class ProbeTests(SharedClusters clusters)
 {
     private readonly EarlyTime _time = new();

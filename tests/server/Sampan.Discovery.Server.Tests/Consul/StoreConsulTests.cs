@@ -9,6 +9,7 @@ using Sampan.TestSupport;
 namespace Sampan.Discovery.Server.Tests.Consul;
 
 /// <summary>Purpose: .NET programs that use Consul work with a store, unchanged.</summary>
+[Trait("Level", "Slow")]
 public sealed class StoreConsulTests : IAsyncLifetime
 {
     private const string Setting = "listen-consul-address";

@@ -7,6 +7,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Endpoints;
 
 /// <summary>Purpose: etcd's methods can be called with JSON on the client port.</summary>
+[Trait("Level", "Slow")]
 public sealed class GatewayTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-gateway-").FullName;

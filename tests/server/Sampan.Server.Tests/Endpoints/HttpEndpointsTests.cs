@@ -11,6 +11,7 @@ using Sampan.TestSupport;
 namespace Sampan.Server.Tests.Endpoints;
 
 /// <summary>Purpose: the plain HTTP endpoints of the client port answer like those of etcd.</summary>
+[Trait("Level", "Slow")]
 public sealed partial class HttpEndpointsTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-http-").FullName;

@@ -5,6 +5,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Health;
 
 /// <summary>Purpose: the wrong clock of a minority does not expire keys, and operators see wrong clocks.</summary>
+[Trait("Level", "Slow")]
 public sealed class ClockTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-clock-").FullName;

@@ -15,6 +15,7 @@ public sealed class PartTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Each_part_counts_for_a_stop_and_shows_the_loss_of_its_majority()
     {
         await using var cluster = await TestCluster.StartAsync(QueueMembers.OptionsOf(3, _folder));
@@ -46,6 +47,7 @@ public sealed class PartTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_request_to_a_member_that_has_just_started_waits_for_the_others()
     {
         var options = QueueMembers.OptionsOf(2, _folder);

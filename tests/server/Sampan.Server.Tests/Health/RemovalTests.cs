@@ -8,6 +8,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Health;
 
 /// <summary>Purpose: an impatient administrator cannot take the majority from any group.</summary>
+[Trait("Level", "Slow")]
 public sealed class RemovalTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-removal-").FullName;

@@ -20,6 +20,7 @@ public sealed class SickMemberTests : IDisposable
     [Theory]
     [InlineData("disk_stalled")]
     [InlineData("disk_low")]
+    [Trait("Level", "Slow")]
     public async Task The_others_take_over_all_parts_and_name_the_fault(string code)
     {
         var (options, free) = (QueueMembers.OptionsOf(3, _folder), new[] { 0.5, 0.5, 0.5 });
@@ -66,6 +67,7 @@ public sealed class SickMemberTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_member_without_a_majority_closes_its_Kafka_connections()
     {
         await using var cluster = await TestCluster.StartAsync(QueueMembers.OptionsOf(2, _folder));
@@ -77,6 +79,7 @@ public sealed class SickMemberTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_backup_uses_the_next_endpoint_if_the_first_one_finds_no_leader()
     {
         await using var alone = await new TestStore(TestStore.OptionsOf(2, _folder)[0]).StartAsync();

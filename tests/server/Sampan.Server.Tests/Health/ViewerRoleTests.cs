@@ -7,6 +7,7 @@ using Sampan.TestSupport;
 namespace Sampan.Server.Tests.Health;
 
 /// <summary>Purpose: operators need no permission that includes stored keys and messages.</summary>
+[Trait("Level", "Slow")]
 public sealed class ViewerRoleTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-viewer-").FullName;

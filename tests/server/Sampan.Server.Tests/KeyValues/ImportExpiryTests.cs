@@ -5,6 +5,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.KeyValues;
 
 /// <summary>Purpose: imported keys keep their expiry times.</summary>
+[Trait("Level", "Slow")]
 public sealed class ImportExpiryTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-import-").FullName;

@@ -9,6 +9,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.KeyValues;
 
 /// <summary>Purpose: operators see that the key-value store refuses writes for lack of disk space.</summary>
+[Trait("Level", "Slow")]
 public sealed class KeyValueDiskTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-disk-").FullName;

@@ -10,6 +10,7 @@ using Sampan.Wire;
 namespace Sampan.Server.Tests.KeyValues;
 
 /// <summary>Purpose: programs in other languages use the key-value store with nothing but <c>kv.proto</c>.</summary>
+[Trait("Level", "Slow")]
 public sealed class KvServiceTests : IDisposable
 {
     private const string Program =

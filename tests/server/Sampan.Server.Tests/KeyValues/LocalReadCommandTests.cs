@@ -8,6 +8,7 @@ using static Sampan.Server.Tests.Queue.QueueMembers;
 namespace Sampan.Server.Tests.KeyValues;
 
 /// <summary>Purpose: an operator can read the keys of a member that has lost its majority.</summary>
+[Trait("Level", "Slow")]
 public sealed class LocalReadCommandTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-local-").FullName;

@@ -13,6 +13,7 @@ public sealed class StoredStoreTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_only_member_goes_on_at_another_address()
     {
         var first = Flags();
@@ -33,6 +34,7 @@ public sealed class StoredStoreTests : IDisposable
 
     /// <summary>The other members know the store by its ID, so they must refuse it with another one.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_member_of_several_keeps_no_ids_at_another_address()
     {
         var first = TestStore.OptionsOf(2, _folder)[0];
@@ -48,6 +50,7 @@ public sealed class StoredStoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_only_member_does_not_become_one_of_several()
     {
         await using (await new TestStore(Options(Flags("store0"))).StartAsync())
@@ -70,6 +73,7 @@ public sealed class StoredStoreTests : IDisposable
 
     /// <summary>Earlier releases used blanks and quotes of variables as part of path and token.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_store_that_was_begun_with_quotes_in_a_variable_is_found()
     {
         var flags = Flags().Where(flag => flag.Name is not "data-dir").ToArray();

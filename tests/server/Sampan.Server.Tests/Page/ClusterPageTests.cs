@@ -7,6 +7,7 @@ namespace Sampan.Server.Tests.Page;
 /// <summary>
 /// Purpose: the page of the cluster is served only if asked for, and only this page can use the API from a browser.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class ClusterPageTests : IDisposable
 {
     private static readonly (string Path, string Type)[] _files =

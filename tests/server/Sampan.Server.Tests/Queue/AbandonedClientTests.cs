@@ -13,6 +13,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: what former producers and consumers have left does not block other applications.</summary>
+[Trait("Level", "Slow")]
 public sealed class AbandonedClientTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-abandoned-").FullName;

@@ -17,6 +17,7 @@ public sealed class BatchOrderTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-order-").FullName;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_batches_behind_a_refused_one_wait_for_its_retry()
     {
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
@@ -48,6 +49,7 @@ public sealed class BatchOrderTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_producer_returns_to_a_connection_after_another_leader_has_stored_the_refused_batch()
     {
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();

@@ -7,6 +7,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: Kafka's consumers share a topic, and neither skip nor repeat messages after a failure.</summary>
+[Trait("Level", "Slow")]
 public sealed class ConsumerGroupTests : IDisposable
 {
     private const string Group = "packing";
@@ -20,7 +21,6 @@ public sealed class ConsumerGroupTests : IDisposable
     private readonly List<string> _received = [];
 
     [Theory]
-    [Trait("Level", "Slow")]
     [InlineData(PartitionAssignmentStrategy.Range)]
     [InlineData(PartitionAssignmentStrategy.CooperativeSticky)]
     public async Task A_consumer_continues_where_a_failed_one_has_committed(PartitionAssignmentStrategy strategy)

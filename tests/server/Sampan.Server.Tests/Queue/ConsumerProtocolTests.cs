@@ -110,6 +110,7 @@ public sealed class ConsumerProtocolTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_join_needs_the_format_and_rights_and_shows_only_permitted_topics()
     {
         await using var member = await StartAsync();

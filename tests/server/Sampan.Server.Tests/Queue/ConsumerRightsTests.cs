@@ -6,6 +6,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: a user cannot see or change the consumer group of another, even with a member's ID.</summary>
+[Trait("Level", "Slow")]
 public sealed class ConsumerRightsTests : IDisposable
 {
     private const string Group = "packing";

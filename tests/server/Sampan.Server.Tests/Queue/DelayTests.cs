@@ -11,6 +11,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: members check the delayed messages of a real client, and deliver each once.</summary>
+[Trait("Level", "Slow")]
 public sealed class DelayTests : IDisposable
 {
     private static readonly TopicPartition _orders = new("orders", 0);

@@ -5,6 +5,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: Confluent's admin client manages topics, their settings and their messages.</summary>
+[Trait("Level", "Slow")]
 public sealed class KafkaAdminTests : IDisposable
 {
     private const string Orders = "orders";

@@ -12,6 +12,7 @@ namespace Sampan.Server.Tests.Queue;
 /// Purpose: each announced version of each request succeeds, and its response has exactly the fields that Kafka's own
 /// definitions list.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class KafkaDefinitionTests : IDisposable
 {
     private const string Part = "kafka";

@@ -37,6 +37,7 @@ public sealed class KafkaLimitsTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-limits-").FullName;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_wrong_batch_gets_its_error_and_is_not_stored()
     {
         await using var member = await StartAsync();
@@ -72,6 +73,7 @@ public sealed class KafkaLimitsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_full_disk_gets_a_storage_error()
     {
         var free = 0.5;
@@ -129,6 +131,7 @@ public sealed class KafkaLimitsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Fuzzed_requests_are_answered_or_refused_as_malformed()
     {
         await using var member = await StartAsync();

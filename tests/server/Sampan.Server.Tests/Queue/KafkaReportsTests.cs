@@ -11,6 +11,7 @@ namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: what users have reported about Kafka and compatible servers does not happen here.</summary>
 #pragma warning disable CA1001 // xunit calls DisposeAsync.
+[Trait("Level", "Slow")]
 public sealed class KafkaReportsTests : IAsyncLifetime
 #pragma warning restore CA1001
 {

@@ -5,6 +5,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: no text of a Kafka client becomes a wrong name, damages the log, or harms other clients.</summary>
+[Trait("Level", "Slow")]
 public sealed class KafkaTextTests : IDisposable
 {
     private static readonly byte[][] _texts =

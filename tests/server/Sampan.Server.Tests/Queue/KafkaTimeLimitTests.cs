@@ -50,6 +50,7 @@ public sealed class KafkaTimeLimitTests : IDisposable
 
     // The other members could have elected a leader, and accepted further messages and offsets.
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_leader_that_is_cut_off_answers_with_errors_that_clients_retry()
     {
         await using var cluster = await TestCluster.StartAsync(QueueMembers.OptionsOf(3, _folder));

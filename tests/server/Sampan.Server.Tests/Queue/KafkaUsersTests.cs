@@ -13,6 +13,7 @@ using Metadata = Grpc.Core.Metadata;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: etcd's users and the certificates of the client port also protect the Kafka port.</summary>
+[Trait("Level", "Slow")]
 public sealed class KafkaUsersTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-kafka-users-").FullName;

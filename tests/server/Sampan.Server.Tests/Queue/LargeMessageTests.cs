@@ -16,6 +16,7 @@ public sealed class LargeMessageTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-large-").FullName;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Large_batches_keep_their_order_and_wait_only_for_their_own_memory()
     {
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();

@@ -23,6 +23,7 @@ public sealed class LeaderEpochTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-epochs-").FullName;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Each_leader_has_a_higher_epoch_and_clients_follow_also_to_a_topic_that_is_created_again()
     {
         await using var cluster = await TestCluster.StartAsync(OptionsOf(3, _folder));
@@ -58,6 +59,7 @@ public sealed class LeaderEpochTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_position_of_an_earlier_topic_is_reset_and_does_not_skip_the_new_messages()
     {
         await using var member = await new TestStore(OptionsOf(1, _folder)[0]).StartAsync();

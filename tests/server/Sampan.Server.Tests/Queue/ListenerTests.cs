@@ -13,6 +13,7 @@ public sealed class ListenerTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-listeners-").FullName;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Members_and_the_coordinator_have_the_addresses_of_the_listener()
     {
         var ports = Ports.Take(3);

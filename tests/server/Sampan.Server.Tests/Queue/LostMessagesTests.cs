@@ -10,6 +10,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: the loss of messages that were still needed never looks like a repair.</summary>
+[Trait("Level", "Slow")]
 public sealed class LostMessagesTests : IDisposable
 {
     private const string Dead = "orders.packing.dead", DeadAlarm = "/sampan/alarms/messages.orders.packing/";

@@ -13,6 +13,7 @@ using Sampan.TestSupport;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: a backup has the messages that it promises, or says which it lacks.</summary>
+[Trait("Level", "Slow")]
 public sealed class MessageBackupTests : IDisposable
 {
     private const string Dead = "orders.packing.dead", DeadAlarm = "/sampan/alarms/messages.orders.packing/";

@@ -11,6 +11,7 @@ using Topic = Sampan.Queue.Catalog.Topic;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: deleted messages return their space, and a full disk stops nothing but producers.</summary>
+[Trait("Level", "Slow")]
 public sealed class QueueDiskTests : IDisposable
 {
     private const string Orders = "orders";

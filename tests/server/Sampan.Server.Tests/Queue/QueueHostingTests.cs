@@ -9,6 +9,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: members create the queue on demand, and keep its messages through failures.</summary>
+[Trait("Level", "Slow")]
 public sealed class QueueHostingTests : IDisposable
 {
     private static readonly TopicPartition _orders = new("orders", 0);

@@ -12,6 +12,7 @@ public sealed class QueueLogTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-queue-log-").FullName;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_member_logs_the_life_of_a_consumer_that_falls_silent()
     {
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();

@@ -20,6 +20,7 @@ namespace Sampan.Server.Tests.Queue;
 /// Purpose: the queue follows the members of a cluster. After a rescue, a recovery or a restore, it works again, and
 /// gives no offset and no ID a second meaning.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed partial class QueueLossTests : IAsyncLifetime
 {
     private const long ClockMin = 1_000_000_000_000_000;
@@ -44,7 +45,6 @@ public sealed partial class QueueLossTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task A_rescue_keeps_the_offsets_of_the_last_replica_and_skips_the_lost_ones()
     {
         await StartClusterAsync(5);
@@ -108,7 +108,6 @@ public sealed partial class QueueLossTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task A_recovery_skips_offsets_also_in_regions_without_a_replica()
     {
         var gone = new TopicPartition("gone", 0);
@@ -152,7 +151,6 @@ public sealed partial class QueueLossTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task A_member_with_a_damaged_catalog_keeps_its_keys_if_the_queue_is_discarded()
     {
         var backup = Path.Combine(_folder, "cluster.backup");
@@ -197,7 +195,6 @@ public sealed partial class QueueLossTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task After_a_restore_the_queue_is_empty_and_reuses_no_ID()
     {
         var backup = Path.Combine(_folder, "backup.db");
@@ -231,7 +228,6 @@ public sealed partial class QueueLossTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
     public async Task Clients_continue_with_higher_numbers_however_often_a_backup_is_restored()
     {
         var backup = Path.Combine(_folder, "cluster.backup");

@@ -20,6 +20,7 @@ public sealed class QueueMetricsTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_sum_of_the_members_counts_each_message_once()
     {
         await using var cluster = await TestCluster.StartAsync(QueueMembers.OptionsOf(3, _folder));

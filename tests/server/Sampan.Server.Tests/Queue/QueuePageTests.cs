@@ -7,6 +7,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: the page's requests for the queue need the user's rights, and come from no other site.</summary>
+[Trait("Level", "Slow")]
 public sealed class QueuePageTests : IDisposable
 {
     private const string Dead = "a.g.dead";

@@ -8,6 +8,7 @@ using Sampan.Testing;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: consumers that do not read their responses cannot make other consumers wait.</summary>
+[Trait("Level", "Slow")]
 public sealed class SlowConsumerTests : IDisposable
 {
     private const int BudgetBytes = 4 << 20;

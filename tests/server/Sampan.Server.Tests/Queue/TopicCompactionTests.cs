@@ -7,6 +7,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: a member compacts topics or says why it cannot, and a real client reads the result.</summary>
+[Trait("Level", "Slow")]
 public sealed class TopicCompactionTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-queue-").FullName;

@@ -8,6 +8,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>Purpose: a member enforces a setting of a topic, refuses it, or reports that it is not met.</summary>
+[Trait("Level", "Slow")]
 public sealed class TopicSettingTests : IDisposable
 {
     private const long Day = 86_400_000;

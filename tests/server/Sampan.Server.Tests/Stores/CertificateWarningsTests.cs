@@ -3,6 +3,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Stores;
 
 /// <summary>Purpose: an operator learns in time that a certificate expires.</summary>
+[Trait("Level", "Slow")]
 public sealed class CertificateWarningsTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-expiry-").FullName;

@@ -7,6 +7,7 @@ using Sampan.TestClusters;
 namespace Sampan.Server.Tests.Stores;
 
 /// <summary>Purpose: old versions of keys fill neither the default quota nor the memory.</summary>
+[Trait("Level", "Slow")]
 public sealed class HistoryWatchTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-history-").FullName;

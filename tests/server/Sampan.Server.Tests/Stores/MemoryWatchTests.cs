@@ -62,6 +62,7 @@ public sealed class MemoryWatchTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Without_memory_only_puts_are_refused()
     {
         var options = TestStore.OptionsOf(1, _folder, ("quota-backend-bytes", "-1"))[0];

@@ -1,10 +1,12 @@
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Clocks;
 
 namespace Sampan.Alarms.Tests.Handlers;
 
 /// <summary>Tests handlers in programs, also with etcd, whose servers send no alarms.</summary>
+[Trait("Level", "Slow")]
 public sealed class AlarmHandlerTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     private static readonly TimeSpan _pause = TimeSpan.FromSeconds(10);
@@ -32,10 +34,8 @@ public sealed class AlarmHandlerTests(SharedClusters clusters) : IClassFixture<S
 
         // After the delivery, the record for the next instance has the number of items.
         var known = EtcdRange.Prefix("/handler-tests/announced/handler.SmsSender");
-        while (!(await connection.ReadAsync(known, default)).All.Values
-            .Any(key => key.Text.Contains("\"count\":1", StringComparison.Ordinal)))
-        {
-        }
+        await Poll.UntilAsync(async () => (await connection.ReadAsync(known, default)).All.Values
+            .Any(key => key.Text.Contains("\"count\":1", StringComparison.Ordinal)));
 
         await using var second = await HandlerProgram.StartAsync(options, time);
         await first.DisposeAsync();

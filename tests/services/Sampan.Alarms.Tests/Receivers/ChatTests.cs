@@ -11,6 +11,7 @@ using Sampan.Testing;
 namespace Sampan.Alarms.Tests.Receivers;
 
 /// <summary>Tests chat services from the alarm file to a stub with their formats.</summary>
+[Trait("Level", "Slow")]
 public sealed class ChatTests
 {
     private static readonly DateTimeOffset _now = DateTimeOffset.FromUnixTimeSeconds(1_577_808_000);

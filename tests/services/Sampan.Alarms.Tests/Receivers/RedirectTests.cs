@@ -7,6 +7,7 @@ using Sampan.Receivers;
 namespace Sampan.Alarms.Tests.Receivers;
 
 /// <summary>Tests that a message counts as delivered after a redirect only if the new address has got it.</summary>
+[Trait("Level", "Slow")]
 public sealed class RedirectTests
 {
     private readonly List<string> _received = [];

@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using MySqlConnector;
 using Npgsql;
+using Sampan.TestSupport;
 
 namespace Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 
@@ -106,11 +107,9 @@ internal sealed class Bank(Access access, string connectionString)
     /// <summary>Returns when a connection to this database waits for a lock of another one.</summary>
     public async Task UntilOneWaitsAsync()
     {
-        while (await ReadAsync(
-            "select 1 from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'") is null)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => await ReadAsync(
+            "select 1 from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'")
+            is not null);
     }
 
     public Task<string?> ReadBalanceAsync() => ReadAsync("""select "Balance" from "Accounts" """);

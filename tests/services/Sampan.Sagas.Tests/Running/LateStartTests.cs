@@ -12,6 +12,7 @@ namespace Sampan.Sagas.Tests.Running;
 /// <summary>
 /// Tests that a start request has no effect if it reaches the cluster after the result of its saga has expired.
 /// </summary>
+[Trait("Level", "Slow")]
 public sealed class LateStartTests(SharedClusters clusters) : IClassFixture<SharedClusters>, IDisposable
 {
     private readonly SagaKeys _keys = new("/sampan", $"late-{Guid.NewGuid()}");

@@ -10,6 +10,7 @@ using Sampan.TestSupport;
 namespace Sampan.Sagas.Tests.Running;
 
 /// <summary>Tests that an instance never forgets a postponed takeover, and never keeps an outdated session.</summary>
+[Trait("Level", "Slow")]
 public sealed class SagaHostTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
     [Fact]

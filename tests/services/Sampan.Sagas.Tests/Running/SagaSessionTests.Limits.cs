@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Sampan.Plan;
 using Sampan.Records;
 using Sampan.Running;
+using Sampan.TestSupport;
 
 namespace Sampan.Sagas.Tests.Running;
 
@@ -61,7 +62,7 @@ public sealed partial class SagaSessionTests
         var tokens = Hang(call);
         await using var session = await BeginAsync("a");
         var owner = await StartAsync(session);
-        await SeenAsync(() => !tokens.IsEmpty);
+        await Poll.UntilAsync(() => !tokens.IsEmpty);
         await RequestAsync(session, Enum.Parse<SagaAction>(action), call, noEffect);
 
         // The time stands still, so no limit ends the call.
@@ -76,9 +77,9 @@ public sealed partial class SagaSessionTests
         var tokens = Hang("deposit");
         await using var session = await BeginAsync("a");
         var owner = await StartAsync(session);
-        await SeenAsync(() => !tokens.IsEmpty);
+        await Poll.UntilAsync(() => !tokens.IsEmpty);
         await RequestAsync(session, SagaAction.Undo, "withdraw", noEffect: true);
-        await SeenAsync(() => owner.Saga.Record.Operator is not null);
+        await Poll.UntilAsync(() => owner.Saga.Record.Operator is not null);
         Assert.Equal((SagaState.Running, true), (owner.Saga.Record.State, owner.Saga.Record.Operator?.Refused));
     }
 
@@ -98,7 +99,7 @@ public sealed partial class SagaSessionTests
         await using (var first = await BeginAsync("a"))
         {
             await StartAsync(first);
-            await SeenAsync(() => !tokens.IsEmpty);
+            await Poll.UntilAsync(() => !tokens.IsEmpty);
         }
 
         Expire("a");

@@ -28,6 +28,7 @@ public sealed partial class SagaSessionTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_tenant_at_the_limit_of_open_sagas_leaves_room_for_the_others()
     {
         await using var session = await BeginInlineAsync("a");

@@ -5,6 +5,7 @@ using Sampan.Records;
 using Sampan.Running;
 using Sampan.Sagas.Tests.Fixture;
 using Sampan.Testing;
+using Sampan.TestSupport;
 
 namespace Sampan.Sagas.Tests.Running;
 
@@ -282,7 +283,7 @@ public sealed partial class SagaSessionTests
             : Done;
         await using var session = await BeginAsync("a");
         await StartAsync(session);
-        await SeenAsync(() => _calls.Made.Count > 0);
+        await Poll.UntilAsync(() => _calls.Made.Count > 0);
         await RequestAsync(session, Enum.Parse<SagaAction>(action));
         await UntilAsync(() => _cluster.Find("/sampan/sagas/transfer/ended/1") is not null);
         Assert.Equal(calls.Split(','), _calls.Made.Distinct(StringComparer.Ordinal));
@@ -332,7 +333,7 @@ public sealed partial class SagaSessionTests
         await using var second = await BeginAsync("b");
         await second.TakeOverAsync(["b"], isLast: false);
         await RequestAsync(second, SagaAction.Undo);
-        await SeenAsync(() => _cluster.Find("/sampan/sagas/transfer/requests/1") is null);
+        await Poll.UntilAsync(() => _cluster.Find("/sampan/sagas/transfer/requests/1") is null);
         Assert.NotNull(_cluster.Find("/sampan/alarms/sagas.transfer.restored/1"));
         Assert.Equal(["withdraw", "deposit"], _calls.Made);
 
@@ -431,17 +432,8 @@ public sealed partial class SagaSessionTests
 
     private async Task UntilAsync(Func<bool> isTrue)
     {
-        var seen = SeenAsync(isTrue);
+        var seen = Poll.UntilAsync(isTrue);
         await _time.AdvanceUntilAsync(seen, _day);
         await seen;
-    }
-
-    // The time stands still meanwhile.
-    private static async Task SeenAsync(Func<bool> isTrue)
-    {
-        while (!isTrue())
-        {
-            await Task.Yield();
-        }
     }
 }

@@ -9,6 +9,7 @@ using Sampan.Steps;
 namespace Sampan.Sagas.Tests.Steps;
 
 /// <summary>Tests what the answers of HTTP services mean.</summary>
+[Trait("Level", "Slow")]
 public sealed class HttpStepTests
 {
     private const string Busy = "means that an earlier call still runs, and 422 refuses a step";

@@ -16,6 +16,7 @@ public sealed class LostMajorityTests
     public LostMajorityTests(ITestOutputHelper output) => _output = output;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void No_token_repeats_however_often_a_cluster_is_restored_or_recovered()
     {
         var seeds = ulong.TryParse(Environment.GetEnvironmentVariable("SAMPAN_SEEDS"), null, out var given) ? given : 4;
