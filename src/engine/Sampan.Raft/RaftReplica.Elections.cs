@@ -47,6 +47,9 @@ public sealed partial class RaftReplica
     /// <summary>This replica did not run for this long, until now. It then waits longer for others.</summary>
     public void Paused(TimeSpan length, Instant now) => _timer.Pauses.Add(length, now);
 
+    private void Rank() =>
+        _timer.Rank(_history.PriorityOf(_options.Replica), _state.Leader, _history.Newest.Configuration);
+
     private void StartTimer(Instant now)
     {
         if (LeadsAloneForSure())
@@ -106,10 +109,9 @@ public sealed partial class RaftReplica
 
     private void ElectionDue()
     {
-        if (_roundOpen)
+        if (_timer.IsRoundOpen)
         {
             // The round was not decided in time. The role stays, so that late ballots of this term still count.
-            _roundOpen = false;
             _outbox.Emit(RaftEventKind.CampaignFailed);
             _timer.RoundFailed(_state.Now);
             return;
@@ -123,9 +125,8 @@ public sealed partial class RaftReplica
             return;
         }
 
-        if (!_timer.MayCampaign(_history.PriorityOf(_options.Replica)))
+        if (_timer.MaybeWaitForTurn(_state.Now))
         {
-            _timer.DelayCampaign(_state.Now);
             _removals.AskWhenIsolated();
             return;
         }
@@ -159,6 +160,7 @@ public sealed partial class RaftReplica
         _state.Vote = _options.Replica;
         _persist.DropHeld();
         BecomeCandidate(Role.Candidate);
+        _timer.Votes.Voted(_state.Now);
         _outbox.AskForVotes(_history.Newest, MessageKind.Vote, _state.Term, isTransfer);
     }
 
@@ -167,15 +169,15 @@ public sealed partial class RaftReplica
         _state.Role = role;
         SetLeader(ReplicaId.None);
         _tally.Clear();
-        _roundOpen = true;
         _timer.RoundStarted(_state.Now, isPreVote: role == Role.PreCandidate);
         _outbox.Emit(RaftEventKind.RoleChanged);
     }
 
     /// <summary>A candidate's own vote counts when it is durable, like every other vote.</summary>
-    private void CountOwnVote()
+    private void OnVoteDurable()
     {
-        if (_persist.IsDurable(_state.Term, _options.Replica))
+        _timer.VoteDurable(_state.Now, _state.Role == Role.Candidate);
+        if (_state.Role == Role.Candidate)
         {
             _tally.Record(_options.Replica, granted: true);
             DecideVote();
@@ -193,7 +195,10 @@ public sealed partial class RaftReplica
         var mayVote = message.Term > _state.Term
             || (message.Term == _state.Term && (_state.Vote == message.From
                 || (_state.Vote == ReplicaId.None && _state.Leader == ReplicaId.None)));
-        var granted = mayVote && !RefusesVotes() && _log.IsUpToDate(new LogId(message.LogTerm, message.Index));
+
+        // The answer would leave together with the vote, and help to depose the leader that this vote elects.
+        var refuses = _timer.Votes.IsSyncing || RefusesVotes();
+        var granted = mayVote && !refuses && _log.IsUpToDate(new LogId(message.LogTerm, message.Index));
         _outbox.AnswerPreVote(message, granted);
     }
 
@@ -240,7 +245,7 @@ public sealed partial class RaftReplica
             {
                 // Only a new vote restarts the timer: a repeated one must not shorten a period that leases rely on.
                 _state.Vote = message.From;
-                _timer.DelayCampaign(_state.Now);
+                _timer.Votes.Voted(_state.Now);
             }
         }
 
@@ -278,7 +283,6 @@ public sealed partial class RaftReplica
     private void LoseRound()
     {
         _state.Role = Role.Follower;
-        _roundOpen = false;
         _outbox.Emit(RaftEventKind.CampaignFailed);
         _outbox.Emit(RaftEventKind.RoleChanged);
         _timer.RoundFailed(_state.Now);
@@ -309,7 +313,6 @@ public sealed partial class RaftReplica
         }
 
         _state.Role = Role.Follower;
-        _roundOpen = false;
         if (was is Role.Candidate or Role.PreCandidate)
         {
             _timer.RoundFailed(_state.Now);
@@ -336,7 +339,7 @@ public sealed partial class RaftReplica
         _reads.LeaderChanged();
         if (leader != ReplicaId.None)
         {
-            _timer.ResetPriority(_history.Newest.Configuration);
+            Rank();
         }
 
         _outbox.Emit(RaftEventKind.RoleChanged);

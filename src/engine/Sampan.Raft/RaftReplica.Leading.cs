@@ -140,7 +140,6 @@ public sealed partial class RaftReplica
         Invariant.Holds(_state.Role == Role.Candidate);
         Invariant.Holds(_persist.IsDurable(_state.Term, _options.Replica));
         _state.Role = Role.Leader;
-        _roundOpen = false;
         _timer.Stop();
         SetLeader(_options.Replica);
         _transfer.Reset();

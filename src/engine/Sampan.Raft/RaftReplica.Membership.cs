@@ -90,7 +90,7 @@ public sealed partial class RaftReplica
     private void ConfigurationChanged()
     {
         var newest = _history.Newest;
-        _timer.ResetPriority(newest.Configuration);
+        Rank();
         if (!_state.IsLeader)
         {
             return;

@@ -42,9 +42,6 @@ public sealed partial class RaftReplica
     private readonly VoteTally _tally = new();
     private readonly UncommittedBytes _uncommitted = new();
 
-    // Whether a round of votes is open. Between two rounds, a candidate still counts late votes.
-    private bool _roundOpen;
-
     /// <summary>
     /// Creates a replica from the state that its store recovered. The replica owns <paramref name="prng"/> from now on.
     /// <paramref name="now"/> is its start time; after it, the replica refuses votes for one election timeout.
@@ -83,7 +80,7 @@ public sealed partial class RaftReplica
         _timer = new ElectionTimer(options.ElectionTimeout, prng);
         _contact = new LeaderContact(options, startedWithTerm: _state.Term > 0, now);
         Hibernation = new Hibernation(options, _state, _log, _persist, _history, _replication, _timer, _contact);
-        _timer.ResetPriority(_history.Newest.Configuration);
+        Rank();
         StartTimer(now);
         // The process may have stopped between the commit of this replica's removal and its deletion (C14).
         _removals.Committed(_log.Commit, _log.Commit);
@@ -236,9 +233,9 @@ public sealed partial class RaftReplica
         _state.Advance(now);
         _persist.Persisted(readyNumber);
         var moved = _log.Persisted(readyNumber);
-        if (_state.Role == Role.Candidate)
+        if (_persist.IsDurable(_state.Term, _state.Vote))
         {
-            CountOwnVote();
+            OnVoteDurable();
         }
 
         if (_state.IsLeader && moved)
@@ -357,6 +354,7 @@ public sealed partial class RaftReplica
 
     private void Dispatch(Message message)
     {
+        _timer.Votes.Received(message.Kind, _state.Now);
         var handling = MessageTable.For(_state.Role, message.Kind);
         if (handling == MessageHandling.Handle)
         {

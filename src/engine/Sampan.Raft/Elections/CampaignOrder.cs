@@ -9,8 +9,7 @@ namespace Sampan.Raft.Elections;
 /// </summary>
 /// <param name="Position">How many of the other voters campaign before this one.</param>
 /// <param name="Voters">The number of voters without the leader.</param>
-/// <param name="HighestPriority">The highest priority of these voters.</param>
-internal readonly record struct CampaignOrder(int Position, int Voters, int HighestPriority)
+internal readonly record struct CampaignOrder(int Position, int Voters)
 {
     /// <summary>The order for a voter after the end of this leader.</summary>
     public static CampaignOrder Of(ReplicaOptions options, ReplicaId leader, Configuration configuration)
@@ -22,7 +21,7 @@ internal readonly record struct CampaignOrder(int Position, int Voters, int High
             own = members[i].Replica == options.Replica ? KeyOf(i) : own;
         }
 
-        var (position, voters, highest) = (0, 1, -own.Priority);
+        var (position, voters) = (0, 1);
         for (var i = 0; i < members.Length; i++)
         {
             var other = members[i].Replica;
@@ -30,11 +29,10 @@ internal readonly record struct CampaignOrder(int Position, int Voters, int High
             {
                 voters++;
                 position += KeyOf(i).CompareTo(own) < 0 ? 1 : 0;
-                highest = Math.Max(highest, members[i].Priority);
             }
         }
 
-        return new CampaignOrder(position, voters, highest);
+        return new CampaignOrder(position, voters);
 
         (int Priority, int Place) KeyOf(int i) => (
             -configuration.Members[i].Priority,

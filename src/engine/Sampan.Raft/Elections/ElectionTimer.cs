@@ -6,19 +6,21 @@ namespace Sampan.Raft.Elections;
 /// <summary>
 /// Decides when a replica without a leader campaigns: after T plus a random part of a quarter of T. After each failed
 /// round the random range doubles, up to T, and only the random part is waited. The narrow first range keeps failover
-/// near T; the doubling resolves split votes.
+/// near T; the doubling resolves split votes. Slow disks extend a round, see <see cref="VoteLatency"/>.
 /// </summary>
 internal sealed class ElectionTimer
 {
-    // About three election timeouts, in which any other voter that can win does so.
-    private const int LastResortRounds = 8;
+    // In this time, any other voter that can win does so.
+    private const int LastResortTimeouts = 3;
 
     private readonly Prng _prng;
     private readonly TimeSpan _timeout;
     private readonly TimeSpan _firstSpread;
     private TimeSpan _spread;
-    private int _targetPriority;
-    private int _missedRounds;
+
+    // How long voters with a higher priority go first, and when that time ends. It begins when the timer first fires.
+    private TimeSpan _priorityDelay;
+    private Instant _turn = Instant.Never;
 
     // Until then, pre-votes are repeated quickly, because the others may get the evidence against the leader later.
     private Instant _quickUntil;
@@ -31,25 +33,39 @@ internal sealed class ElectionTimer
         _firstSpread = timeout / 4;
         _spread = _firstSpread;
         Pauses = new OwnPauses(timeout);
+        Votes = new VoteLatency(timeout);
     }
 
     /// <summary>The recent pauses of this replica.</summary>
     public OwnPauses Pauses { get; }
 
+    /// <summary>How long the votes of the current election take.</summary>
+    public VoteLatency Votes { get; }
+
+    /// <summary>Whether a round of votes is open. Between two rounds, a candidate still counts late votes.</summary>
+    public bool IsRoundOpen { get; private set; }
+
     /// <summary>When it fires next.</summary>
     public Instant Deadline { get; private set; } = Instant.Never;
 
-    /// <summary>Restarts the timer after a leader's message or a granted vote.</summary>
+    /// <summary>Restarts the timer after a leader's message, or for a replica that may not campaign yet.</summary>
     public void Restart(Instant now)
     {
         _spread = _firstSpread;
         _quickUntil = Instant.Zero;
+        Votes.Reset();
         Deadline = now.After(_timeout + _prng.NextBelow(_spread));
     }
 
-    /// <summary>Postpones a timer that is due, if the follower has recently been paused.</summary>
+    /// <summary>Postpones a timer that is due, while a vote is being synced or after a recent pause.</summary>
     public bool MaybeWaitLonger(LeaderContact contact, RoleState state)
     {
+        if (Votes.IsSyncing)
+        {
+            Deadline = state.Now.After(_timeout);
+            return true;
+        }
+
         var patience = Pauses.GetPatience(state.Now);
         if (state.Leader == ReplicaId.None || !contact.IsAwaited(patience, state.Now))
         {
@@ -64,13 +80,11 @@ internal sealed class ElectionTimer
     public void StartSoon(Instant now) => Deadline = now.After(_prng.NextBelow(_spread));
 
     /// <summary>
-    /// The leader's process ended: the voters campaign one after the other, all within the first range. The leader's
-    /// priority no longer counts.
+    /// The leader's process ended: the voters campaign one after the other, all within the first range.
     /// </summary>
     public void LeaderStopped(Instant now, CampaignOrder order)
     {
         Invariant.Holds(order.Position < order.Voters);
-        _targetPriority = Math.Min(_targetPriority, order.HighestPriority);
         _quickUntil = now.After(_firstSpread);
         Deadline = Instant.Min(Deadline, now.After((_timeout / 128) + (_firstSpread * order.Position / order.Voters)));
     }
@@ -81,6 +95,8 @@ internal sealed class ElectionTimer
     /// <summary>Starts a round of votes. It fails if it is not decided within the current range.</summary>
     public void RoundStarted(Instant now, bool isPreVote = false)
     {
+        IsRoundOpen = true;
+
         // After votes, only the random wait resolves a split.
         _quickUntil = isPreVote ? _quickUntil : Instant.Zero;
         Deadline = now.After(now < _quickUntil ? _timeout / 32 : _spread);
@@ -89,6 +105,7 @@ internal sealed class ElectionTimer
     /// <summary>A round ended without a leader.</summary>
     public void RoundFailed(Instant now)
     {
+        IsRoundOpen = false;
         if (now < _quickUntil)
         {
             Deadline = now.After(_prng.NextBelow(_timeout / 64));
@@ -100,48 +117,53 @@ internal sealed class ElectionTimer
     }
 
     /// <summary>
-    /// Delays the campaign so that voters with a higher priority, which all fire within the first range, go first.
+    /// The replica's term and vote are durable. If it has just voted, the round begins now: a candidate waits for the
+    /// other votes, and a voter waits for its candidate to win.
     /// </summary>
-    public void DelayCampaign(Instant now) => Deadline = now.After(_firstSpread + _prng.NextBelow(_spread));
+    public void VoteDurable(Instant now, bool isCandidate)
+    {
+        if (Votes.IsSyncing)
+        {
+            var usual = isCandidate ? _spread : _firstSpread + _prng.NextBelow(_spread);
+            Deadline = now.After(usual + Votes.Synced(now));
+        }
+    }
 
     /// <summary>No deadline: this replica may not campaign, or leads.</summary>
-    public void Stop() => Deadline = Instant.Never;
-
-    /// <summary>
-    /// Starts again with the highest priority, after a leader was elected or the configuration changed.
-    /// </summary>
-    public void ResetPriority(Configuration configuration)
+    public void Stop()
     {
-        _targetPriority = configuration.HighestPriority();
-        _missedRounds = 0;
+        IsRoundOpen = false;
+        Deadline = Instant.Never;
     }
 
     /// <summary>
-    /// Whether a voter of this priority campaigns now (priority election, as in SOFAJRaft). A voter below the target
-    /// skips its first round; after every second one the target decreases by a fifth, by 10 at least, down to 1.
-    /// Priority 0 campaigns some rounds after that, because no other voter may have a log that is long enough.
+    /// Ranks a replica for the next election, after a leader was elected or the configuration changed. The replica
+    /// waits T/2 for each voter with a higher priority, except for the leader, whose failure causes that election.
+    /// Priority 0 campaigns much later, but it does, because no other voter may have a log that is long enough.
     /// </summary>
-    public bool MayCampaign(int priority)
+    public void Rank(int priority, ReplicaId leader, Configuration configuration)
     {
-        if (priority <= 0 && _targetPriority <= 1)
+        _turn = Instant.Never;
+        _priorityDelay = priority <= 0 ? _timeout * LastResortTimeouts : TimeSpan.Zero;
+        foreach (var member in configuration.Members)
         {
-            _missedRounds = Math.Min(_missedRounds + 1, LastResortRounds);
-            return _missedRounds == LastResortRounds;
+            if (member.Priority > priority && member.Replica != leader && configuration.IsIncomingVoter(member.Replica))
+            {
+                _priorityDelay += _timeout / 2;
+            }
         }
+    }
 
-        if (priority >= _targetPriority)
-        {
-            return true;
-        }
-
-        _missedRounds++;
-        if (_missedRounds == 1)
+    /// <summary>Postpones a campaign until the voters with a higher priority have had their turn.</summary>
+    public bool MaybeWaitForTurn(Instant now)
+    {
+        _turn = Instant.Min(_turn, now.After(_priorityDelay));
+        if (_turn <= now)
         {
             return false;
         }
 
-        _missedRounds = 0;
-        _targetPriority = Math.Max(1, _targetPriority - Math.Max(10, _targetPriority / 5));
-        return priority >= _targetPriority;
+        Deadline = Instant.Min(_turn, now.After(_timeout));
+        return true;
     }
 }

@@ -78,61 +78,43 @@ public sealed class ElectionTimerTests
         Assert.Equal(_now.After(_timeout / 4), timer.Deadline);
     }
 
-    [Fact]
-    public void Priority_zero_campaigns_last()
-    {
-        var timer = TimerOf(0, 0, 5);
-        for (var round = 0; round < 100; round++)
-        {
-            Assert.Equal(round >= 9, timer.MayCampaign(0));
-        }
-    }
-
-    [Fact]
-    public void The_highest_priority_campaigns_at_once_and_others_sit_rounds_out()
-    {
-        var timer = TimerOf(100, 60, 1);
-        Assert.True(timer.MayCampaign(100));
-        Assert.False(timer.MayCampaign(60));
-    }
-
-    [Fact]
-    public void The_target_falls_by_a_fifth_and_at_least_by_ten_after_each_second_missed_round()
-    {
-        var timer = TimerOf(100, 60, 1);
-        // 100 decreases to 80, 64 and 52, so a voter with priority 60 may campaign in its third pair of rounds.
-        Assert.Equal(
-            [false, false, false, false, false, true], Enumerable.Range(0, 6).Select(_ => timer.MayCampaign(60)));
-        var small = TimerOf(15, 3);
-        // 15 decreases to 5 and then to 1, but not further.
-        Assert.Equal([false, false, false, true], Enumerable.Range(0, 4).Select(_ => small.MayCampaign(3)));
-    }
-
-    [Fact]
-    public void Every_voter_with_a_priority_campaigns_in_the_end()
-    {
-        for (var highest = 1; highest <= 1000; highest += 37)
-        {
-            var timer = TimerOf(highest, 1);
-            Assert.Contains(true, Enumerable.Range(0, 60).Select(_ => timer.MayCampaign(1)));
-        }
-    }
-
-    [Fact]
-    public void A_new_leader_makes_the_highest_priority_waited_for_again()
-    {
-        var timer = TimerOf(10, 1);
-        Assert.False(timer.MayCampaign(1));
-        Assert.True(timer.MayCampaign(1));
-        timer.ResetPriority(ConfigurationOf(10, 1));
-        Assert.False(timer.MayCampaign(1));
-    }
-
-    private static ElectionTimer TimerOf(params int[] priorities)
+    [Theory]
+    [InlineData(100, 0, 0)]
+    [InlineData(60, 0, 0.5)]
+    [InlineData(1, 0, 1)]
+    [InlineData(0, 0, 4.5)]
+    [InlineData(60, 1, 0)]
+    [InlineData(1, 1, 0.5)]
+    public void A_voter_waits_for_each_higher_priority_except_the_leaders(int priority, ulong leader, double timeouts)
     {
         var timer = new ElectionTimer(_timeout, new Prng(6));
-        timer.ResetPriority(ConfigurationOf(priorities));
-        return timer;
+        var now = _now;
+
+        // Each new leader makes the voter wait again.
+        for (var election = 0; election < 2; election++)
+        {
+            var start = now;
+            timer.Rank(priority, new ReplicaId(leader), ConfigurationOf(100, 60, 1, 0));
+            while (timer.MaybeWaitForTurn(now))
+            {
+                now = timer.Deadline;
+            }
+
+            Assert.Equal(_timeout * timeouts, now.Since(start));
+            Assert.False(timer.MaybeWaitForTurn(now));
+        }
+    }
+
+    [Fact]
+    public void Slow_syncs_extend_each_failed_round_more_and_a_fast_sync_ends_that()
+    {
+        var votes = new VoteLatency(_timeout);
+        double[] syncs = [10, 10, 10, 10, 10, 0.01, 10];
+        Assert.Equal([4, 8, 16, 20, 20, 0.02, 4], syncs.Select(sync =>
+        {
+            votes.Voted(_now);
+            return votes.Synced(_now.After(_timeout * sync)) / _timeout;
+        }));
     }
 
     private static Configuration ConfigurationOf(params int[] priorities) =>

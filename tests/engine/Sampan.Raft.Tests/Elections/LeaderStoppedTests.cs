@@ -107,7 +107,7 @@ public sealed class LeaderStoppedTests
             foreach (var voter in new ulong[] { 1, 3, 4, 5 })
             {
                 var order = OrderOf(voter, group, configuration);
-                Assert.Equal((4, Member.DefaultPriority), (order.Voters, order.HighestPriority));
+                Assert.Equal(4, order.Voters);
                 positions.Add(order.Position);
                 _ = order.Position > 0 || first.Add(voter);
             }
@@ -125,16 +125,9 @@ public sealed class LeaderStoppedTests
             [Cluster.MemberOf(1, 10), Cluster.MemberOf(2, 100), Cluster.MemberOf(3, 50)], []);
         for (var group = 1UL; group <= 3; group++)
         {
-            Assert.Equal(new CampaignOrder(1, 2, 50), OrderOf(1, group, configuration));
-            Assert.Equal(new CampaignOrder(0, 2, 50), OrderOf(3, group, configuration));
+            Assert.Equal(new CampaignOrder(1, 2), OrderOf(1, group, configuration));
+            Assert.Equal(new CampaignOrder(0, 2), OrderOf(3, group, configuration));
         }
-
-        var timer = new ElectionTimer(TimeSpan.FromSeconds(1), new Prng(1));
-        timer.ResetPriority(configuration);
-        timer.Restart(Instant.Zero);
-        timer.LeaderStopped(Instant.Zero, OrderOf(3, 1, configuration));
-        Assert.False(timer.MayCampaign(10));
-        Assert.True(timer.MayCampaign(50));
     }
 
     private static CampaignOrder OrderOf(ulong voter, ulong group, Configuration configuration) => CampaignOrder.Of(

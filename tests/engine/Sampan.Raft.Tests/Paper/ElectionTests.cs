@@ -259,7 +259,8 @@ public sealed class ElectionTests
     {
         var voters = new[] { Cluster.MemberOf(1, priority: 0), Cluster.MemberOf(2), Cluster.MemberOf(3) };
         var lone = new Lone(state: ReplicaState.Bootstrap(Configuration.Of(voters, [])));
-        for (var round = 0; round < 7; round++)
+        var end = lone.Now.After(lone.T * 4);
+        while (lone.Core.NextDeadline < end)
         {
             lone.TickAtDeadline();
             lone.Settle();
