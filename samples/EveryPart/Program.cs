@@ -61,7 +61,7 @@ Expect("embedded state", 5L, await Get<Group<Counter>>().ProposeAsync(new Add(5)
 await Get<KeyValueStore>().PutAsync("user/2", "bob", stop);
 Expect("embedded key-value store", "bob", $"{(await Get<KeyValueStore>().GetAsync("user/2"))?.Value}");
 await using (var client = new SampanClient(
-    new SampanClientOptions { Addresses = [EndpointUrl()], WritesAcrossRegions = true }))
+    new SampanClientOptions { Addresses = [EndpointUrl()] }))
 {
     Expect("key-value store", "ada", $"{(await client.KeyValues().GetAsync("user/1"))?.Value}");
     await client.KeyValues().WriteAsync(KeyWrite.Put("account/ann", "100"), KeyWrite.Put("account/bob", "0"));

@@ -25,7 +25,6 @@ internal sealed class RegionCluster : IDisposable
     private readonly SampanClient _client = new(new SampanClientOptions
     {
         Addresses = [.. Enumerable.Range(0, Members).Select(AddressOf)],
-        WritesAcrossRegions = true,
     });
 
     private readonly RemoteGroup<PlacementState> _placement;

@@ -300,7 +300,7 @@ public sealed class KeyValueStore
 
     /// <summary>
     /// Executes up to 1,024 operations as a whole, or none if a condition is not met. The keys can be in any regions;
-    /// a write within one region is faster. For a <c>SampanClient</c>, see its option <c>WritesAcrossRegions</c>.
+    /// a write within one region is faster.
     /// </summary>
     public ValueTask<KeyWriteResult> WriteAsync(
         IReadOnlyList<KeyWrite> operations, CancellationToken cancellation = default)

@@ -24,11 +24,11 @@ public sealed record SampanClientOptions
     public bool LearnsMembers { get; set; } = true;
 
     /// <summary>
-    /// Whether every write of the key-value store can change keys of several regions. Set it in new applications. The
-    /// default is false: as in version 0.1, such a write throws a <see cref="CommandException"/>, unless it is a
-    /// transaction or uses <c>Check</c>, <c>IfAtLeast</c>, <c>IfAtMost</c>, <c>ExpireIfNew</c> or <c>KeepExpiry</c>.
+    /// Whether every write of the key-value store can change keys of several regions. The default is true. If it is
+    /// false, such a write throws a <see cref="CommandException"/>, unless it is a transaction or uses <c>Check</c>,
+    /// <c>IfAtLeast</c>, <c>IfAtMost</c>, <c>ExpireIfNew</c> or <c>KeepExpiry</c>.
     /// </summary>
-    public bool WritesAcrossRegions { get; set; }
+    public bool WritesAcrossRegions { get; set; } = true;
 
     /// <summary>How long a command or a read may take, with all its repetitions. The default is 5 seconds.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(5);

@@ -107,8 +107,6 @@ public static class SampanClientServiceExtensions
     private sealed class DefaultClient(Func<SampanClientOptions> options)
     {
         public SampanClient Create(IServiceProvider provider) =>
-            new(
-                options() with { WritesAcrossRegions = true },
-                provider.GetService<TimeProvider>() ?? SampanClient.RealTime);
+            new(options(), provider.GetService<TimeProvider>() ?? SampanClient.RealTime);
     }
 }

@@ -30,11 +30,11 @@ internal sealed class RegionWriters : IDisposable
         _cluster = cluster;
         _seeds = new Prng(seed);
         string[] addresses = [.. cluster.Members.Select(member => member.Endpoint.ToString())];
-        Client = new SampanClient(new SampanClientOptions { Addresses = addresses, WritesAcrossRegions = true });
+        Client = new SampanClient(new SampanClientOptions { Addresses = addresses });
         _members = [.. addresses.Select(
             address => new SampanClient(new SampanClientOptions
             {
-                Addresses = [address], LearnsMembers = false, WritesAcrossRegions = true,
+                Addresses = [address], LearnsMembers = false,
             }))];
     }
 

@@ -15,7 +15,6 @@ internal static class CrashingCaller
         var crashed = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var client = new SampanClient(new SampanClientOptions
         {
-            WritesAcrossRegions = true,
             Addresses = [.. addresses],
             RequestTimeout = TimeSpan.FromMinutes(1),
             Channel = channel => (channel.HttpHandler, channel.DisposeHttpClient) = (new Handler(step, crashed), true),

@@ -77,7 +77,7 @@ internal sealed class TransactionLoad : IAsyncDisposable
     private async Task CallAsync(Prng prng)
     {
         await using var own = new SampanClient(
-            new SampanClientOptions { Addresses = [.. AddressesOf(_cluster)], WritesAcrossRegions = true });
+            new SampanClientOptions { Addresses = [.. AddressesOf(_cluster)] });
         while (!_end.IsCancellationRequested)
         {
             // The callers of one client share commands, and those of different clients choose different homes.

@@ -17,7 +17,6 @@ internal static class TwoRegions
     {
         Addresses = [.. addresses],
         RequestTimeout = TimeSpan.FromMinutes(3),
-        WritesAcrossRegions = true,
     });
 
     /// <summary>Returns the placement group.</summary>

@@ -75,7 +75,6 @@ public sealed class TransactionUpgradeTests(ITestOutputHelper output)
     {
         using var client = new SampanClient(new SampanClientOptions
         {
-            WritesAcrossRegions = true,
             Addresses = [address], LearnsMembers = false, RequestTimeout = TimeSpan.FromMinutes(1),
         });
         foreach (var write in (KeyWrite[][])[_transfer, [_transfer[0]], [Add("ann", -10), Add("zoe", 10)]])

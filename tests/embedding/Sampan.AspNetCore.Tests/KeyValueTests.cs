@@ -53,13 +53,18 @@ public sealed class KeyValueTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Only_writes_that_version_0_1_refused_need_the_option(bool writesAcrossRegions)
+    public async Task A_client_writes_across_regions_unless_that_is_switched_off(bool writesAcrossRegions)
     {
         await using var host = await StoreHost.StartAsync(_folder, groups: groups => groups.AddKeyValues());
         using var lines = new LogLines();
         await using var services = new ServiceCollection().AddSingleton(lines.Factory()).AddSampanClient(options =>
-            (options.Addresses, options.RequestTimeout, options.WritesAcrossRegions) =
-            ([host.Address], TimeSpan.FromMinutes(3), writesAcrossRegions)).BuildServiceProvider();
+        {
+            (options.Addresses, options.RequestTimeout) = ([host.Address], TimeSpan.FromMinutes(3));
+            if (!writesAcrossRegions)
+            {
+                options.WritesAcrossRegions = false;
+            }
+        }).BuildServiceProvider();
         var client = services.GetRequiredService<SampanClient>();
         var store = client.KeyValues();
         KeyWrite[] both = [KeyWrite.Add("a", 1), KeyWrite.Add("z", 1)];

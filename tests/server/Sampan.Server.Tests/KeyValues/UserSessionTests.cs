@@ -30,6 +30,7 @@ public sealed class UserSessionTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Expiring_puts_counts_and_backups_need_the_rights_for_all_their_keys()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -52,6 +53,7 @@ public sealed class UserSessionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Write_across_regions_needs_the_rights_for_all_its_keys()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -105,6 +107,7 @@ public sealed class UserSessionTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Level", "Slow")]
     public async Task Session_of_another_user_is_unknown(bool isBatch)
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -145,6 +148,7 @@ public sealed class UserSessionTests : IDisposable
 
     /// <summary>A snapshot file lacks the key of the cipher, and a client with a password never logs in.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Session_in_a_restored_cluster_outlasts_a_restart()
     {
         var options = await RestoreAsync();
@@ -184,6 +188,7 @@ public sealed class UserSessionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task User_learns_whether_keys_stay_together()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -233,7 +238,6 @@ public sealed class UserSessionTests : IDisposable
 
     private static SampanClient Connect(TestStore store, string user) => new(new SampanClientOptions
     {
-        WritesAcrossRegions = true,
         Addresses = [.. store.Options.ClientUrls],
         UserName = user,
         Password = "pw",
