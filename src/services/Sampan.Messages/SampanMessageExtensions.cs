@@ -24,6 +24,7 @@ public static class SampanMessageExtensions
             return services;
         }
 
+        KafkaLibrary.PreferPackaged();
         SampanSagaExtensions.AddWorkContext(services);
         services.TryAddSingleton(provider => new Stalls(ClusterOf(provider).Connection.Time));
         services.AddHealthChecks().AddCheck<Stalls>("sampan-messages");

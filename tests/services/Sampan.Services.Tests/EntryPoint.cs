@@ -1,3 +1,4 @@
+using Sampan.Messages.Tests;
 using Sampan.Quartz.Tests;
 using Sampan.RateLimiting.Tests;
 
@@ -16,6 +17,7 @@ internal static class EntryPoint
     {
         [nameof(NodeProgram), .. var rest] => NodeProgram.RunAsync(rest),
         [nameof(LimitedProcessProgram), .. var rest] => LimitedProcessProgram.RunAsync(rest),
+        [nameof(SystemLibraryTests)] => SystemLibraryTests.RunAsync(),
         _ => throw new ArgumentException("The first argument must name a program.", nameof(arguments)),
     };
 }

@@ -42,4 +42,11 @@ internal static partial class Log
 
     [LoggerMessage(24011, LogLevel.Debug, "attempt {Attempt} at message {Id} of {Topic} begins")]
     public static partial void Calling(ILogger logger, int attempt, string id, string topic);
+
+    [LoggerMessage(
+        24012,
+        LogLevel.Warning,
+        "this process has loaded librdkafka {Version}, which is older than the one of its NuGet package, so handlers "
+        + "can fail. Call AddMessageSender or AddMessageHandler before you create a Kafka client of your own")]
+    public static partial void OutdatedLibrary(ILogger logger, string version);
 }

@@ -70,6 +70,10 @@ internal sealed class QueueClient : IDisposable
 
         // A wrong setting fails the start of the application, and not its first message.
         _ = _producer.Use(producer => producer.Name);
+        if (KafkaLibrary.IsOutdated())
+        {
+            Log.OutdatedLibrary(Logger, Library.VersionString);
+        }
     }
 
     /// <summary>The value of <see cref="PrefixSetting"/>; empty if there is none.</summary>
