@@ -11,7 +11,7 @@ permissions:
 
 jobs:
   chart:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7

@@ -13,7 +13,7 @@ jobs:
       fail-fast: false
       matrix:
         part: [cluster, kills, queue, transactions, power, upgrades, packages, chart, wine, release, seeds, seeded-bugs]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7

@@ -9,7 +9,7 @@ permissions:
 
 jobs:
   files:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     # Programs need a C library at least as new as the one of this system.
     container: debian:12
     timeout-minutes: 90
@@ -36,7 +36,7 @@ jobs:
 
   attach:
     needs: files
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
