@@ -1,49 +1,36 @@
-using Sampan.TestClusters;
+using Sampan.Server;
 using Sampan.TestSupport;
-using Sampan.TestSupport.Levels;
-using Sampan.TestSupport.Processes;
 
 namespace Sampan.Samples.Tests;
 
 /// <summary>Purpose: the banks do what their README says.</summary>
-[Collection(nameof(SamplePackages))]
-[Trait("Level", "Nightly"), Trait("Part", "packages")]
-public sealed class BankTests(SamplePackages packages) : IDisposable
+public sealed class BankTests
 {
-    private readonly string _folder = packages.NewFolder();
-    private readonly int[] _ports = Ports.Take(3);
-    private readonly List<SampleProcess> _running = [];
+    private static readonly string _folder = $"{RepositoryRoot.Path}/samples/Bank/bin/Release/net10.0";
 
-    [PostgresFact]
+    [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "packages")]
     public async Task Transfers_succeed_or_are_undone()
     {
-        await using var cluster = await Cluster.StartAsync(ServerKind.Sampan);
-        using var postgres = new PostgresServer(port: null, isDurable: false);
-        var database = postgres.ConnectionString.Split(";Database=")[0];
-        var bankA = Start("Bank", cluster, "--name=bank-a", $"--postgres={database}");
-        var bankB = Start("Bank", cluster, "--name=bank-b", $"--postgres={database}");
-        var transfers = Start("Transfers", cluster);
-        await Task.WhenAll(_running.Select(process => process.Started));
-
-        var done = await transfers.PostAsync("/", """{"from":"ann","to":"bob","amount":30}""");
-        Assert.Contains("\"state\":\"Succeeded\"", done, StringComparison.Ordinal);
-        var refused = await transfers.PostAsync("/", """{"from":"ann","to":"eve","amount":30}""");
-        Assert.EndsWith(
-            "\"state\":\"Undone\",\"reason\":\"deposit: eve has no account\"}", refused, StringComparison.Ordinal);
-        Assert.Contains("{\"owner\":\"ann\",\"balance\":70.0}", await bankA.GetAsync("/"), StringComparison.Ordinal);
-        Assert.Contains("{\"owner\":\"bob\",\"balance\":130.0}", await bankB.GetAsync("/"), StringComparison.Ordinal);
-    }
-
-    public void Dispose() => _running.ForEach(process => process.Dispose());
-
-    private SampleProcess Start(string program, Cluster cluster, params string[] settings)
-    {
-        var process = new SampleProcess(
-            packages.ProgramOf($"Bank/{program}"),
+        await using var cluster = await LocalServer.StartAsync();
+        using var bank = new SampleProcess(
+            $"{_folder}/Bank",
             _folder,
-            _ports[_running.Count],
-            [$"--SampanServices:Endpoints:0={cluster.Addresses[0]}", .. settings]);
-        _running.Add(process);
-        return process;
+            Ports.Take(1)[0],
+            $"--SampanServices:Endpoints={cluster.Endpoint}",
+            $"--SampanServices:Kafka={cluster.KafkaAddress}");
+        await bank.Started;
+
+        await TransferAsync("bob", 30, "Succeeded");
+        await TransferAsync("eve", 30, "deposit: eve has no account");
+        await TransferAsync("bob", 999_971, "withdraw: not enough money");
+        await TransferAsync("bob", -5, "withdraw: the amount is -5, but must be positive");
+        Assert.Equal("""{"ann":999970,"bob":30,"total":1000000}""", await bank.GetAsync("/"));
+        await Poll.UntilContainsAsync("ann paid 30", () => Task.FromResult(bank.Output));
+
+        async Task TransferAsync(string to, long amount, string outcome) => Assert.EndsWith(
+            $"\"{outcome}\"}}",
+            await bank.PostAsync("/", $$"""{"from":"ann","to":"{{to}}","amount":{{amount}}}"""),
+            StringComparison.Ordinal);
     }
 }

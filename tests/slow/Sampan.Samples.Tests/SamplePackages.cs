@@ -28,8 +28,7 @@ public sealed class SamplePackages : IAsyncLifetime
 
     private static readonly string[] _samples =
     [
-        "Trips/Trips", "Trips/Trips.Tests",
-        "Bank/Bank", "Bank/Transfers", "Counter", "EmbeddedKv", "Elector", "Grains", "Invoices", "KeyValues",
+        "Trips/Trips", "Trips/Trips.Tests", "Counter", "EmbeddedKv", "Elector", "Grains", "Invoices", "KeyValues",
         "Orders/Orders", "Orders/Payments", "Orders/AppHost", "Cells/Gateway", "Cells/Shop", "EveryPart", "Reminders",
         "Wallet",
     ];
@@ -141,7 +140,8 @@ public sealed class SamplePackages : IAsyncLifetime
 
     private static bool HasLinker => File.Exists("/usr/bin/clang") || File.Exists("/usr/bin/gcc");
 
-    private static string GlobalPackages => Environment.GetEnvironmentVariable("NUGET_PACKAGES")
+    /// <summary>The folder into which NuGet downloads the packages of this user.</summary>
+    internal static string GlobalPackages => Environment.GetEnvironmentVariable("NUGET_PACKAGES")
         ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
     private static async Task<string> RunAsync(string folder, params string[] arguments)

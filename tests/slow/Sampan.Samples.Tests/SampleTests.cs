@@ -160,10 +160,7 @@ public sealed class SampleTests(SamplePackages packages) : IDisposable
     private static async Task PrintedAsync(SampleProcess store, long invoice)
     {
         // Each request waits for the group, so this does not spin.
-        while (await ReadAsync(store) < invoice)
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => await ReadAsync(store) >= invoice);
     }
 
     private static async Task<SampleProcess> FindLeaderAsync(SampleProcess[] stores)

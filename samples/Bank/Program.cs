@@ -1,0 +1,47 @@
+// Moves money between two banks. If the second bank refuses the deposit, the first bank refunds the money.
+using Sampan;
+
+var isDemo = args.Contains("demo");
+args = isDemo ? [.. Demo.Settings, .. args] : args;
+
+// The banks are separate services. They share this process only so that one command starts the sample.
+await using var bankA = await Bank.StartAsync("bank-a", owner: "ann", balance: 1_000_000, args);
+await using var bankB = await Bank.StartAsync("bank-b", owner: "bob", balance: 0, args);
+
+var builder = WebApplication.CreateBuilder(args);
+builder.AddSampanServices("transfers");
+builder.Services.AddMessageHandler<Transfer, Receipts>("transfers");
+builder.Services.AddSaga<Transfer>("transfer", saga => saga
+    .Post("withdraw", "http://bank-a/withdraw", undo: "http://bank-a/refund")
+    .Post("deposit", "http://bank-b/deposit")
+    .Send("transfers", key: transfer => transfer.From));
+if (isDemo)
+{
+    builder.Services.AddHostedService<Demo>();
+}
+
+var app = builder.Build();
+app.MapPost("/", (Transfer transfer, Saga<Transfer> saga, CancellationToken stop) => saga.RunAsync(transfer, stop));
+app.MapGet("/", (HttpClient http, CancellationToken stop) => Balances.ReadAsync(http, stop));
+await app.RunAsync();
+await Task.WhenAll(bankA.StopAsync(), bankB.StopAsync());
+
+sealed record Transfer(string From, string To, long Amount);
+
+sealed record Balances(long Ann, long Bob)
+{
+    public long Total => Ann + Bob;
+
+    public static async Task<Balances> ReadAsync(HttpClient http, CancellationToken stop) => new(
+        await http.GetFromJsonAsync<long>("http://bank-a/ann", stop),
+        await http.GetFromJsonAsync<long>("http://bank-b/bob", stop));
+}
+
+sealed class Receipts(ILogger<Receipts> log) : IMessageHandler<Transfer>
+{
+    public Task HandleAsync(ReceivedMessage<Transfer> message, CancellationToken stop)
+    {
+        log.LogInformation("{From} paid {Amount}", message.Value.From, message.Value.Amount);
+        return Task.CompletedTask;
+    }
+}
