@@ -11,7 +11,7 @@ namespace Sampan.Raft.Elections;
 internal sealed class ElectionTimer
 {
     // In this time, any other voter that can win does so.
-    private const int LastResortTimeouts = 3;
+    private const double LastResortTimeouts = 2.5;
 
     private readonly Prng _prng;
     private readonly TimeSpan _timeout;
@@ -113,7 +113,9 @@ internal sealed class ElectionTimer
         }
 
         _spread = TimeSpan.FromTicks(Math.Min(_spread.Ticks * 2, _timeout.Ticks));
-        Deadline = now.After(_prng.NextBelow(_spread));
+
+        // A candidate that has lost must not depose the winner, whose last votes may still wait for their syncs.
+        Deadline = Instant.Max(now, Votes.ExpectedEnd).After(_prng.NextBelow(_spread));
     }
 
     /// <summary>
@@ -138,19 +140,32 @@ internal sealed class ElectionTimer
 
     /// <summary>
     /// Ranks a replica for the next election, after a leader was elected or the configuration changed. The replica
-    /// waits T/2 for each voter with a higher priority, except for the leader, whose failure causes that election.
+    /// waits T/3 for each higher priority among the voters, except the leader, whose failure causes that election.
     /// Priority 0 campaigns much later, but it does, because no other voter may have a log that is long enough.
     /// </summary>
     public void Rank(int priority, ReplicaId leader, Configuration configuration)
     {
         _turn = Instant.Never;
         _priorityDelay = priority <= 0 ? _timeout * LastResortTimeouts : TimeSpan.Zero;
-        foreach (var member in configuration.Members)
+        for (var higher = NextAbove(priority); higher is { } found; higher = NextAbove(found))
         {
-            if (member.Priority > priority && member.Replica != leader && configuration.IsIncomingVoter(member.Replica))
+            // The timers of all voters fire within the first range, which is shorter.
+            _priorityDelay += _timeout / 3;
+        }
+
+        int? NextAbove(int lower)
+        {
+            int? next = null;
+            foreach (var member in configuration.Members)
             {
-                _priorityDelay += _timeout / 2;
+                if (member.Priority > lower && member.Replica != leader
+                    && configuration.IsIncomingVoter(member.Replica))
+                {
+                    next = Math.Min(next ?? int.MaxValue, member.Priority);
+                }
             }
+
+            return next;
         }
     }
 

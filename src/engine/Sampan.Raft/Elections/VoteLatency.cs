@@ -25,6 +25,9 @@ internal sealed class VoteLatency(TimeSpan timeout)
     /// <summary>Whether the replica waits for the sync of its own vote.</summary>
     public bool IsSyncing => _syncStart != Instant.Never;
 
+    /// <summary>When the other voters should have synced their votes of this term.</summary>
+    public Instant ExpectedEnd => _syncEnd == Instant.Never ? Instant.Zero : _syncEnd.After(_extension);
+
     /// <summary>The replica has voted, for itself or for another candidate.</summary>
     public void Voted(Instant now) => _syncStart = now;
 

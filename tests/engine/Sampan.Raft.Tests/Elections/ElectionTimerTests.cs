@@ -80,12 +80,12 @@ public sealed class ElectionTimerTests
 
     [Theory]
     [InlineData(100, 0, 0)]
-    [InlineData(60, 0, 0.5)]
-    [InlineData(1, 0, 1)]
-    [InlineData(0, 0, 4.5)]
+    [InlineData(60, 0, 1)]
+    [InlineData(1, 0, 2)]
+    [InlineData(0, 0, 10.5)]
     [InlineData(60, 1, 0)]
-    [InlineData(1, 1, 0.5)]
-    public void A_voter_waits_for_each_higher_priority_except_the_leaders(int priority, ulong leader, double timeouts)
+    [InlineData(1, 1, 1)]
+    public void A_voter_waits_for_each_higher_priority_except_the_leaders(int priority, ulong leader, double thirds)
     {
         var timer = new ElectionTimer(_timeout, new Prng(6));
         var now = _now;
@@ -94,15 +94,26 @@ public sealed class ElectionTimerTests
         for (var election = 0; election < 2; election++)
         {
             var start = now;
-            timer.Rank(priority, new ReplicaId(leader), ConfigurationOf(100, 60, 1, 0));
+            timer.Rank(priority, new ReplicaId(leader), ConfigurationOf(100, 60, 60, 1, 0));
             while (timer.MaybeWaitForTurn(now))
             {
                 now = timer.Deadline;
             }
 
-            Assert.Equal(_timeout * timeouts, now.Since(start));
+            Assert.Equal(thirds / 3.0, now.Since(start) / _timeout, precision: 3);
             Assert.False(timer.MaybeWaitForTurn(now));
         }
+    }
+
+    [Fact]
+    public void A_candidate_that_has_lost_still_waits_for_the_slow_votes_of_the_winner()
+    {
+        var timer = new ElectionTimer(_timeout, new Prng(7));
+        var synced = _now.After(_timeout);
+        timer.Votes.Voted(_now);
+        timer.VoteDurable(synced, isCandidate: true);
+        timer.RoundFailed(synced);
+        Assert.InRange(timer.Deadline.Since(synced) / _timeout, 2, 2.5);
     }
 
     [Fact]

@@ -16,14 +16,14 @@ public sealed class FailoverTimeTests(ITestOutputHelper output)
 
     private static int Seeds => TestLevel.Cases(100);
 
-    /// <summary>Each sync time belongs to one surviving voter.</summary>
+    /// <summary>Each sync time belongs to one surviving voter. The limits allow a few split votes.</summary>
     [Theory]
     [InlineData(3, new[] { 0.0, 0 }, 3)]
     [InlineData(3, new[] { 1.0, 1 }, 15)]
     [InlineData(3, new[] { 2.0, 2 }, 30)]
     [InlineData(3, new[] { 10.0, 10 }, 200)]
     [InlineData(3, new[] { 0.0, 3 }, 40)]
-    [InlineData(5, new[] { 2.0, 2, 2, 2 }, 30)]
+    [InlineData(5, new[] { 2.0, 2, 2, 2 }, 40)]
     [InlineData(5, new[] { 0.0, 0, 3 }, 60)]
     [InlineData(5, new[] { 0.0, 0, 0, 100 }, 4)]
     public void A_group_elects_a_leader_on_disks_of_any_speed(int voters, double[] syncs, int limit)

@@ -259,7 +259,7 @@ public sealed class ElectionTests
     {
         var voters = new[] { Cluster.MemberOf(1, priority: 0), Cluster.MemberOf(2), Cluster.MemberOf(3) };
         var lone = new Lone(state: ReplicaState.Bootstrap(Configuration.Of(voters, [])));
-        var end = lone.Now.After(lone.T * 4);
+        var end = lone.Now.After(lone.T * 2.5);
         while (lone.Core.NextDeadline < end)
         {
             lone.TickAtDeadline();
