@@ -14,7 +14,8 @@ static class Bank
         var store = app.Services.GetRequiredService<SampanClient>().KeyValues();
         await store.WriteAsync(KeyWrite.Put(KeyOf(owner), $"{balance}").IfAbsent());
 
-        app.MapGet("/{account}", async (string account) => BalanceOf(await store.GetAsync(KeyOf(account))));
+        app.MapGet("/{account}", async (string account) =>
+            BalanceOf(await store.GetAsync(KeyOf(account))) is { } found ? Results.Ok(found) : Results.NotFound());
         app.MapPost("/withdraw", (SagaCall call, Transfer transfer) => call.RunOnceAsync(store, keys =>
             transfer.Amount > 0
                 ? ChangeAsync(keys, transfer.From, -transfer.Amount)

@@ -9,7 +9,7 @@ sealed class Demo(Saga<Transfer> saga, SampanClient client, HttpClient http) : B
 
     private static readonly string[] _payees = ["bob", "bob", "eve", "bob", "bob"];
 
-    public static string[] Settings => ["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Error"];
+    public static string[] Settings => ["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Critical"];
 
     protected override async Task ExecuteAsync(CancellationToken stop)
     {
@@ -45,9 +45,14 @@ sealed class Demo(Saga<Transfer> saga, SampanClient client, HttpClient http) : B
         }
 
         var now = await Balances.ReadAsync(http, stop);
-        await store.PutAsync(RoundKey, $"{round + 1}", stop);
-        Console.WriteLine(
-            $"Round {round}: {paid} paid, {refunded} refunded. Ann has {now.Ann:N0} and Bob has {now.Bob:N0}. "
-            + $"The total is {now.Total:N0}.");
+
+        // If another demo has ended this round first, its next transfers may have changed the balances during the read.
+        var next = KeyWrite.Put(RoundKey, $"{round + 1}");
+        if ((await store.WriteAsync(stored is null ? next.IfAbsent() : next.IfValue(stored.Value))).Succeeded)
+        {
+            Console.WriteLine(
+                $"Round {round}: {paid} paid, {refunded} refunded. Ann has {now.Ann:N0} and Bob has {now.Bob:N0}. "
+                + $"The total is {now.Total:N0}.");
+        }
     }
 }

@@ -1,12 +1,24 @@
 // Moves money between two banks. If the second bank refuses the deposit, the first bank refunds the money.
+using System.Net;
 using Sampan;
+using Sampan.MultiRaft.Abstractions;
 
 var isDemo = args.Contains("demo");
 args = isDemo ? [.. Demo.Settings, .. args] : args;
+HttpClient.DefaultProxy = new WebProxy(); // All services run on this machine, so their calls bypass any proxy.
 
 // The banks are separate services. They share this process only so that one command starts the sample.
-await using var bankA = await Bank.StartAsync("bank-a", owner: "ann", balance: 1_000_000, args);
-await using var bankB = await Bank.StartAsync("bank-b", owner: "bob", balance: 0, args);
+WebApplication bankA, bankB;
+try
+{
+    bankA = await Bank.StartAsync("bank-a", owner: "ann", balance: 1_000_000, args);
+    bankB = await Bank.StartAsync("bank-b", owner: "bob", balance: 0, args);
+}
+catch (Exception failure) when (failure is EtcdException or RaftException)
+{
+    await Console.Error.WriteLineAsync($"Start the cluster first, with `sampan dev`. {failure.Message}");
+    return 1;
+}
 
 var builder = WebApplication.CreateBuilder(args);
 builder.AddSampanServices("transfers");
@@ -24,7 +36,13 @@ var app = builder.Build();
 app.MapPost("/", (Transfer transfer, Saga<Transfer> saga, CancellationToken stop) => saga.RunAsync(transfer, stop));
 app.MapGet("/", (HttpClient http, CancellationToken stop) => Balances.ReadAsync(http, stop));
 await app.RunAsync();
-await Task.WhenAll(bankA.StopAsync(), bankB.StopAsync());
+foreach (var bank in new[] { bankA, bankB })
+{
+    await bank.StopAsync();
+    await bank.DisposeAsync();
+}
+
+return 0;
 
 sealed record Transfer(string From, string To, long Amount);
 
