@@ -14,6 +14,9 @@ public static class Ports
     private const int Count = 20_000;
     private const int BlockSize = 20;
 
+    // A member of `sampan dev` can need these while the tests run, even if they are free now.
+    private static readonly int[] _devPorts = [19_092, 22_379, 22_380, 29_092];
+
     // Guards the fields below.
     private static readonly Lock _gate = new();
     private static readonly Dictionary<int, Socket> _reserved = [];
@@ -30,7 +33,7 @@ public static class Ports
                 Assert.True(tried < Count, "no port is free");
                 var port = First + _next;
                 _next = (_next + 1) % Count;
-                if (TryReserve(port / BlockSize) && IsFree(port))
+                if (!_devPorts.Contains(port) && TryReserve(port / BlockSize) && IsFree(port))
                 {
                     ports.Add(port);
                 }

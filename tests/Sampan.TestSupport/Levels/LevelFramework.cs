@@ -1,3 +1,4 @@
+using System.Net;
 using System.Reflection;
 using Xunit.Abstractions;
 using Xunit.Sdk;
@@ -16,8 +17,12 @@ public sealed class LevelFramework(IMessageSink diagnostics) : XunitTestFramewor
         new Discoverer(assemblyInfo, SourceInformationProvider, DiagnosticMessageSink);
 
     /// <inheritdoc/>
-    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
-        new LimitedExecutor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
+    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName)
+    {
+        // Tests call only this machine, which a developer's proxy cannot reach.
+        HttpClient.DefaultProxy = new WebProxy();
+        return new LimitedExecutor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
+    }
 
     private sealed class Discoverer(IAssemblyInfo assembly, ISourceInformationProvider sources, IMessageSink sink)
         : XunitTestFrameworkDiscoverer(assembly, sources, sink)

@@ -63,6 +63,9 @@ internal sealed class LimitedExecutor(AssemblyName name, ISourceInformationProvi
                 case ITestCollectionStarting collection:
                     _steps[collection.TestCollection.UniqueID] = collection.TestCollection.DisplayName;
                     break;
+                case ITestClassStarting type:
+                    _steps[type.TestCollection.UniqueID] = type.TestClass.Class.Name;
+                    break;
                 case ITestStarting test:
                     _steps[test.TestCollection.UniqueID] = test.Test.DisplayName;
                     _timer.Change(_limit, Timeout.InfiniteTimeSpan);

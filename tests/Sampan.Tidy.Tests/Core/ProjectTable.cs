@@ -214,7 +214,7 @@ internal static class ProjectTable
         new(
             "Client",
             ProjectKind.Async,
-            ["Base", "Commands", "KeyValues", "Model", "MultiRaft.Abstractions", "Wire"],
+            ["Base", "Commands", "KeyValues", "Model", "MultiRaft.Abstractions", "Regions.Machine", "Wire"],
             FirstEventId: 27000)
         {
             Namespace = Embedded,
@@ -419,7 +419,7 @@ internal static class ProjectTable
                 "Client", "Commands", "Configuration", "Embedding", "EtcdClient", "Server", "Grpc", "Protocol",
                 "Storage", "Io", "Etcd.Machine", "Mvcc", "Engine", "MultiRaft.Abstractions", "Model", "Base",
                 "Discovery.Server", "Quartz", "Alarms", "Sagas", "KeyValues", "Placement", "Npgsql", "Npgsql.Moves",
-                "Regions",
+                "Regions", "Regions.Machine",
                 "Kubernetes", "Queue.Catalog", "Queue.Machine", "Queue",
             ],
             FirstEventId: 9000)

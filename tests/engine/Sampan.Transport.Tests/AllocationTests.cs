@@ -17,6 +17,7 @@ public sealed class AllocationTests
     private const int PayloadBytes = 132;
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_sent_message_reuses_its_memory()
     {
         var queue = new OutboundQueue(new PeerTransportOptions

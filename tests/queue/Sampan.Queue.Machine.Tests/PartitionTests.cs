@@ -217,6 +217,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void Ten_thousand_partitions_need_less_than_20_MB()
     {
         using var writer = new TestReplica();

@@ -53,7 +53,8 @@ public sealed class PlacementSeedTests(ITestOutputHelper output)
                 ?? (seed % 6 == 0 ? Record.Exception(() => RunWithQueue(seed)) : null);
             Assert.True(
                 failure is null,
-                $"{failure}\nreplay: SAMPAN_SEED={seed} SAMPAN_SEEDS=1 dotnet test -c Release tests/regions "
+                $"{failure}\nreplay: TEST_LEVEL=nightly SAMPAN_SEED={seed} SAMPAN_SEEDS=1 "
+                + "dotnet test -c Release tests/regions "
                 + $"--filter {nameof(New_seeds_keep_every_promise)}");
         }
     }
