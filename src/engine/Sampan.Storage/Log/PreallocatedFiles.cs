@@ -167,7 +167,8 @@ internal sealed class PreallocatedFiles : IDisposable
 
     /// <summary>Does one limited step of the preparation. Called by the preparing thread.</summary>
     /// <param name="surplusMax">The number of recycled segments that stay although they have no slot.</param>
-    public PreallocationStatus Prepare(int surplusMax)
+    /// <param name="isOpening">Whether the log is being opened, so that none of its writes can be delayed.</param>
+    public PreallocationStatus Prepare(int surplusMax, bool isOpening = false)
     {
         if (Interlocked.Exchange(ref _retired, null) is { } retired)
         {
@@ -187,7 +188,7 @@ internal sealed class PreallocatedFiles : IDisposable
 
         try
         {
-            PrepareNew();
+            PrepareNew(isOpening);
             return PreallocationStatus.Working;
         }
         catch (FileSystemException failure) when (failure.Failure == FileFailure.NoSpace)
@@ -304,7 +305,7 @@ internal sealed class PreallocatedFiles : IDisposable
         return true;
     }
 
-    private void PrepareNew()
+    private void PrepareNew(bool isOpening)
     {
         if (_unfinished is null)
         {
@@ -324,7 +325,7 @@ internal sealed class PreallocatedFiles : IDisposable
             _unfinished = null;
             Invariant.Holds(TryAdd(preallocated));
         }
-        else
+        else if (!isOpening)
         {
             // Otherwise syncs of the log would wait at the end, until the disk has the whole segment.
             _unfinished.File.SyncData();

@@ -128,7 +128,7 @@ public sealed partial class SegmentedLog
         var status = PreallocationStatus.Working;
         while (status == PreallocationStatus.Working)
         {
-            status = _preallocated.Prepare(surplusMax: 0);
+            status = _preallocated.Prepare(surplusMax: 0, isOpening: true);
         }
 
         if (status == PreallocationStatus.NoSpace)

@@ -82,6 +82,20 @@ public sealed class SurplusSegmentTests
         Fill(log, segments: 4, entryBytes);
     }
 
+    /// <summary>On a slow disk, a sync for each mebibyte would keep a restarted member away for minutes.</summary>
+    [Fact]
+    public void A_start_needs_no_more_syncs_for_larger_segments()
+    {
+        Assert.Equal(CountSyncs(3 * Mebibyte), CountSyncs(6 * Mebibyte));
+
+        static long CountSyncs(int segmentBytes)
+        {
+            var (disk, options) = (LogScripts.Disk(), _options with { SegmentBytes = segmentBytes });
+            SegmentedLog.Open(disk, LogScripts.Folder, options, out _).Dispose();
+            return disk.CountOf(FileCallKind.SyncData);
+        }
+    }
+
     private SegmentedLog OpenCompacted()
     {
         var log = SegmentedLog.Open(_disk, LogScripts.Folder, _options, out _);
