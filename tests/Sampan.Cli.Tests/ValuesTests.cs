@@ -18,6 +18,7 @@ public sealed class ValuesTests
 
     [Theory]
     [MemberData(nameof(Values))]
+    [Trait("Level", "Slow")]
     public void Each_option_of_each_command_gets_its_value_as_it_is(string value)
     {
         var count = 0;

@@ -20,6 +20,7 @@ public sealed class KilledLeaderTests
         cluster.Members[leader].Kill();
         await Task.WhenAll(keys[10..].Select(key => PutAsync((leader + 1) % 3, key)));
         cluster.Members[leader].Start();
+        await cluster.ReadyAsync(leader);
 
         var all = new RangeRequest { Key = ByteString.CopyFromUtf8("key/"), RangeEnd = ByteString.CopyFromUtf8("l") };
         for (var member = 0; member < 3; member++)

@@ -14,10 +14,12 @@ public static class AvailableCall
             await ((Task)calling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return calling;
         },
-        ended => ended.Exception?.InnerException is not RpcException
-        {
-            StatusCode: StatusCode.Unavailable or StatusCode.DeadlineExceeded,
-        },
+        ended => ended.Exception?.InnerException is not RpcException failure || !IsUnanswered(failure),
         ended => $"{ended.Exception?.InnerException?.Message}",
         what: "an answer");
+
+    // A starting member accepts connections before it answers their pings, which the client reports as Internal.
+    private static bool IsUnanswered(RpcException failure) =>
+        failure.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded
+        || failure.InnerException is HttpRequestException { InnerException: HttpProtocolException };
 }

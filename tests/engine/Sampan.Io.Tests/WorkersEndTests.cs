@@ -61,6 +61,7 @@ public sealed class WorkersEndTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_worker_that_fails_while_others_are_being_started_ends_them_once()
     {
         for (var i = 0; i < 200; i++)

@@ -139,6 +139,7 @@ public sealed class MessageObjectionTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void What_raises_no_objection_breaks_no_invariant()
     {
         var (coverage, stepped) = (new RandomCoverage(), 0);

@@ -12,6 +12,7 @@ public sealed class DeterminismTests
     private static readonly ulong[][] _members = [[1, 2, 3], [1, 2, 4], [2, 1, 3], [3]];
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void All_stores_reach_the_same_state() =>
         StateSimulation.Run(PlacementCommands.CreateSet(), DrawCommand, DrawQuery, seeds: 3);
 

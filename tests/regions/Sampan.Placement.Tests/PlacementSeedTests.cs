@@ -14,6 +14,7 @@ public sealed class PlacementSeedTests(ITestOutputHelper output)
 
     /// <summary><c>SAMPAN_SEEDS</c> sets the number of seeds.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void Decisions_are_safe_and_end_under_faults()
     {
         var decisions = new List<string>();

@@ -124,6 +124,7 @@ public sealed class SeedTests
     [Theory]
     [InlineData(SimulatedWorkload.Queue, 50)]
     [InlineData(SimulatedWorkload.ConsumerGroups, 3)]
+    [Trait("Level", "Slow")]
     public void Without_faults_the_clients_of_the_message_queue_succeed(SimulatedWorkload workload, int least)
     {
         var options = new SimulationOptions
@@ -141,6 +142,7 @@ public sealed class SeedTests
 
     /// <summary>Other workloads begin this seed with a release that cannot transfer the files of a queue.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void Queue_regions_never_run_on_the_earlier_release()
     {
         var options = new SimulationOptions { Seed = 302, Workload = SimulatedWorkload.Queue };

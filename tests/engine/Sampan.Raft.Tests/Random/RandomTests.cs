@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Raft.Tests.Fixture;
+using Sampan.TestSupport.Levels;
 using Xunit.Abstractions;
 
 namespace Sampan.Raft.Tests.Random;
@@ -36,6 +37,7 @@ public sealed class RandomTests
 
     [Theory]
     [MemberData(nameof(Batches))]
+    [Trait("Level", "Sweep")]
     public void AGroupStaysSoundAndRecovers(ulong firstSeed)
     {
         var coverage = new RandomCoverage();
@@ -67,7 +69,7 @@ public sealed class RandomTests
         var named = Environment.GetEnvironmentVariable("SAMPAN_RANDOM_SEEDS")?.Split('-');
         return named is [var first, var last]
             ? (Parse(first), Parse(last))
-            : (1, 300);
+            : (1, (ulong)TestLevel.Cases(300));
     }
 
     private static ulong Parse(string number) =>

@@ -60,6 +60,7 @@ public sealed class LogCrashTests
 
     /// <summary>Stops a script before, during and after each of its calls, then starts the store again.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void Every_call_may_be_the_last()
     {
         var whole = LogScripts.Disk();

@@ -69,6 +69,7 @@ public sealed class LogFuzzTests
 
     /// <summary>A complete body is accepted. A body that was truncated at any position is refused.</summary>
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_body_that_was_cut_is_refused() =>
         Prop.ForAll(Seeds(), seed =>
         {

@@ -3,6 +3,7 @@ using Sampan.Base;
 using Sampan.Etcd.Machine.Keys;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Protocol.Etcd;
+using Sampan.TestSupport.Levels;
 
 namespace Sampan.Etcd.Machine.Tests.Watches;
 
@@ -15,12 +16,13 @@ public sealed class WatcherIndexTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Level", "Sweep")]
     public void The_watchers_of_a_key_are_those_whose_range_contains_it(ulong seed)
     {
         var prng = new Prng(seed);
         var index = new WatcherIndex(seed);
         var all = new List<Watcher>();
-        for (var step = 0; step < 4_000; step++)
+        for (var step = 0; step < TestLevel.Cases(4_000); step++)
         {
             if (all.Count > 0 && prng.Chance(step < 2_000 ? 1u : 3u, 4))
             {

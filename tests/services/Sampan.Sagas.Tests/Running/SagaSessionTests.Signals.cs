@@ -10,6 +10,7 @@ public sealed partial class SagaSessionTests
     private const string Signals = "/sampan/sagas/transfer/signals/";
 
     [Fact]
+    [Trait("Level", "Slow")]
     public async Task Ten_thousand_waiting_sagas_neither_write_nor_read_until_their_timeout()
     {
         await using var session = await BeginInlineAsync("a");

@@ -28,6 +28,7 @@ public sealed class LostMajorityTests
     }
 
     [Fact]
+    [Trait("Level", "Slow")]
     public void A_planned_switch_of_sites_loses_nothing_and_a_recovery_fences_the_old_site() => SwitchSites(1, 1);
 
     [Fact]
