@@ -4,6 +4,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Server;
 using Sampan.Services.Tests;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Processes;
 
 namespace Sampan.Messages.Tests;
@@ -54,6 +55,7 @@ public sealed class SystemLibraryTests : IDisposable
     {
         var start = new ProcessStartInfo(EntryPoint.Program, [nameof(SystemLibraryTests)]);
         start.Environment["LD_LIBRARY_PATH"] = _system;
+        start.Environment[PackagedKafka.OffVariable] = "true";
         var (code, output, errors) = await ChildProcess.RunAsync(start);
         Assert.True(code == 0, errors);
         return [.. output.Split('\n')];
