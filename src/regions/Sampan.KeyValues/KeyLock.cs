@@ -130,7 +130,8 @@ public sealed class KeyLock : IAsyncDisposable
         while (true)
         {
             var (begin, released) = (time.GetTimestamp(), queues.NextRelease(queue));
-            var current = await store.GetAsync(key, cancellation: cancellation).ConfigureAwait(false);
+            var current = await store.ReadKeyAsync(key, ReadConsistency.Linearizable, cancellation)
+                .ConfigureAwait(false);
             if (current?.Revision != queue.Seen.Revision)
             {
                 // The key of an earlier release does not expire, so only a renewal shows that its holder works.

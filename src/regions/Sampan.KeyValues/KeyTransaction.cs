@@ -15,12 +15,16 @@ public sealed class KeyTransaction
     // Guards the fields below.
     private readonly Lock _gate = new();
     private readonly OrderedDictionary<Bytes, KeyValue?> _reads = [];
-    private readonly OrderedDictionary<Bytes, List<WriteOperation>> _writes = [];
+    private readonly OrderedDictionary<Bytes, List<(WriteOperation Write, int Order)>> _writes = [];
+
+    // The transaction whose function has begun this one, and so depends on its reads.
+    private KeyTransaction? _outer;
+    private int _written;
     private int _reading;
     private bool _hasEnded;
 
     internal KeyTransaction(KeyValueStore store, CancellationToken cancellation) =>
-        (_store, Cancellation) = (store, cancellation);
+        (_store, _outer, Cancellation) = (store, store.Running.Value, cancellation);
 
     /// <summary>Canceled when the caller cancels the transaction, or when its time limit ends.</summary>
     public CancellationToken Cancellation { get; }
@@ -34,7 +38,8 @@ public sealed class KeyTransaction
         lock (_gate)
         {
             RequireOpen();
-            if (_reads.TryGetValue(key, out var known) || (_writes.TryGetValue(key, out var own) && Replaces(own[0])))
+            if (_reads.TryGetValue(key, out var known)
+                || (_writes.TryGetValue(key, out var own) && Replaces(own[0].Write)))
             {
                 return WithWrites(key, known);
             }
@@ -44,12 +49,11 @@ public sealed class KeyTransaction
 
         try
         {
-            var found = await _store.GetAsync(key, ReadConsistency.Linearizable, Cancellation).ConfigureAwait(false);
+            var found = await JoinAsync(key, Cancellation).ConfigureAwait(false);
             lock (_gate)
             {
                 RequireOpen();
-                _reads.TryAdd(key.ToArray(), found);
-                return WithWrites(key, _reads[key]);
+                return WithWrites(key, found);
             }
         }
         finally
@@ -74,42 +78,65 @@ public sealed class KeyTransaction
     /// <summary>Adds to a number. This causes no conflict, unless the transaction also reads the key.</summary>
     public void Add(Bytes key, long number) => Write(KeyWrite.Add(key, number));
 
-    /// <summary>Adds an operation without a condition, such as an append or a put with a time to live.</summary>
+    /// <summary>
+    /// Adds any operation. Its condition is checked at the commit, and causes no conflict. If the condition does not
+    /// hold, nothing is written, and the transaction throws a <see cref="KeyConditionException"/>.
+    /// </summary>
     public void Write(KeyWrite operation)
     {
         var write = operation.Operation;
         Limits.Check([write]);
-        if (write.Condition != ConditionKind.None || write.ReturnsPrevious || write.Kind == OperationKind.Check)
+        if (write.ReturnsPrevious)
         {
             throw new ArgumentException(
-                $"The operation on \"{new Bytes(write.Key)}\" checks or returns its key. In a transaction, read the "
-                + "key with GetAsync instead.",
+                $"The operation on \"{new Bytes(write.Key)}\" returns its previous value. In a transaction, "
+                + "read the key with GetAsync instead.",
                 nameof(operation));
         }
 
         // The function may reuse its bytes before it returns.
         write = write with { Key = write.Key.ToArray(), Operand = write.Operand.ToArray() };
+        write = write.Condition == ConditionKind.Value ? write.IfValue(write.Value.ToArray()) : write;
         lock (_gate)
         {
             RequireOpen();
-            if ((Replaces(write) && !write.KeepsExpiry) || !_writes.TryGetValue(write.Key, out var own))
+            if (!_writes.TryGetValue(write.Key, out var own)
+                || (Replaces(write) && !write.KeepsExpiry && own.TrueForAll(one => IsUnconditional(one.Write))))
             {
                 _writes[write.Key] = own = [];
             }
 
-            own.Add(write);
+            own.Add((write, _written++));
         }
     }
 
     /// <summary>
-    /// Ends it, and returns the write that checks its reads. The checks come first, so that no other failure rests on
-    /// inconsistent reads.
+    /// Reads the committed value of a key, and protects that read. It omits the writes of this transaction, because a
+    /// caller of the store may keep the value. A task that outlasts the function reads the current value.
     /// </summary>
-    internal WriteOperation[] End(bool hasWrites)
+    internal async ValueTask<KeyValue?> JoinAsync(Bytes key, CancellationToken cancellation)
     {
         lock (_gate)
         {
-            _hasEnded = true;
+            if (!_hasEnded && _reads.TryGetValue(key, out var known))
+            {
+                return known;
+            }
+        }
+
+        return Protect(
+            key, await _store.ReadKeyAsync(key, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>
+    /// Ends it, and returns its write and the number of its reads. The operations that check the reads come first, so
+    /// that no other failure rests on inconsistent reads.
+    /// </summary>
+    internal (WriteOperation[] Writes, int Reads) End(bool hasWrites)
+    {
+        lock (_gate)
+        {
+            (_hasEnded, _outer) = (true, null);
             if (hasWrites && _reading > 0)
             {
                 throw new InvalidOperationException(
@@ -122,16 +149,17 @@ public sealed class KeyTransaction
             {
                 // An operation that cannot fail carries the condition, so the key counts once toward the limit.
                 var operation = WriteOperation.Check(key.Memory);
-                if (hasWrites && _writes.TryGetValue(key, out var own) && Replaces(own[0]))
+                if (hasWrites && _writes.TryGetValue(key, out var own) && Replaces(own[0].Write))
                 {
-                    operation = own[0];
+                    operation = own[0].Write;
                     own.RemoveAt(0);
                 }
 
                 all.Add(operation.IfRevision(found?.Revision ?? 0));
             }
 
-            return [.. all, .. hasWrites ? _writes.Values.SelectMany(own => own) : []];
+            var rest = _writes.Values.SelectMany(own => own).OrderBy(one => one.Order).Select(one => one.Write);
+            return ([.. all, .. hasWrites ? rest : []], all.Count);
         }
     }
 
@@ -149,11 +177,28 @@ public sealed class KeyTransaction
         }
     }
 
-    private static bool Replaces(in WriteOperation write) => write.Kind is OperationKind.Put or OperationKind.Delete;
+    private static bool Replaces(in WriteOperation write) =>
+        write.Kind is OperationKind.Put or OperationKind.Delete && IsUnconditional(write);
+
+    private static bool IsUnconditional(WriteOperation write) => write.Condition == ConditionKind.None;
+
+    private KeyValue? Protect(Bytes key, KeyValue? found)
+    {
+        KeyTransaction? outer;
+        KeyValue? first;
+        lock (_gate)
+        {
+            (outer, first) = (_outer, _hasEnded || _reads.TryAdd(key.ToArray(), found) ? found : _reads[key]);
+        }
+
+        outer?.Protect(key, first);
+        return first;
+    }
 
     private KeyValue? WithWrites(Bytes key, KeyValue? found)
     {
-        foreach (var write in _writes.GetValueOrDefault(key) ?? [])
+        var own = _writes.GetValueOrDefault(key) ?? [];
+        foreach (var (write, _) in own.Where(one => one.Write.Kind != OperationKind.Check))
         {
             var stored = found is null ? default : new StoredValue(Revision: 1, found.Value.Memory);
             var value = OperationEffects.ValueAfter(write, stored) ?? throw Limits.RefuseNumber(key);

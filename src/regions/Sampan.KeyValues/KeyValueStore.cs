@@ -67,10 +67,18 @@ public sealed class KeyValueStore
     /// <see cref="ReadConsistency.Local"/> needs no other store, but can return an old value.
     /// </param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async ValueTask<KeyValue?> GetAsync(
+    /// <remarks>In the function of a transaction, that transaction protects the read, unless it is local.</remarks>
+    public ValueTask<KeyValue?> GetAsync(
         Bytes key,
         ReadConsistency consistency = ReadConsistency.Linearizable,
-        CancellationToken cancellation = default)
+        CancellationToken cancellation = default) =>
+        consistency != ReadConsistency.Local && Running.Value is { } transaction
+            ? transaction.JoinAsync(key, cancellation)
+            : ReadKeyAsync(key, consistency, cancellation);
+
+    /// <summary>Reads a key outside of any transaction.</summary>
+    internal async ValueTask<KeyValue?> ReadKeyAsync(
+        Bytes key, ReadConsistency consistency, CancellationToken cancellation)
     {
         Limits.CheckKey(key, nameof(key));
         using var span = StartSpan("kv get");

@@ -24,6 +24,9 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
     /// <inheritdoc/>
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
+        // This method is outside of the caller's transaction, with which each renewal would conflict.
+        store.Running.Value = null;
+
         // Another value is a miss, so the application replaces it.
         var found = await _gate.CallAsync(() => store.GetAsync(KeyOf(key), cancellation: token)).ConfigureAwait(false);
         if (found is not { Value: { Length: >= HeaderBytes, Span: [Format, ..] } value })

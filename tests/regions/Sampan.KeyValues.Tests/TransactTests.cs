@@ -22,7 +22,7 @@ public sealed class TransactTests
                 [null, "7", "order!"],
                 (await transaction.GetAsync(["a", "k", "z"])).Select(one => one?.Value.ToString()));
             Assert.Equal("a=order k=5", await three.ListAsync());
-            Assert.Throws<ArgumentException>(() => transaction.Write(Add("k", -9).IfAtLeast(9)));
+            Assert.Throws<ArgumentException>(() => transaction.Write(Add("k", -9).ReturnPrevious()));
             return transaction;
         });
 
@@ -58,6 +58,121 @@ public sealed class TransactTests
 
         Assert.Equal("11", (await Record.ExceptionAsync(() => running))?.Message ?? await running);
         Assert.Equal((2, kind is "writes" ? "a=1 k=11 z=1" : "a=1 z=1"), (runs, await three.ListAsync()));
+    }
+
+    [Theory]
+    [InlineData(ReadConsistency.Linearizable, "a=0")]
+    [InlineData(ReadConsistency.Local, "a=-100")]
+    public async Task Get_through_the_store_joins_the_transaction(ReadConsistency consistency, string expected)
+    {
+        var three = new ThreeRegions();
+        await three.Store.PutAsync("a", "100");
+
+        var running = three.Store.TransactAsync(async transaction =>
+        {
+            if ((await three.Store.GetAsync(["a"], consistency))[0]?.Value.ToString() is "100")
+            {
+                await three.NewStore().AddAsync("a", -100);
+                transaction.Add("a", -100);
+            }
+        });
+        three.Time.Advance(TimeSpan.FromSeconds(1));
+        await running;
+
+        Assert.Equal(expected, await three.ListAsync());
+    }
+
+    [Fact]
+    public async Task Nested_transaction_protects_its_reads_and_the_store_returns_only_committed_values()
+    {
+        var three = new ThreeRegions();
+
+        var running = three.Store.TransactAsync(async transaction =>
+        {
+            var read = await three.Store.TransactAsync(inner => inner.GetAsync("a").AsTask());
+            await three.NewStore().WriteAsync(Put("a", "1").IfAbsent());
+            transaction.Put("z", $"{read?.Value}");
+            Assert.Null(await three.Store.GetAsync("z"));
+        });
+        three.Time.Advance(TimeSpan.FromSeconds(1));
+        await running;
+
+        Assert.Equal("a=1 z=1", await three.ListAsync());
+    }
+
+    [Fact]
+    public async Task Task_that_outlasts_the_function_reads_current_values()
+    {
+        var (three, later) = (new ThreeRegions(), new TaskCompletionSource());
+        var reading = await three.Store.TransactAsync(transaction =>
+        {
+            transaction.Put("a", "old");
+            return Task.FromResult(ReadLaterAsync());
+        });
+
+        await three.Store.PutAsync("a", "new");
+        later.SetResult();
+
+        Assert.Equal("new", (await reading)?.Value.ToString());
+
+        async Task<KeyValue?> ReadLaterAsync()
+        {
+            await later.Task;
+            return await three.Store.GetAsync("a");
+        }
+    }
+
+    [Theory]
+    [InlineData("covered", "a=20 z=30")]
+    [InlineData("twice", null)]
+    [InlineData("check", null)]
+    [InlineData("first of two", null)]
+    [InlineData("overwritten", null)]
+    [InlineData("read put", null)]
+    [InlineData("own value", "a=2")]
+    public async Task Conditions_are_checked_at_the_commit(string kind, string? expected)
+    {
+        var three = new ThreeRegions();
+        await three.Store.PutAsync("a", "50");
+        List<KeyWrite> writes = kind switch
+        {
+            "covered" => [Add("a", -30).IfAtLeast(30), Add("z", 30)],
+            "twice" => [Add("z", 60), Add("a", -30).IfAtLeast(30), Add("a", -30).IfAtLeast(30)],
+            "first of two" => [Add("z", 1), Check("a").IfAbsent(), Add("z", -9).IfAtLeast(9)],
+            "check" => [Check("a").IfAbsent()],
+            "overwritten" => [Check("a").IfAtLeast(51), Put("a", "0")],
+            "read put" => [Put("a", "0").IfAbsent()],
+            _ => [Put("a", "1"), Put("a", "2").IfValue("1")],
+        };
+
+        var failure = await Record.ExceptionAsync(() => three.Store.TransactAsync(async transaction =>
+        {
+            await transaction.GetAsync(kind is "read put" ? ["a"] : Array.Empty<Bytes>());
+            writes.ForEach(transaction.Write);
+        }));
+
+        Assert.Equal(expected is null ? "a" : null, ((KeyConditionException?)failure)?.Key.ToString());
+        Assert.Equal(expected ?? "a=50", await three.ListAsync());
+    }
+
+    [Theory]
+    [InlineData("a", "z")]
+    [InlineData("z", "a")]
+    public async Task Condition_that_rests_on_an_outdated_read_runs_the_function_again(string price, string account)
+    {
+        var three = new ThreeRegions();
+        await three.Store.WriteAsync(Put(price, "high"), Put(account, "50"));
+
+        var running = three.Store.TransactAsync(async transaction =>
+        {
+            var amount = (await transaction.GetAsync(price))?.Value.ToString() is "high" ? 90 : 10;
+            await three.NewStore().WriteAsync(Put(price, "low").IfValue("high"));
+            transaction.Write(Add(account, -amount).IfAtLeast(amount));
+        });
+        three.Time.Advance(TimeSpan.FromSeconds(1));
+        await running;
+
+        Assert.Equal("40", (await three.Store.GetAsync(account))?.Value.ToString());
     }
 
     [Theory]

@@ -28,10 +28,10 @@ internal sealed class TransactionRun(
                 var transaction = new KeyTransaction(store, ended.Token);
                 var run = CallAsync(function, transaction);
                 await ((Task)run).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                var writes = transaction.End(hasWrites: run.IsCompletedSuccessfully);
+                var (writes, reads) = transaction.End(hasWrites: run.IsCompletedSuccessfully);
                 ended.Token.ThrowIfCancellationRequested();
                 if (run.Exception?.InnerException is RaftException
-                    || await TryCommitAsync(writes).ConfigureAwait(false))
+                    || await TryCommitAsync(writes, reads).ConfigureAwait(false))
                 {
                     return await run.ConfigureAwait(false);
                 }
@@ -55,10 +55,10 @@ internal sealed class TransactionRun(
     }
 
     // The time limit does not interrupt the write, whose outcome would then be unknown.
-    private async Task<bool> TryCommitAsync(WriteOperation[] writes)
+    private async Task<bool> TryCommitAsync(WriteOperation[] writes, int reads)
     {
         // A single read is consistent by itself.
-        if (writes is [] or [{ Kind: OperationKind.Check }]
+        if ((writes, reads) is ([], _) or ([{ Kind: OperationKind.Check }], 1)
             || (await store.ExecuteAsync(writes, mayCross: true, cancellation).ConfigureAwait(false))
                 .FailedCondition is not { } failed)
         {
@@ -66,6 +66,14 @@ internal sealed class TransactionRun(
         }
 
         _contended = writes[failed].Key;
+        if (failed >= reads)
+        {
+            throw new KeyConditionException($"The condition on \"{KeyText.Of(_contended.Span)}\" does not hold.")
+            {
+                Key = _contended,
+            };
+        }
+
         return false;
     }
 

@@ -17,6 +17,10 @@ internal static class ProblemAnswers
         {
             await next(context).ConfigureAwait(false);
         }
+        catch (KeyConditionException refusal) when (!context.Response.HasStarted)
+        {
+            await AnswerAsync(context, StatusCodes.Status409Conflict, refusal.Message).ConfigureAwait(false);
+        }
         catch (CommandException refusal) when (!context.Response.HasStarted)
         {
             var status = IsTooLarge(refusal) ? StatusCodes.Status413PayloadTooLarge : StatusCodes.Status409Conflict;
