@@ -17,18 +17,37 @@ internal static class SagaChoice
     {
         var (name, id) = (words.Length > 1 ? string.Join(' ', words[..^1]) : null, words[^1]);
         var typed = PlainText.Line(string.Join(' ', words));
-        if (!SagaKeys.IsId(id) || (name is not null && !SagaKeys.IsName(name)))
+
+        // The ID and the name of the tenant can both contain an @.
+        var keys = id.Index().Where(one => one.Item == '@').Select(one => id[..one.Index]).Append(id)
+            .Where(SagaKeys.IsId).ToList();
+        if (keys.Count == 0 || (name is not null && !SagaKeys.IsName(name)))
         {
-            return (null, $"There is no saga {typed}: {(SagaKeys.IsId(id) ? SagaKeys.NameRule : SagaKeys.IdRule)}.");
+            return (null, $"There is no saga {typed}: {(keys.Count > 0 ? SagaKeys.NameRule : SagaKeys.IdRule)}.");
         }
 
-        var found = await new SagaReader(connection).FindAsync(name, id, cancellation);
+        var reader = new SagaReader(connection);
+        var read = await Task.WhenAll(keys.Select(key => reader.FindAsync(name, key, cancellation)));
+        var found = read.SelectMany(sagas => sagas)
+            .Where(saga => IsTyped(saga.Id) || IsTyped(saga.FullId) || IsTyped(saga.UniqueId)).ToList();
         return found switch
         {
+            [var only] when IsTyped(only.Id)
+                && await reader.FindOtherTenantsAsync(only, cancellation) is [_, ..] more =>
+                (null, Ambiguous([only.FullId, .. more])),
+
+            // The ID of one saga looks like the ID and the tenant of another.
+            [_, _, ..] when found.DistinctBy(saga => saga.Name, StringComparer.Ordinal).ToList() is [_] =>
+                (null, Ambiguous(found.Select(saga => saga.UniqueId))),
             [var only] => (only, string.Empty),
             [] => (null, $"There is no saga {typed}. {ShowAll}"),
             _ => (null, $"Several sagas have the ID {typed}: {string.Join(", ", found.Select(saga => saga.Path))}. "
                 + "Write the name too."),
         };
+
+        string Ambiguous(IEnumerable<string> ids) => $"Several tenants have a saga with the ID {PlainText.Name(id)}. "
+            + $"Write one of these IDs: {string.Join(", ", ids.Take(10).Select(one => PlainText.Line(one)))}";
+
+        bool IsTyped(string other) => string.Equals(other, id, StringComparison.Ordinal);
     }
 }

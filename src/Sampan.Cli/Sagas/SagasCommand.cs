@@ -27,7 +27,8 @@ internal static class SagasCommand
             sagas with that name. `sampan sagas ID` shows the details of one saga.
 
             If several sagas have the same ID, write the name before the ID. This also works
-            after a command such as `undo`. Times are in UTC.
+            after a command such as `undo`. If several tenants use the ID, write ID@TENANT.
+            Times are in UTC.
 
             --name, --state and --step select many open sagas. List the selection first,
             and then add a command such as `retry`.

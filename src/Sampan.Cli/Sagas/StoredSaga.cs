@@ -1,5 +1,6 @@
 using Sampan.Plan;
 using Sampan.Records;
+using Sampan.Running;
 
 namespace Sampan.Cli.Sagas;
 
@@ -34,6 +35,14 @@ internal sealed record StoredSaga
 
     /// <summary>The name and the ID, as commands take them.</summary>
     public string Path => $"{Name} {PlainText.Name(Id)}";
+
+    /// <summary><c>ID@TENANT</c>, which commands need if several tenants use the ID.</summary>
+    public string FullId => (Open?.Id ?? Ended?.Id) is null
+        ? TenantIds.FullIdOf(Id, Tenants.Tenant.Parse(Open?.Tenant ?? Ended?.Tenant))
+        : Id;
+
+    /// <summary><c>ID@UUID</c>, for the cases in which the name of the tenant does not do.</summary>
+    public string UniqueId => $"{Id}@{Open?.Uuid ?? Ended?.Uuid}";
 
     /// <summary>The name of the saga's tenant; null if it has none.</summary>
     public string? Tenant => Tenants.Tenant.Parse(Open?.Tenant ?? Ended?.Tenant)?.Name;

@@ -80,16 +80,28 @@ public static class SampanSagaExtensions
     /// your own services to call these endpoints.
     /// </summary>
     public static TBuilder WithSagaTenant<TBuilder>(this TBuilder endpoints)
-        where TBuilder : IEndpointConventionBuilder => endpoints.AddEndpointFilter(async (context, next) =>
+        where TBuilder : IEndpointConventionBuilder
+    {
+        // Parameters and controllers are created before a filter runs, and their constructors can read the tenant.
+        endpoints.Add(endpoint =>
         {
-            var http = context.HttpContext;
-            var tenants = http.RequestServices.GetService<CurrentTenant>() ?? throw new InvalidOperationException(
-                "WithSagaTenant needs AddTenants, AddShardedNpgsql or AddShardedDbContext.");
-            using var entered = Tenant.Parse(http.Request.Headers[SagaCall.TenantHeaderName]) is { } tenant
-                ? tenants.Restore(tenant)
-                : null;
+            if (endpoint.RequestDelegate is { } next)
+            {
+                endpoint.RequestDelegate = async http =>
+                {
+                    using var entered = EnterTenant(http);
+                    await next(http).ConfigureAwait(false);
+                };
+            }
+        });
+
+        // The tenant of the saga also replaces one that an earlier filter has chosen.
+        return endpoints.AddEndpointFilter(async (context, next) =>
+        {
+            using var entered = EnterTenant(context.HttpContext);
             return await next(context).ConfigureAwait(false);
         });
+    }
 
     /// <summary>Adds what passes from a request to its sagas and messages.</summary>
     internal static void AddWorkContext(IServiceCollection services)
@@ -145,6 +157,13 @@ public static class SampanSagaExtensions
     /// <summary>How the program writes the input as JSON: as its endpoints do.</summary>
     internal static JsonTypeInfo<T> TypeOf<T>(IServiceProvider provider) =>
         ResultType.JsonOf<T>(ResultType.OptionsOf(provider));
+
+    private static IDisposable? EnterTenant(HttpContext http)
+    {
+        var tenants = http.RequestServices.GetService<CurrentTenant>() ?? throw new InvalidOperationException(
+            "WithSagaTenant needs AddTenants, AddShardedNpgsql or AddShardedDbContext.");
+        return Tenant.Parse(http.Request.Headers[SagaCall.TenantHeaderName]) is { } own ? tenants.Restore(own) : null;
+    }
 
     private static EtcdSharedSession ClusterOf(IServiceProvider provider) =>
         provider.GetService<EtcdSharedSession>() ?? throw new InvalidOperationException(

@@ -244,6 +244,34 @@ public sealed class SagasCommandTests(SharedClusters clusters)
         Assert.DoesNotContain(keys.All.Keys, key => key.Contains("/requests/", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("acme", "x2@acme", "x2")]
+    [InlineData("acme", "x2@bolt", "x2@bolt")]
+    [InlineData("ann@example.com", "x2@ann@example.com", "x2")]
+    [InlineData("bolt", "x2@1", "x2")]
+    [InlineData("", "x2@", "x2")]
+    public async Task An_ID_of_several_tenants_needs_the_tenant(string first, string typed, string key)
+    {
+        var (cluster, root) = (await clusters.GetAsync(ServerKind.Sampan), $"/{Guid.NewGuid():N}");
+        _endpoint = cluster.Addresses[0].Authority;
+        const string Saga = """{"uuid":"1","steps":[{"name":"a","undo":true}],"input":1,"tenant":""";
+        await cluster.PutAsync($"{root}/sagas/pay/open/x2", $$"""{{Saga}}"{{first}}"}""");
+        await RunAsync("x2", "--root", root);
+        await cluster.PutAsync($"{root}/sagas/pay/open/x2@bolt", $$"""{{Saga}}"bolt","id":"x2"}""");
+
+        Assert.Equal(
+            $"sampan: Several tenants have a saga with the ID x2. Write one of these IDs: x2@{first}, x2@bolt\n",
+            await FailAsync("resolve", "x2", "--reason", "cash", "--root", root));
+        Assert.Matches(
+            first is "bolt" ? "these IDs: x2@1, x2@bolt@1" : "There is no saga",
+            await FailAsync("retry", first is "bolt" ? "x2@bolt" : "x2@other", "--root", root));
+        await RunAsync("resolve", typed, "--reason", "cash", "--root", root);
+
+        using var connection = cluster.Connect();
+        var requests = await connection.ReadAsync(EtcdRange.Prefix($"{root}/sagas/pay/requests/"), default);
+        Assert.Equal([$"{root}/sagas/pay/requests/{key}"], requests.All.Keys);
+    }
+
     [Fact]
     public async Task Texts_cannot_control_the_terminal()
     {

@@ -20,9 +20,9 @@ public sealed class TenantTests(SharedClusters clusters) : IClassFixture<SharedC
     public async Task Steps_and_endpoints_get_the_tenant_and_the_baggage_also_after_a_takeover()
     {
         await using var bank = await WebProgram.StartAsync(
-            builder => builder.Services.AddTenants(_ => null),
-            app => app.MapPost("/", (CurrentTenant tenant, HttpRequest request) =>
-                _calls.Enqueue($"bank {tenant.Name} {request.Headers.Baggage}")).WithSagaTenant());
+            builder => builder.Services.AddTenants(_ => null).AddScoped<Context>(),
+            app => app.MapPost("/", (Context context, HttpRequest request) =>
+                _calls.Enqueue($"bank {context.Tenant} {request.Headers.Baggage}")).WithSagaTenant());
         await using (var first = await StartAsync(bank.Address))
         {
             _tenant.Value = "张三; Ltd";
@@ -138,6 +138,11 @@ public sealed class TenantTests(SharedClusters clusters) : IClassFixture<SharedC
             .AddTenants(_ => _tenant.Value ?? throw new InvalidOperationException("There is no request."))
             .AddSaga<int>("pay", saga => saga.Step<Withdraw>("withdraw").WaitFor("approval", TimeSpan.FromDays(1))
                 .Post("deposit", bank ?? "http://127.0.0.1:1").When(_ => bank is not null)));
+    }
+
+    private sealed class Context(CurrentTenant current)
+    {
+        public string? Tenant { get; } = current.Name;
     }
 
     private sealed class Withdraw(TenantTests test, CurrentTenant tenant) : IUndoableStep<int>

@@ -42,6 +42,6 @@ internal sealed class OpenSagas(SagaContext context, SagaStore store)
         var keys = context.Keys;
         Log.Unknown(context.Logger, keys.Name, PlainText.Name(saga.Id), PlainText.Line(obstacle));
         return store.RaiseAsync(
-            saga, new SagaAlarm(SagaAlarms.UnknownOf(keys), SagaAlarms.UnknownText(keys, saga.Id, obstacle)), stop);
+            saga, new SagaAlarm(SagaAlarms.UnknownOf(keys), SagaAlarms.UnknownText(keys, saga, obstacle)), stop);
     }
 }

@@ -31,40 +31,44 @@ internal static class SagaAlarms
     /// <summary>The text for a step or an undo that keeps failing.</summary>
     public static string FailureText(SagaKeys keys, OpenSaga saga, string reason)
     {
-        var (record, name) = (saga.Record, ArgumentsOf(keys, saga.Id));
+        var (record, name) = (saga.Record, ArgumentsOf(keys, saga));
         var last = SagaPlan.Refuse(record.Steps, new SagaPosition(record.State, record.Position)) is null
             ? $"If it was done by hand: `sampan sagas resolve {name} --reason TEXT`"
             : $"If it has no effect and cannot succeed: `sampan sagas refuse {name} --reason TEXT`";
-        return $"{PlainText.Line(reason, ReasonLengthMax)} (saga {saga.Id}). "
+        return $"{PlainText.Line(reason, ReasonLengthMax)} {Label(saga)}. "
             + $"After a repair: `sampan sagas retry {name}`. {last}";
     }
 
     /// <summary>The text for a restored saga that would be undone, although its later steps may have run.</summary>
-    public static string BehindText(SagaKeys keys, string id, string reason) =>
-        $"{PlainText.Line(reason, ReasonLengthMax)} (saga {id}). The saga is from a backup, so its later steps may "
-        + $"have run. If they have not: `sampan sagas undo {ArgumentsOf(keys, id)} --reason TEXT`. If they have: "
-        + $"`sampan sagas resolve {ArgumentsOf(keys, id)} --reason TEXT`";
+    public static string BehindText(SagaKeys keys, OpenSaga saga, string reason) =>
+        $"{PlainText.Line(reason, ReasonLengthMax)} {Label(saga)}. The saga is from a backup, so its later steps may "
+        + $"have run. If they have not: `sampan sagas undo {ArgumentsOf(keys, saga)} --reason TEXT`. If they have: "
+        + $"`sampan sagas resolve {ArgumentsOf(keys, saga)} --reason TEXT`";
 
     /// <summary>The text for a restored saga that cannot find out whether it was undone.</summary>
-    public static string DoubtText(SagaKeys keys, string id, string reason) =>
-        $"{reason} (saga {id}). Look at the data of its services. If the saga was undone: "
-        + $"`sampan sagas refuse {ArgumentsOf(keys, id)} --reason TEXT`. If it was not: "
-        + $"`sampan sagas retry {ArgumentsOf(keys, id)}`";
+    public static string DoubtText(SagaKeys keys, OpenSaga saga, string reason) =>
+        $"{reason} {Label(saga)}. Look at the data of its services. If the saga was undone: "
+        + $"`sampan sagas refuse {ArgumentsOf(keys, saga)} --reason TEXT`. If it was not: "
+        + $"`sampan sagas retry {ArgumentsOf(keys, saga)}`";
 
     /// <summary>The text for a saga of a restored backup.</summary>
-    public static string RestoredTextOf(SagaKeys keys, string id) =>
-        $"The cluster was restored from a backup (saga {id}). Compare the saga with its services, then retry or "
-        + $"resolve it. Details: `sampan sagas {ArgumentsOf(keys, id)}`";
+    public static string RestoredTextOf(SagaKeys keys, OpenSaga saga) =>
+        $"The cluster was restored from a backup {Label(saga)}. Compare the saga with its services, then retry or "
+        + $"resolve it. Details: `sampan sagas {ArgumentsOf(keys, saga)}`";
 
     /// <summary>The text for a saga that no running version of the program can execute.</summary>
-    public static string UnknownText(SagaKeys keys, string id, string obstacle) =>
+    public static string UnknownText(SagaKeys keys, OpenSaga saga, string obstacle) =>
         $"No running version of the program can continue it: {PlainText.Line(obstacle, ReasonLengthMax)} "
-        + $"(saga {id}). Start a version that can. Details: `sampan sagas {ArgumentsOf(keys, id)}`";
+        + $"{Label(saga)}. Start a version that can. Details: `sampan sagas {ArgumentsOf(keys, saga)}`";
+
+    private static string Label(OpenSaga saga) => $"(saga {TenantIds.ShownIdOf(saga)})";
 
     // Operators paste the command into a shell, and the ID can come from a customer.
-    private static string ArgumentsOf(SagaKeys keys, string id)
+    private static string ArgumentsOf(SagaKeys keys, OpenSaga saga)
     {
-        var isPlain = id is not ['-', ..] && id.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_' or '.');
-        return $"{keys.Name} {(isPlain ? id : "ID")}{(keys.Root is "/sampan" ? string.Empty : $" --root {keys.Root}")}";
+        string[] ids = [TenantIds.ShownIdOf(saga), $"{saga.Id}@{saga.Record.Uuid}"];
+        var id = Array.Find(ids, text => text is not ['-' or '@', ..]
+            && text.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_' or '.' or '@'));
+        return $"{keys.Name} {id ?? "ID"}{(keys.Root is "/sampan" ? string.Empty : $" --root {keys.Root}")}";
     }
 }

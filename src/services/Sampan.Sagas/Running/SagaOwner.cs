@@ -344,9 +344,9 @@ internal sealed class SagaOwner
         var alarm = SagaAlarms.Of(_context.Keys, record);
         var text = record switch
         {
-            _ when FindDoubt(record) is not null => SagaAlarms.DoubtText(_context.Keys, Saga.Id, reason),
+            _ when FindDoubt(record) is not null => SagaAlarms.DoubtText(_context.Keys, Saga, reason),
             { Behind: true } when record.Steps[record.Position].Check =>
-                SagaAlarms.BehindText(_context.Keys, Saga.Id, reason),
+                SagaAlarms.BehindText(_context.Keys, Saga, reason),
             _ => SagaAlarms.FailureText(_context.Keys, Saga, reason),
         };
         var written = await _store.WriteAsync(

@@ -388,7 +388,7 @@ internal sealed class SagaSession : IAsyncDisposable
         var changes = new List<SagaAlarm> { new(SagaAlarms.UnknownOf(_context.Keys), Text: null) };
         if (isRestored)
         {
-            changes.Add(new(SagaAlarms.RestoredOf(_context.Keys), SagaAlarms.RestoredTextOf(_context.Keys, saga.Id)));
+            changes.Add(new(SagaAlarms.RestoredOf(_context.Keys), SagaAlarms.RestoredTextOf(_context.Keys, saga)));
             changes.Add(new SagaAlarm(SagaAlarms.Of(_context.Keys, saga.Record), Text: null));
         }
 

@@ -80,11 +80,24 @@ internal sealed class TenantIds(SagaContext context)
                 $"Several tenants have a saga with the ID \"{id}\". Choose one with CurrentTenant.Enter.");
     }
 
-    // The key must be a valid ID, so long IDs and unusual names are replaced by their hashes.
-    private static string SecondKeyOf(string id, Tenant tenant) =>
-        PrefixOf(id) + (tenant.Name.Length < 64 && SagaKeys.IsId(tenant.Name) ? tenant.Name : HashOf(tenant.Name));
+    /// <summary>Returns the beginning of the second keys of an ID.</summary>
+    public static string PrefixOf(string id) => $"{(id.Length <= 128 ? id : HashOf(id))}@";
 
-    private static string PrefixOf(string id) => $"{(id.Length <= 128 ? id : HashOf(id))}@";
+    /// <summary>Returns <c>ID@TENANT</c> for the saga with the first key, which tells it apart in commands.</summary>
+    public static string FullIdOf(string id, Tenant? tenant) => $"{id}@{(tenant is null ? null : NameOf(tenant))}";
+
+    /// <summary>Returns the ID of a saga for operators, with its tenant if other tenants can use the ID too.</summary>
+    public static string ShownIdOf(OpenSaga saga) =>
+        saga.Record.Id is null && !string.Equals(saga.Id, saga.Record.Uuid, StringComparison.Ordinal)
+        && Tenant.Parse(saga.Record.Tenant) is { IsUser: false } tenant
+            ? FullIdOf(saga.Id, tenant)
+            : saga.Id;
+
+    // The key must be a valid ID, so long IDs and unusual names are replaced by their hashes.
+    private static string SecondKeyOf(string id, Tenant tenant) => PrefixOf(id) + NameOf(tenant);
+
+    private static string NameOf(Tenant tenant) =>
+        tenant.Name.Length < 64 && SagaKeys.IsId(tenant.Name) ? tenant.Name : HashOf(tenant.Name);
 
     private static string HashOf(string text) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 16));
