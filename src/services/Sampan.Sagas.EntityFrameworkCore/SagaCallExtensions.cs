@@ -56,7 +56,7 @@ public static class SagaCallExtensions
         ArgumentNullException.ThrowIfNull(work);
         if (call.FindMistake(isUndo) is { } mistake)
         {
-            return SagaAnswer.Wrong(mistake);
+            return call.Report(SagaAnswer.Wrong(mistake));
         }
 
         InboxCall.RequireNoTransaction(context.Database.CurrentTransaction is not null);
@@ -98,8 +98,7 @@ public static class SagaCallExtensions
                 {
                     if (await TryAsync(attempts, dialect, context, work).ConfigureAwait(false) is { } answer)
                     {
-                        call.Answered?.Invoke(answer);
-                        return answer;
+                        return call.Report(answer);
                     }
                 }
                 catch (Exception failure) when (IsConflict(failure, dialect) && ++conflicts < ConflictsMax)
@@ -135,7 +134,7 @@ public static class SagaCallExtensions
                 if (outcome.MustCommit)
                 {
                     await transaction.CommitAsync().ConfigureAwait(false);
-                    isSaved = outcome.Answer?.Status == SagaAnswer.Done.Status;
+                    isSaved = outcome.Answer is { IsDone: true };
                 }
 
                 return outcome.Answer;

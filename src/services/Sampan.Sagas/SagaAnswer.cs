@@ -8,16 +8,32 @@ namespace Sampan;
 /// <summary>What a service answers to a saga. Endpoints return it as their result.</summary>
 public sealed class SagaAnswer : IResult
 {
-    private SagaAnswer(int status, string reason) => (Status, Reason) = (status, reason);
+    private SagaAnswer(int status, string reason) => (Code, Reason) = (status, reason);
 
     /// <summary>The call has taken effect, now or earlier.</summary>
     public static SagaAnswer Done { get; } = new(StatusCodes.Status200OK, string.Empty);
 
     /// <summary>The status of the HTTP answer.</summary>
-    public int Status { get; }
+    public int Status
+    {
+        get
+        {
+            WasChecked = !IsDone;
+            return Code;
+        }
+    }
 
     /// <summary>Why the call has no effect; empty if it is done.</summary>
     public string Reason { get; }
+
+    /// <summary>Whether the call has taken effect.</summary>
+    internal bool IsDone => Code == StatusCodes.Status200OK;
+
+    /// <summary>The <see cref="Status"/> for this package, which does not count as a check.</summary>
+    internal int Code { get; }
+
+    /// <summary>Whether the application has seen that the call has no effect, and so may have acted on that.</summary>
+    internal bool WasChecked { get; private set; }
 
     /// <summary>Writes the result with the JSON options of the application; null if there is no result.</summary>
     internal Func<JsonSerializerOptions?, string>? WriteResult { get; private init; }
@@ -37,12 +53,15 @@ public sealed class SagaAnswer : IResult
     public Task ExecuteAsync(HttpContext httpContext) => WriteResult is { } write
         ? TypedResults.Text(write(LossWarnings.ForResults(httpContext.RequestServices)), "application/json")
             .ExecuteAsync(httpContext)
-        : Status == StatusCodes.Status200OK ? TypedResults.Ok().ExecuteAsync(httpContext)
+        : IsDone ? TypedResults.Ok().ExecuteAsync(httpContext)
         : TypedResults.Problem(Reason, statusCode: Status).ExecuteAsync(httpContext);
 
     /// <summary>The call has taken effect, and this function returns the JSON of its result.</summary>
     internal static SagaAnswer DoneWithJson(Func<JsonSerializerOptions?, string> write) =>
         new(StatusCodes.Status200OK, string.Empty) { WriteResult = write };
+
+    /// <summary>Returns the answer that counts after two calls. Success does not hide an ignored refusal.</summary>
+    internal SagaAnswer After(SagaAnswer? earlier) => earlier is { IsDone: false, WasChecked: false } ? earlier : this;
 
     /// <summary>The request is not the call of a saga.</summary>
     internal static SagaAnswer Wrong(string reason) => new(StatusCodes.Status400BadRequest, reason);

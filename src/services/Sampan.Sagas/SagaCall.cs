@@ -69,7 +69,7 @@ public sealed class SagaCall
     internal InboxAttempts? Attempts { get; set; }
 
     /// <summary>Is told each answer of the inbox.</summary>
-    internal Action<SagaAnswer>? Answered { get; init; }
+    internal Action<SagaAnswer>? Answered { private get; set; }
 
     /// <summary>Whether this call confirms a reservation.</summary>
     internal bool IsConfirm { get; init; }
@@ -92,13 +92,19 @@ public sealed class SagaCall
     /// <summary>Why the request is not the call of a saga; null if it is.</summary>
     private string? Problem { get; }
 
-    /// <summary>Reads the header of a request. If it is not correct, the methods of the inbox answer 400.</summary>
+    /// <summary>
+    /// Reads the header of a request. If it is not correct, the methods of the inbox answer 400. If the inbox refuses
+    /// the call, the response reports that refusal, whatever the endpoint returns.
+    /// </summary>
     public static ValueTask<SagaCall> BindAsync(HttpContext httpContext)
     {
         ArgumentNullException.ThrowIfNull(httpContext);
         var call = Read(httpContext.Request.Headers[HeaderName].ToString());
         call.Json = LossWarnings.ForResults(httpContext.RequestServices);
         call.Attempts = httpContext.RequestServices?.GetService<InboxAttempts>();
+        var refusals = httpContext.Features.Get<RefusalHeader>() ?? new RefusalHeader(httpContext);
+        httpContext.Features.Set(refusals);
+        call.Answered = refusals.Report;
         return ValueTask.FromResult(call);
     }
 
@@ -187,6 +193,13 @@ public sealed class SagaCall
         var call = (SagaCall)MemberwiseClone();
         call.Dialect = dialect;
         return call;
+    }
+
+    /// <summary>Returns an answer of the inbox, and reports it too, because the application may ignore it.</summary>
+    internal SagaAnswer Report(SagaAnswer answer)
+    {
+        Answered?.Invoke(answer);
+        return answer;
     }
 
     /// <summary>Why an endpoint for steps, or one for undos, does not accept the call; null if it does.</summary>

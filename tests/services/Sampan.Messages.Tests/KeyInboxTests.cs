@@ -1,5 +1,6 @@
 extern alias store;
 
+using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Tenants;
 using KeyTransaction = store::Sampan.KeyTransaction;
@@ -52,6 +53,39 @@ public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue
         }
 
         Assert.Equal((answers, balance), (string.Join(' ', statuses), await Store.AddAsync(_saga, 0)));
+    }
+
+    [Fact]
+    public async Task A_failed_condition_refuses_the_step_for_good()
+    {
+        var first = await Step.RunOnceAsync(Store, WithdrawAsync);
+        await Store.PutAsync(_saga, "100");
+        var second = await Step.RunOnceAsync(Store, WithdrawAsync);
+
+        Assert.Equal((422, 422, 100), (first.Status, second.Status, await Store.AddAsync(_saga, 0)));
+        Assert.Equal($"The condition on \"{_saga}\" does not hold.", first.Reason);
+
+        Task WithdrawAsync(KeyTransaction keys)
+        {
+            keys.Write(store::Sampan.KeyWrite.Add(_saga, -30).IfAtLeast(30));
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task The_work_can_read_a_sliding_entry_of_the_cache()
+    {
+        await using var services = new ServiceCollection().AddSingleton(Store).AddSampanCache().BuildServiceProvider();
+        var cache = services.GetRequiredService<IDistributedCache>();
+        await cache.SetStringAsync(_saga, "7", new DistributedCacheEntryOptions { SlidingExpiration = new(1, 0, 0) });
+
+        await Step.RunOnceAsync(Store, async keys =>
+        {
+            keys.Put(_saga, $"{await cache.GetStringAsync(_saga)}");
+            await Assert.ThrowsAsync<InvalidOperationException>(() => Store.PutAsync(_saga, "8").AsTask());
+        });
+
+        Assert.Equal(7, await Store.AddAsync(_saga, 0));
     }
 
     [Theory]

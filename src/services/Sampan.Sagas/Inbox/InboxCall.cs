@@ -33,7 +33,7 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
         ArgumentNullException.ThrowIfNull(work);
         if (call.FindMistake(isUndo) is { } mistake)
         {
-            return SagaAnswer.Wrong(mistake);
+            return call.Report(SagaAnswer.Wrong(mistake));
         }
 
         RequireNoTransaction(isOpen: false);
@@ -54,8 +54,7 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
                 {
                     if (await attempts.TryAsync(connection, work).ConfigureAwait(false) is { } answer)
                     {
-                        call.Answered?.Invoke(answer);
-                        return answer;
+                        return call.Report(answer);
                     }
                 }
                 catch (DbException failure)

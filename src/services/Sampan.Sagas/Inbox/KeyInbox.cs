@@ -43,19 +43,27 @@ internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTrans
             }
             catch (SagaRefusedException refusal)
             {
-                // The saga repeats refused undos and final steps, so these may take effect later. Other refusals are
-                // stored by the next transaction, unless a copy of the call has succeeded meanwhile.
-                _refusal = refusal.Message;
-                answer = call.IsUndo || call.IsFinal ? SagaAnswer.Refused(_refusal) : null;
+                answer = Refuse(refusal.Message);
+            }
+            catch (KeyConditionException refusal)
+            {
+                answer = Refuse(refusal.Message);
             }
         }
 
-        call.Answered?.Invoke(answer);
-        return answer;
+        return call.Report(answer);
     }
 
     private static SagaAnswer DoneWith(string? json) =>
         string.IsNullOrEmpty(json) ? SagaAnswer.Done : SagaAnswer.DoneWithJson(_ => json);
+
+    // The saga repeats refused undos and final steps, so these may take effect later. Other refusals are stored by the
+    // next transaction, unless a copy of the call has succeeded meanwhile.
+    private SagaAnswer? Refuse(string reason)
+    {
+        _refusal = reason;
+        return call.IsUndo || call.IsFinal ? SagaAnswer.Refused(reason) : null;
+    }
 
     // Returns null if the call needs another transaction.
     private async Task<SagaAnswer?> TryAsync(KeyTransaction keys)

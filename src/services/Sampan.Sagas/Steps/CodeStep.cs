@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Inbox;
 using Sampan.Plan;
 
 namespace Sampan.Steps;
@@ -15,15 +17,39 @@ internal sealed class CodeStep<
     /// <inheritdoc/>
     public async Task<CallOutcome> CallAsync(JsonElement input, SagaCall call, CancellationToken stop)
     {
+        SagaAnswer? inbox = null;
+        call.Answered = answer => inbox = answer.After(inbox);
         var running = RunAsync(input, call, stop);
         await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
-        return running.IsCompletedSuccessfully ? await running.ConfigureAwait(false)
-            : running.Exception?.GetBaseException() is SagaRefusedException refused
-                ? new CallOutcome(CallResult.Refused, refused.Message)
-                : new CallOutcome(
-                    CallResult.Unknown, running.Exception?.GetBaseException().Message ?? "the step was canceled");
+        var outcome = running.IsCompletedSuccessfully
+            ? await running.ConfigureAwait(false)
+            : OutcomeOf(running.Exception?.GetBaseException());
+
+        // The step can ignore the answer of its inbox.
+        var hasUndo = typeof(IUndoableStep<T>).IsAssignableFrom(typeof(TStep));
+        return inbox is not { IsDone: false } || outcome.Result == CallResult.Refused ? outcome
+            : inbox.Code == 422 ? RefusalHeader.OutcomeOf(inbox.Reason, inbox.WasChecked && !hasUndo)
+            : OutcomeOf(inbox, call);
     }
+
+    private static CallOutcome OutcomeOf(Exception? failure) => failure switch
+    {
+        SagaRefusedException => new CallOutcome(CallResult.Refused, failure.Message),
+        RpcException remote when remote.Trailers.GetValue(RefusalHeader.Name) is { } refusal =>
+            RefusalHeader.OutcomeOf(RefusalHeader.ReasonOf(refusal), needsOperator: false),
+        _ => new CallOutcome(CallResult.Unknown, failure?.Message ?? "the step was canceled"),
+    };
+
+    private static CallOutcome OutcomeOf(SagaAnswer answer, SagaCall call) => answer.Code switch
+    {
+        200 => new CallOutcome(CallResult.Done, string.Empty)
+        {
+            Value = answer.WriteResult is { } write ? JsonElement.Parse(write(call.Json)) : null,
+        },
+        422 => new CallOutcome(CallResult.Refused, answer.Reason),
+        _ => new CallOutcome(CallResult.Unknown, answer.Reason),
+    };
 
     private async Task<CallOutcome> RunAsync(JsonElement input, SagaCall call, CancellationToken stop)
     {
@@ -43,15 +69,7 @@ internal sealed class CodeStep<
                 : call.IsConfirm
                     ? await ((IConfirmableStep<T>)step).ConfirmAsync(value, call, own.Token).ConfigureAwait(false)
                 : await step.RunAsync(value, call, own.Token).ConfigureAwait(false);
-            return answer.Status switch
-            {
-                200 => new CallOutcome(CallResult.Done, string.Empty)
-                {
-                    Value = answer.WriteResult is { } write ? JsonElement.Parse(write(call.Json)) : null,
-                },
-                422 => new CallOutcome(CallResult.Refused, answer.Reason),
-                _ => new CallOutcome(CallResult.Unknown, answer.Reason),
-            };
+            return OutcomeOf(answer, call);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Sampan.Inbox;
 using Sampan.Plan;
 
 namespace Sampan.Steps;
@@ -77,7 +78,7 @@ internal sealed class HttpStep(
         ["input"] = JsonNode.Parse(input.GetRawText()),
     }.ToJsonString();
 
-    private static async Task<CallOutcome> ReadResultAsync(HttpResponseMessage response, CancellationToken stop)
+    private async Task<CallOutcome> ReadResultAsync(HttpResponseMessage response, CancellationToken stop)
     {
         var outcome = await ReadAsync(response, stop).ConfigureAwait(false);
         if (outcome.Result != CallResult.Done)
@@ -98,8 +99,14 @@ internal sealed class HttpStep(
         }
     }
 
-    private static async Task<CallOutcome> ReadAsync(HttpResponseMessage response, CancellationToken stop)
+    private async Task<CallOutcome> ReadAsync(HttpResponseMessage response, CancellationToken stop)
     {
+        if (response.Headers.TryGetValues(RefusalHeader.Name, out var refusals))
+        {
+            return RefusalHeader.OutcomeOf(
+                RefusalHeader.ReasonOf(refusals.First()), (int)response.StatusCode >= 500 && requests.Undo is null);
+        }
+
         if (response.IsSuccessStatusCode)
         {
             return new CallOutcome(CallResult.Done, string.Empty);

@@ -1,0 +1,157 @@
+using System.Collections.Concurrent;
+using Grpc.AspNetCore.Server.Model;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.Sagas.Tests.Fixture;
+using Sampan.TestSupport;
+
+namespace Sampan.Messages.Tests;
+
+/// <summary>Purpose: a refusal of each inbox reaches the saga, whatever the application does with the answer.</summary>
+[Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
+public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClassFixture<SharedQueue>
+{
+    private const string Reason = "余额不足: 100%";
+
+    private static readonly Method<string, string> _debit = new(
+        MethodType.Unary, "Bank", "Debit", Marshallers.StringMarshaller, Marshallers.StringMarshaller);
+
+    public static TheoryData<string, Access?> Cases()
+    {
+        TheoryData<string, Access?> cases = [];
+        foreach (var endpoint in (string[])["ok", "empty", "conflict", "controller", "grpc", "audit", "code"])
+        {
+            cases.Add(endpoint, Access.SqliteConnection);
+            cases.Add(endpoint, Access.SqliteContext);
+            cases.Add(endpoint, null);
+        }
+
+        return cases;
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task An_ignored_refusal_undoes_the_saga(string endpoint, Access? database)
+    {
+        await using var client = new SampanClient(
+            new SampanClientOptions { Addresses = [queue.Server.Endpoint], RequestTimeout = MessageApp.Limit });
+        var (bank, refuses) = (database is { } access ? await databases.CreateAsync(access) : null, false);
+        Func<SagaCall, Task<SagaAnswer>> debit = call => bank?.CallAsync(call, WorkAsync)
+            ?? call.WithInboxKeys("bank/").RunOnceAsync(client.KeyValues(), _ => WorkAsync());
+        var isGrpc = endpoint is "grpc";
+        await using var service = await StartServiceAsync(debit, isGrpc);
+        using var channel = GrpcChannel.ForAddress(service.Address);
+        await using var shop = await MessageApp.StartAsync(queue, services => services
+            .AddSingleton(new Step(call => isGrpc ? CallAsync(call) : debit(call)))
+            .AddSaga<int>($"pay-{Guid.NewGuid():N}", saga => _ = isGrpc || endpoint is "code"
+                ? saga.Step<Step>("debit")
+                : saga.Post("debit", $"{service.Address}/{endpoint}")));
+        var pay = shop.Services.GetRequiredService<Saga<int>>();
+
+        Assert.Equal(SagaState.Succeeded, (await pay.RunAsync(30).WaitAsync(MessageApp.Limit)).State);
+        refuses = true;
+        var result = await pay.RunAsync(500).WaitAsync(MessageApp.Limit);
+
+        Assert.Equal(SagaState.Undone, result.State);
+        Assert.EndsWith(Reason, result.Reason, StringComparison.Ordinal);
+
+        Task WorkAsync() => refuses ? throw new SagaRefusedException(Reason) : Task.CompletedTask;
+
+        async Task CallAsync(SagaCall call) => await channel.CreateCallInvoker().AsyncUnaryCall(
+            _debit, host: null, new(new Metadata { { SagaCall.HeaderName, call.Key } }), endpoint);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_step_that_acts_on_its_refusal_is_undone_or_waits_for_an_operator(bool hasUndo)
+    {
+        var (bank, calls) = (await databases.CreateAsync(Access.SqliteConnection), new ConcurrentQueue<bool>());
+        await using var service = await StartServiceAsync(
+            call =>
+            {
+                calls.Enqueue(call.IsUndo);
+                return bank.CallAsync(call, () => throw new SagaRefusedException(Reason));
+            },
+            isGrpc: false);
+        var url = $"{service.Address}/fallback";
+        await using var shop = await MessageApp.StartAsync(queue, services => services.AddSaga<int>(
+            $"pay-{Guid.NewGuid():N}", saga => saga.Post("debit", url, undo: hasUndo ? $"{url}-undo" : null)));
+
+        await shop.Services.GetRequiredService<Saga<int>>().StartAsync(30, "1");
+
+        await Poll.UntilAsync(() => calls.Count >= 2);
+        Assert.Equal([false, hasUndo], calls.Take(2));
+    }
+
+    [Fact]
+    public async Task A_request_without_the_header_does_not_look_successful()
+    {
+        var bank = await databases.CreateAsync(Access.SqliteConnection);
+        await using var service = await StartServiceAsync(call => bank.CallAsync(call), isGrpc: false);
+        using var http = new HttpClient();
+
+        using var response = await http.PostAsync($"{service.Address}/ok", content: null);
+
+        Assert.Equal(StatusCodes.Status400BadRequest, (int)response.StatusCode);
+    }
+
+    private static Task<WebProgram> StartServiceAsync(
+        Func<SagaCall, Task<SagaAnswer>> debit, bool isGrpc) => WebProgram.StartAsync(
+        builder =>
+        {
+            builder.WebHost.ConfigureKestrel(server => server.ConfigureEndpointDefaults(
+                listener => listener.Protocols = isGrpc ? HttpProtocols.Http2 : HttpProtocols.Http1));
+            builder.Services.AddSingleton(debit).AddSingleton<IServiceMethodProvider<Service>, Service>().AddGrpc();
+            builder.Services.AddControllers().AddApplicationPart(typeof(DebitController).Assembly);
+        },
+        app =>
+        {
+            app.MapControllers();
+            app.MapGrpcService<Service>();
+            app.MapPost("/{kind}", async (SagaCall call, string kind) =>
+            {
+                var answer = await debit(call);
+                if (kind is "audit")
+                {
+                    await using var other = new SqliteConnection("Data Source=:memory:");
+                    await call.RunOnceAsync(other, _ => Task.CompletedTask);
+                }
+
+                return kind switch
+                {
+                    "empty" => Results.NoContent(),
+                    "conflict" when answer.Status != 200 => Results.Conflict(),
+                    "fallback" when answer.Status != 200 => Results.Ok("paid by card"),
+                    _ => Results.Ok("paid"),
+                };
+            });
+        });
+
+    private sealed class Step(Func<SagaCall, Task> debit) : ISagaStep<int>
+    {
+        public async Task<SagaAnswer> RunAsync(int input, SagaCall call, CancellationToken stop)
+        {
+            await debit(call);
+            return SagaAnswer.Done;
+        }
+    }
+
+    private sealed class Service(Func<SagaCall, Task<SagaAnswer>> debit) : IServiceMethodProvider<Service>
+    {
+        public void OnServiceMethodDiscovery(ServiceMethodProviderContext<Service> context) =>
+            context.AddUnaryMethod(_debit, [], async (_, kind, request) =>
+            {
+                await debit(await SagaCall.BindAsync(request.GetHttpContext()));
+                return kind;
+            });
+    }
+}
