@@ -3,7 +3,10 @@ using Sampan.Messaging;
 
 namespace Sampan;
 
-/// <summary>The settings of a message handler. Change them before the application starts.</summary>
+/// <summary>
+/// The settings of a message handler. Change them before the application starts. The handlers of a topic in one
+/// consumer group share all settings except <see cref="Raw"/> and <see cref="AllowNull"/>.
+/// </summary>
 public sealed class MessageHandlerBuilder
 {
     private const int ConcurrencyMax = 256;
@@ -49,14 +52,14 @@ public sealed class MessageHandlerBuilder
     /// most half of the calls that other tenants are not using.
     /// </summary>
     public MessageHandlerBuilder Concurrency(int calls) => calls is >= 1 and <= ConcurrencyMax
-        ? Set(Settings with { Concurrency = calls })
+        ? Set(Settings with { ChosenConcurrency = calls })
         : throw new ArgumentException($"The concurrency is {calls}; it must be 1 to {ConcurrencyMax}.", nameof(calls));
 
     /// <summary>
     /// Sets how long one call can take. The call is then canceled and counts as failed. The default is one minute.
     /// </summary>
     public MessageHandlerBuilder TimeLimit(TimeSpan limit) =>
-        Set(Settings with { TimeLimit = CheckTime(limit, TimeSpan.FromMinutes(20), nameof(limit)) });
+        Set(Settings with { ChosenTimeLimit = CheckTime(limit, TimeSpan.FromMinutes(20), nameof(limit)) });
 
     /// <summary>Passes the stored bytes to a handler of <c>byte[]</c>, or their UTF-8 text to one of strings.</summary>
     public MessageHandlerBuilder Raw() => _type == typeof(byte[]) || _type == typeof(string)

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Microsoft.Extensions.Logging;
 using Sampan.Messaging;
 using Sampan.Outbox;
 
@@ -13,7 +14,11 @@ public sealed class MessageOutbox
 {
     private readonly OutboxRelay _relay;
 
-    internal MessageOutbox(OutboxRelay relay, MessageWriter writer) => (_relay, Writer) = (relay, writer);
+    internal MessageOutbox(OutboxRelay relay, MessageWriter writer, ILogger logger) =>
+        (_relay, Writer, Logger) = (relay, writer, logger);
+
+    /// <summary>The logger of the package.</summary>
+    internal ILogger Logger { get; }
 
     /// <summary>Creates the messages.</summary>
     internal MessageWriter Writer { get; }
@@ -55,17 +60,21 @@ public sealed class MessageOutbox
             messages.ToList().ForEach(message => message.SetTenant(owner));
         }
 
+        messages.ToList().ForEach(message => message.SetShard(source is ShardedSource ? name : null));
         var table = new OutboxTable(connection, transaction, stop);
+        var schema = OutboxDialect.Of(connection) == OutboxDialect.Postgres
+            ? await _relay.Schemas.FindAsync(source, name, table, stop).ConfigureAwait(false)
+            : null;
         try
         {
-            await table.InsertAsync(messages).ConfigureAwait(false);
+            await table.InsertAsync(messages, schema).ConfigureAwait(false);
         }
         catch (DbException failure)
             when (OutboxDialect.Of(connection).IsMissingSql is null && OutboxDialect.IsTableMissing(failure))
         {
             await source.UseAsync(name, other => new OutboxTable(other, transaction: null, stop).CreateAsync(), stop)
                 .ConfigureAwait(false);
-            await table.InsertAsync(messages).ConfigureAwait(false);
+            await table.InsertAsync(messages, schema).ConfigureAwait(false);
         }
 
         _relay.Expect(source, name, messages.Select(message => message.Id));

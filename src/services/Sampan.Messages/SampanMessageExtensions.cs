@@ -48,7 +48,7 @@ public static class SampanMessageExtensions
     /// <summary>
     /// Adds a handler for the messages of a topic, and the <see cref="MessageSender"/>. The instances of the service
     /// share the partitions. A new consumer group begins with the oldest message. The topic is created if it does not
-    /// exist.
+    /// exist. If a topic has several handlers in one group, each message goes to the handler of its type.
     /// </summary>
     /// <typeparam name="T">The type that the JSON of a message is read as.</typeparam>
     /// <typeparam name="THandler">The handler. Its parameters come from dependency injection.</typeparam>
@@ -61,7 +61,7 @@ public static class SampanMessageExtensions
             ClusterOf(provider),
             () => provider.GetServices<MessageHandlerBuilder>().Select(one => Complete(one, provider).Group)
                 .OfType<string>().Distinct(StringComparer.Ordinal)));
-        services.AddSingleton(builder).AddSingleton<IHostedService>(provider =>
+        services.AddSingleton(builder).AddSingleton(provider =>
         {
             var (client, settings) = (ClientOf(provider), Complete(builder, provider));
             if (client.Json.TryGetTypeInfo(typeof(T), out var json))
@@ -74,8 +74,9 @@ public static class SampanMessageExtensions
             {
                 Attempts = provider.GetRequiredService<InboxAttempts>(),
             };
-            return new TopicConsumer(client, ClusterOf(provider), settings, call.CallAsync);
+            return new Handler(builder, settings, typeof(T), call.CallAsync);
         });
+        services.AddSingleton(provider => CreateConsumer(builder, provider));
         return builder;
     }
 
@@ -116,9 +117,42 @@ public static class SampanMessageExtensions
 
     private static QueueClient ClientOf(IServiceProvider provider) => provider.GetRequiredService<QueueClient>();
 
+    // Hosted services start in the order of their registration. A consumer takes the place of its last handler, so
+    // that each handler starts after the services that were added before it, such as a migration.
+    private static IHostedService CreateConsumer(MessageHandlerBuilder builder, IServiceProvider provider)
+    {
+        var settings = Complete(builder, provider);
+        var handlers = provider.GetServices<Handler>()
+            .Where(one => (one.Settings.Topic, one.Settings.Group) == (settings.Topic, settings.Group)).ToList();
+        if (handlers[^1].Builder != builder)
+        {
+            return new NoConsumer();
+        }
+
+        if (handlers.Count > 1 && handlers.Find(one => !one.Settings.IsRaw && !MessageTypes.IsAnyJson(one.Type)
+            && !MessageTypes.IsNamed(one.Type, ClientOf(provider).Json)) is { } unnamed)
+        {
+            throw new InvalidOperationException(
+                $"The handler of {MessageTypes.NameOf(unnamed.Type)} cannot share the group of \"{settings.Topic}\" "
+                + "with other handlers, because its messages have no type. Send a class or a record instead.");
+        }
+
+        var group = new HandlerGroup(ClientOf(provider), settings);
+        handlers.ForEach(handler => group.Add(handler.Type, handler.Call));
+        return new TopicConsumer(ClientOf(provider), ClusterOf(provider), settings, group.CallAsync);
+    }
+
     private static HandlerSettings Complete(MessageHandlerBuilder builder, IServiceProvider provider) =>
         builder.Settings.Complete(
             provider.GetService<ServiceName>()?.Value,
             provider.GetServices<MessageHandlerBuilder>().Select(other => other.Settings),
             ClientOf(provider).Prefix);
+
+    private sealed record Handler(
+        MessageHandlerBuilder Builder, HandlerSettings Settings, Type Type, HandlerGroup.Call Call);
+
+    private sealed class NoConsumer : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+    }
 }

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Sampan.Messaging;
@@ -38,12 +39,30 @@ public static class SampanOutboxExtensions
             var client = provider.GetRequiredService<QueueClient>();
             return new OutboxRelay(
                 [.. provider.GetServices<IOutboxSource>()],
-                (message, stop) => client.SendAsync(message.Topic, message.ToKafka(), message.Delay, stop),
+                (message, stop) => SendAsync(client, message, stop),
                 client.Stalls,
                 client.Logger);
         });
         services.TryAddSingleton(provider => new MessageOutbox(
-            provider.GetRequiredService<OutboxRelay>(), provider.GetRequiredService<MessageWriter>()));
+            provider.GetRequiredService<OutboxRelay>(),
+            provider.GetRequiredService<MessageWriter>(),
+            provider.GetRequiredService<QueueClient>().Logger));
         return services.AddHostedService(provider => provider.GetRequiredService<OutboxRelay>());
+    }
+
+    private static async Task SendAsync(QueueClient client, OutgoingMessage message, CancellationToken stop)
+    {
+        try
+        {
+            await client.SendAsync(message.Topic, message.ToKafka(), message.Delay, stop).ConfigureAwait(false);
+        }
+        catch (KafkaException refusal) when (refusal.Error.Code == ErrorCode.MsgSizeTooLarge && message.Delay is null)
+        {
+            // The cluster refuses a whole batch, which has the messages of other keys too.
+            if (!await client.TrySendLargeAsync(message.Topic, message.ToKafka(), stop).ConfigureAwait(false))
+            {
+                throw;
+            }
+        }
     }
 }

@@ -59,7 +59,7 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
 
         Assert.Equal(Stored, JsonSerializer.Serialize(sent, JsonSerializerOptions.Web));
         await _time.AdvanceUntilAsync(relay.StopAsync(default), TimeSpan.FromSeconds(5));
-        Assert.False(await table.HasRowsAsync());
+        Assert.Null(await table.ReadBoundsAsync());
     }
 
     public void Dispose() => _database.Dispose();

@@ -15,7 +15,13 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
 {
     private const string Savepoint = "sampan_outbox";
 
-    private readonly List<OutgoingMessage> _messages = [];
+    private bool _isStoring;
+
+    /// <summary>The messages that are not accepted yet.</summary>
+    public UnsavedMessages Messages { get; } = new(dependencies.CurrentContext.Context);
+
+    /// <summary>Whether a save is running.</summary>
+    public bool IsSaving => SavingChanges || _isStoring;
 
     private MessageOutbox Outbox => Context.GetService<MessageOutbox>();
 
@@ -23,40 +29,53 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
     public static OutboxTracker? Of(DbContext context) => context.GetService<IStateManager>() as OutboxTracker;
 
     /// <summary>Makes the contexts with these options use this tracker.</summary>
-    public static void AddTo(DbContextOptionsBuilder options) => options.ReplaceService<IStateManager, OutboxTracker>();
+    public static void AddTo(DbContextOptionsBuilder options) =>
+        options.ReplaceService<IStateManager, OutboxTracker>().AddInterceptors(new TransactionEvents());
 
     /// <summary>Adds a message to the changes.</summary>
     public void Add<T>(string topic, T value, string? key, MessageOptions options)
     {
-        _messages.Add(Outbox.Writer.Write(topic, value, key, options));
+        Messages.Add(Outbox.Writer.Write(topic, value, key, options));
         ChangedCount++;
     }
 
     /// <inheritdoc/>
-    public override int SaveChanges(bool acceptAllChangesOnSuccess) => _messages.Count == 0
-        ? base.SaveChanges(acceptAllChangesOnSuccess)
+    public override int SaveChanges(bool acceptAllChangesOnSuccess) => Messages.Count == 0
+        ? base.SaveChanges(NoteAccepted(acceptAllChangesOnSuccess))
         : SaveAsync(_ => Task.FromResult(base.SaveChanges(false)), acceptAllChangesOnSuccess, CancellationToken.None)
             .GetAwaiter().GetResult();
 
     /// <inheritdoc/>
     public override Task<int> SaveChangesAsync(
-        bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default) => _messages.Count == 0
-        ? base.SaveChangesAsync(acceptAllChangesOnSuccess, cancellationToken)
+        bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default) => Messages.Count == 0
+        ? base.SaveChangesAsync(NoteAccepted(acceptAllChangesOnSuccess), cancellationToken)
         : SaveAsync(stop => base.SaveChangesAsync(false, stop), acceptAllChangesOnSuccess, cancellationToken);
 
     /// <inheritdoc/>
     public override void AcceptAllChanges()
     {
-        ChangedCount -= _messages.Count;
-        _messages.Clear();
+        ChangedCount -= Messages.Count;
+        Messages.Clear();
+        Messages.OnAccepted();
         base.AcceptAllChanges();
     }
 
     /// <inheritdoc/>
     public override void Clear(bool resetting)
     {
-        _messages.Clear();
+        Messages.Clear();
         base.Clear(resetting);
+    }
+
+    // The base class accepts the changes of a save without calling AcceptAllChanges.
+    private bool NoteAccepted(bool accepts)
+    {
+        if (accepts)
+        {
+            Messages.OnAccepted();
+        }
+
+        return accepts;
     }
 
     private async Task<int> SaveAsync(Func<CancellationToken, Task<int>> save, bool accepts, CancellationToken stop)
@@ -66,10 +85,22 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
             throw new InvalidOperationException("The outbox cannot use a TransactionScope. Use BeginTransaction.");
         }
 
-        var count = await (Context.Database.CurrentTransaction is { } open
-            ? SaveWithinAsync(open, save, stop)
-            : Context.Database.CreateExecutionStrategy().ExecuteAsync(end => CommitAsync(save, end), stop))
-            .ConfigureAwait(false);
+        if (Messages.BeginSave(Outbox.Logger) is > 0 and var discarded)
+        {
+            ChangedCount -= discarded;
+            Messaging.Log.Discarded(Outbox.Logger, discarded);
+        }
+
+        _isStoring = true;
+        var saved = StoreAsync(save, stop);
+        var failure = await Failures.OfAsync(saved).ConfigureAwait(false);
+        _isStoring = false;
+        if (failure is not null)
+        {
+            Messages.OnSaveFailed(failure);
+        }
+
+        var count = await saved.ConfigureAwait(false);
         if (accepts)
         {
             AcceptAllChanges();
@@ -78,12 +109,18 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
         return count;
     }
 
+    private async Task<int> StoreAsync(Func<CancellationToken, Task<int>> save, CancellationToken stop) =>
+        await (Messages.Count == 0 ? save(stop)
+            : Context.Database.CurrentTransaction is { } open ? SaveWithinAsync(open, save, stop)
+            : Context.Database.CreateExecutionStrategy().ExecuteAsync(end => CommitAsync(save, end), stop))
+            .ConfigureAwait(false);
+
     private async Task<int> CommitAsync(Func<CancellationToken, Task<int>> save, CancellationToken stop)
     {
         var transaction = await Context.Database.BeginTransactionAsync(stop).ConfigureAwait(false);
         await using var ending = transaction.ConfigureAwait(false);
         var count = await save(stop).ConfigureAwait(false);
-        await Outbox.StoreAsync(transaction.GetDbTransaction(), _messages, stop).ConfigureAwait(false);
+        await Outbox.StoreAsync(transaction.GetDbTransaction(), Messages.All, stop).ConfigureAwait(false);
         await transaction.CommitAsync(stop).ConfigureAwait(false);
         return count;
     }
@@ -97,7 +134,7 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
         try
         {
             var count = await save(stop).ConfigureAwait(false);
-            await Outbox.StoreAsync(transaction.GetDbTransaction(), _messages, stop).ConfigureAwait(false);
+            await Outbox.StoreAsync(transaction.GetDbTransaction(), Messages.All, stop).ConfigureAwait(false);
             await transaction.ReleaseSavepointAsync(Savepoint, stop).ConfigureAwait(false);
             isStored = true;
             return count;

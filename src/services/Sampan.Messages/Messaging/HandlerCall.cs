@@ -20,7 +20,7 @@ internal sealed class HandlerCall<T, THandler>(
     {
         // The handler can block its thread. The caller must still be able to stop waiting for it.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var message = new ReceivedMessage<T>(Read(received.Message.Value))
+        var message = new ReceivedMessage<T>(Read(received.Message.Value, MessageTypes.Read(received.Message)))
         {
             Id = MessageHeaders.IdOf(received),
             Key = received.Message.Key is { } key ? Encoding.UTF8.GetString(key) : null,
@@ -53,13 +53,13 @@ internal sealed class HandlerCall<T, THandler>(
             }
         }
 
-        if (message.LastAnswer is { } answer && answer.Status != SagaAnswer.Done.Status)
+        if (message.LastAnswer is { IsDone: false } answer)
         {
             throw new RejectedMessageException(answer.Reason);
         }
     }
 
-    private T Read(byte[]? value) => (value, settings) switch
+    private T Read(byte[]? value, string[] types) => (value, settings) switch
     {
         (null, { AllowsNull: true }) => default!, // AllowNull has checked that T can be null.
         (null, { IsRaw: true }) => throw new RejectedMessageException(
@@ -68,16 +68,18 @@ internal sealed class HandlerCall<T, THandler>(
         (_, { IsRaw: true }) => Utf8.IsValid(value) && Encoding.UTF8.GetString(value ?? []) is T text
             ? text
             : throw new RejectedMessageException("The message is not UTF-8 text."),
-        _ => ReadJson(value),
+        _ => ReadJson(value, types),
     };
 
-    private T ReadJson(ReadOnlySpan<byte> value)
+    private T ReadJson(ReadOnlySpan<byte> value, string[] types)
     {
         try
         {
             var text = value.StartsWith(Encoding.UTF8.Preamble) ? value[Encoding.UTF8.Preamble.Length..] : value;
-            return JsonSerializer.Deserialize<T>(text, json)
-                ?? (settings.AllowsNull ? Read(value: null) : throw new JsonException("The value is null."));
+            var type = MessageTypes.Select(typeof(T), types, text, json);
+            return JsonSerializer.Deserialize(text, type, json) is T read ? read
+                : settings.AllowsNull ? Read(value: null, types)
+                : throw new JsonException("The value is null.");
         }
         catch (JsonException failure)
         {

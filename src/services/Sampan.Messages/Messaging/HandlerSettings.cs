@@ -19,9 +19,13 @@ internal sealed record HandlerSettings(string Topic)
 
     public IReadOnlyList<TimeSpan>? ChosenDelays { get; init; }
 
-    public int Concurrency { get; init; } = 16;
+    public int? ChosenConcurrency { get; init; }
 
-    public TimeSpan TimeLimit { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan? ChosenTimeLimit { get; init; }
+
+    public int Concurrency => ChosenConcurrency ?? 16;
+
+    public TimeSpan TimeLimit => ChosenTimeLimit ?? TimeSpan.FromMinutes(1);
 
     public bool IsRaw { get; init; }
 
@@ -51,7 +55,10 @@ internal sealed record HandlerSettings(string Topic)
         return attempt <= delays.Count ? delays[attempt - 1] : IsInOrder && delays.Count > 0 ? delays[^1] : null;
     }
 
-    /// <summary>Returns the settings with their consumer group, or throws if the handlers cannot work.</summary>
+    /// <summary>
+    /// Returns the settings with their consumer group, and with those that the topic's other handlers in that group
+    /// have chosen. Throws if the handlers cannot work.
+    /// </summary>
     /// <param name="service">The name of the service, if it has one.</param>
     /// <param name="all">The settings of all handlers of the application, including these.</param>
     /// <param name="prefix">The beginning of the names of the topic and the group.</param>
@@ -59,16 +66,28 @@ internal sealed record HandlerSettings(string Topic)
     {
         var group = Group ?? service ?? throw new InvalidOperationException(
             $"The handler of \"{Topic}\" has no consumer group: call AddSampanServices, or add .Group(\"NAME\").");
-        if (all.Count(other => string.Equals(other.Topic, Topic, StringComparison.Ordinal)
-            && string.Equals(other.Group ?? service, group, StringComparison.Ordinal)) > 1)
+        var shared = all.Where(other => string.Equals(other.Topic, Topic, StringComparison.Ordinal)
+            && string.Equals(other.Group ?? service, group, StringComparison.Ordinal)).ToList();
+        var complete = this with
         {
-            throw new InvalidOperationException(
-                $"Two handlers of \"{Topic}\" are in the consumer group \"{group}\", so each would miss the messages "
-                + "of the other. Add .Group(\"NAME\") to one of them.");
-        }
-
-        var complete = this with { Topic = prefix + Topic, Group = prefix + group };
+            Topic = prefix + Topic,
+            Group = prefix + group,
+            IsInOrder = shared.Exists(one => one.IsInOrder),
+            ChosenDelays = Agree("RetryAfter", one => one.ChosenDelays, delays => string.Join(' ', delays ?? [])),
+            ChosenConcurrency = Agree(nameof(Concurrency), one => one.ChosenConcurrency, calls => $"{calls}"),
+            ChosenTimeLimit = Agree(nameof(TimeLimit), one => one.ChosenTimeLimit, limit => $"{limit}"),
+            ClientChanges = [.. shared.SelectMany(one => one.ClientChanges)],
+        };
         TopicNames.Check(complete.RetryTopic, "topic for retries");
         return complete;
+
+        T? Agree<T>(string method, Func<HandlerSettings, T> read, Func<T, string> show)
+        {
+            var chosen = shared.Select(read).Where(one => one is not null).DistinctBy(show, StringComparer.Ordinal)
+                .ToList();
+            return chosen.Count <= 1 ? chosen.FirstOrDefault() : throw new InvalidOperationException(
+                $"The handlers of \"{Topic}\" in the consumer group \"{group}\" have {method}({show(chosen[0])}) and "
+                + $"{method}({show(chosen[1])}). They share this setting, so set it for only one of them.");
+        }
     }
 }

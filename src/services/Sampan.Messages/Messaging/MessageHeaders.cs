@@ -8,6 +8,7 @@ namespace Sampan.Messaging;
 internal static class MessageHeaders
 {
     public const string Id = "sampan-id";
+    public const string Type = "sampan-type";
     public const string Attempt = "sampan-attempt";
     public const string Error = "sampan-error";
     public const string TraceParent = "traceparent";
@@ -74,7 +75,8 @@ internal static class MessageHeaders
     public static Dictionary<string, string> OfSender(Message<byte[]?, byte[]?> message)
     {
         var headers = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, value) in Original(message).Where(header => header.Name is not SagaCall.TenantHeaderName))
+        foreach (var (name, value) in Original(message)
+            .Where(header => header.Name is not (SagaCall.TenantHeaderName or Type)))
         {
             headers[name] = Encoding.UTF8.GetString(value ?? []);
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Sampan.Inbox;
+using Sampan.Json;
 using Sampan.Tenants;
 
 namespace Sampan.Messaging;
@@ -40,12 +41,15 @@ internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
         }
 
         var headers = options.Headers?.ToDictionary(StringComparer.Ordinal) ?? new(StringComparer.Ordinal);
+        Add(MessageHeaders.Type, MessageTypes.HeaderOf(DerivedValues.ClassOf(value), client.Json));
         Add(MessageHeaders.TraceParent, Activity.Current?.Id);
         Add(MessageHeaders.Baggage, Baggage.ReadCurrent());
+        var derived = options.Id is null ? attempts.NextId(topic, key, bytes) : null;
         var message = new OutgoingMessage
         {
             Topic = topic,
-            Id = options.Id ?? attempts.NextId(topic, key, bytes) ?? Guid.NewGuid().ToString(),
+            Id = options.Id ?? derived ?? Guid.NewGuid().ToString(),
+            DerivedId = derived,
             OwnId = options.IsIdUnique ? null : options.Id,
             Key = key,
             Value = bytes,

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Sampan.Messaging;
 
-/// <summary>Receives the messages of one handler's topic and their retries, on a thread of its own.</summary>
+/// <summary>Receives the messages of a topic and their retries for one group, on a thread of its own.</summary>
 internal sealed class TopicConsumer(
     QueueClient client,
     EtcdSharedSession shared,

@@ -5,18 +5,25 @@ namespace Sampan.Outbox;
 /// <summary>What differs between the databases of the outbox.</summary>
 internal sealed record OutboxDialect
 {
-    // The first half of the keys of advisory locks: "Samp" in ASCII.
-    private const string Locks = "1398893936";
+    /// <summary>The first half of the keys of advisory locks: "Samp" in ASCII.</summary>
+    public const string Locks = "1398893936";
+
     private const string MySqlLock = "concat('sampan_outbox.', md5(database()))";
+
+    // The database closes the connection of a relay that is silent for this long, and thereby releases its lock.
+    private const string SilentSeconds = "15";
 
     /// <summary>PostgreSQL. All its locks end with their transaction, so they also work behind PgBouncer.</summary>
     public static OutboxDialect Postgres { get; } = new()
     {
         CreateSql = "create table if not exists sampan_outbox "
             + "(id bigserial primary key, topic text not null, message text not null)",
-        IsMissingSql = "select (to_regclass('sampan_outbox') is null)::int",
+        IsMissingSql = "select (to_regclass(@name) is null)::int",
         LockKeySql = $"select pg_advisory_xact_lock({Locks}, @bucket)",
-        TryLockRelaySql = $"select pg_try_advisory_xact_lock({Locks}, -1)::int",
+        TryLockRelaySql = $"select pg_try_advisory_xact_lock({Locks}, -1)::int, "
+            + $"set_config('idle_in_transaction_session_timeout', '{SilentSeconds}s', true), "
+            + "case when current_setting('tcp_user_timeout', true) is not null "
+            + $"then set_config('tcp_user_timeout', '{SilentSeconds}s', true) end",
     };
 
     /// <summary>MySQL and MariaDB, where only the locks of rows end with their transaction.</summary>
@@ -26,10 +33,12 @@ internal sealed record OutboxDialect
             + $"select a.n * 32 + b.n as bucket from ({Numbers}) a, ({Numbers}) b; "
             + "create table if not exists sampan_outbox (id bigint auto_increment primary key, "
             + "topic varchar(249) character set ascii collate ascii_bin not null, "
-            + "message mediumtext character set utf8mb4 not null) engine = InnoDB",
+            + "message longtext character set utf8mb4 not null) engine = InnoDB",
         LockKeySql = "insert into sampan_outbox_keys values (@bucket) on duplicate key update bucket = bucket",
-        TryLockRelaySql = $"select get_lock({MySqlLock}, 0)",
-        UnlockRelaySql = $"select release_lock({MySqlLock})",
+        TryLockRelaySql = $"select get_lock({MySqlLock}, 0); "
+            + $"set session wait_timeout = {SilentSeconds}, net_write_timeout = {SilentSeconds}",
+        UnlockRelaySql = $"select release_lock({MySqlLock}); "
+            + "set session wait_timeout = default, net_write_timeout = default",
     };
 
     /// <summary>SQLite has one writer at a time. Without AUTOINCREMENT, it would use IDs again.</summary>
@@ -37,13 +46,13 @@ internal sealed record OutboxDialect
     {
         CreateSql = "create table if not exists sampan_outbox "
             + "(id integer primary key autoincrement, topic text not null, message text not null)",
-        IsMissingSql = "select count(*) = 0 from sqlite_master where name = 'sampan_outbox'",
+        IsMissingSql = "select count(*) = 0 from sqlite_master where name = @name",
     };
 
     /// <summary>Creates the tables unless they exist.</summary>
     public required string CreateSql { get; init; }
 
-    /// <summary>Returns 1 if the table is missing; null if creating a table would commit the transaction.</summary>
+    /// <summary>Returns 1 if <c>@name</c> is missing; null if creating a table would commit the transaction.</summary>
     public string? IsMissingSql { get; init; }
 
     /// <summary>Locks the keys in <c>@bucket</c> until the transaction ends; null if that is unnecessary.</summary>

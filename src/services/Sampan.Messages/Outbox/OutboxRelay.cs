@@ -44,6 +44,9 @@ internal sealed class OutboxRelay(
     /// <summary>The databases of the application.</summary>
     public IReadOnlyList<IOutboxSource> Sources => sources;
 
+    /// <summary>The schemas of the tables, which each sweep reads again.</summary>
+    public OutboxSchemas Schemas { get; } = new();
+
     /// <summary>Watches a database until these messages are sent, or their transaction has probably failed.</summary>
     public void Expect(IOutboxSource source, string name, IEnumerable<string> ids)
     {
@@ -86,6 +89,7 @@ internal sealed class OutboxRelay(
             {
                 // Instances begin at different databases, so together they visit each one more often.
                 var all = sources.SelectMany(source => source.Names.Select(name => (source, name))).ToList();
+                Schemas.Keep(all);
                 var first = (int)((ulong)Time.GetTimestamp() % (ulong)Math.Max(all.Count, 1));
                 foreach (var (source, name) in all.Skip(first).Concat(all.Take(first)))
                 {
@@ -122,7 +126,9 @@ internal sealed class OutboxRelay(
 
         async Task LookAsync(DbConnection connection)
         {
-            if (await new OutboxTable(connection, transaction: null, limit.Token).HasRowsAsync().ConfigureAwait(false))
+            await Schemas.LearnAsync(source, name, connection, limit.Token).ConfigureAwait(false);
+            var table = new OutboxTable(connection, transaction: null, limit.Token);
+            if (await table.ReadBoundsAsync().ConfigureAwait(false) is not null)
             {
                 Expect(source, name, []);
             }
@@ -132,7 +138,8 @@ internal sealed class OutboxRelay(
     private async Task WatchAsync(IOutboxSource source, string name, Watch watch)
     {
         var stop = await _started.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var (delay, writes, subject) = (_firstDelay, 0L, $"{sources.ToList().IndexOf(source)}/{name}");
+        var (delay, writes, backlog) = (_firstDelay, 0L, new Backlog(send, Time, stop));
+        var report = new BacklogReport(stalls, logger, $"{sources.ToList().IndexOf(source)}/{name}", name);
         while (true)
         {
             // The first delay lets the transaction commit, and collects the rows of concurrent ones.
@@ -143,12 +150,10 @@ internal sealed class OutboxRelay(
                 (delay, writes) = (writes == watch.Writes ? delay : _firstDelay, watch.Writes);
             }
 
-            var (pass, failure) = await PassAsync(source, name, stop).ConfigureAwait(false);
-            var problem = failure ?? (pass.IsBehind ? "it gets messages faster than it can send them" : null);
-            stalls.Set(Alarm, subject, problem is null ? null : $"The outbox of {name} has a backlog: {problem}");
+            var (pass, failure) = await PassAsync(source, name, backlog, stop).ConfigureAwait(false);
+            report.Update(pass.Rows, failure ?? (pass.Rows is null ? null : backlog.Failure));
             if (failure is not null)
             {
-                Messaging.Log.NotRelayed(logger, name, PlainText.Line(failure));
                 await Task.Delay(TimeSpan.FromSeconds(1), Time, stop).ConfigureAwait(false);
             }
 
@@ -156,7 +161,7 @@ internal sealed class OutboxRelay(
             {
                 // Another instance can send an expected message, and its transaction can fail.
                 watch.Expected.ExceptWith(watch.Expected.Count > 10_000 ? [.. watch.Expected] : pass.Sent);
-                var isQuiet = failure is null && !pass.HadRows && writes == watch.Writes;
+                var isQuiet = failure is null && pass.Rows is null && writes == watch.Writes;
                 if (isQuiet && (watch.Expected.Count == 0 || delay == _lastDelay))
                 {
                     _watches.Remove((source, name));
@@ -164,21 +169,21 @@ internal sealed class OutboxRelay(
                 }
             }
 
-            delay = pass.Sent.Count > 0 ? _firstDelay : 3 * delay < _lastDelay ? 3 * delay : _lastDelay;
+            delay = pass.WasBusy ? _firstDelay : 3 * delay < _lastDelay ? 3 * delay : _lastDelay;
         }
     }
 
     private async Task<(RelayPass Pass, string? Failure)> PassAsync(
-        IOutboxSource source, string name, CancellationToken stop)
+        IOutboxSource source, string name, Backlog backlog, CancellationToken stop)
     {
         await _slots.EnterAsync((name, false), stop).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(_passLimit, Time);
         using var link = stop.Register(limit.Cancel);
-        var pass = new RelayPass(send, limit.Token);
+        var pass = new RelayPass(backlog, Time, limit.Token);
         var failure = await Failures.OfAsync(source.UseAsync(name, pass.RunAsync, limit.Token)).ConfigureAwait(false);
         _slots.Leave((name, false));
         stop.ThrowIfCancellationRequested();
-        return (pass, failure?.Message ?? pass.Failure);
+        return (pass, failure?.Message);
     }
 
     private sealed record Watch(Signal Written)

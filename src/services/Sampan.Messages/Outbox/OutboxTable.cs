@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Data.Common;
 using System.Globalization;
 using System.Security.Cryptography;
@@ -21,9 +22,17 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     /// <summary>How many rows one read returns at most.</summary>
     public const int RowsMax = 256;
 
-    // Keys share locks, because a transaction can hold only some thousand locks in PostgreSQL.
+    /// <summary>A read ends after the row that reaches this size.</summary>
+    public const int CharactersMax = 8 << 20;
+
+    private const string Name = "sampan_outbox";
+
+    // Keys share these locks in MySQL, and in version 0.2.
     private const int Buckets = 1024;
-    private const int CharactersMax = 8 << 20;
+
+    // By default, PostgreSQL has room for this many locks for each connection. Rows as locks would have no limit, but
+    // their dead versions make a busy key ever slower while a backup runs.
+    private const int KeyLocksMax = 64;
 
     private readonly OutboxDialect _dialect = OutboxDialect.Of(connection);
 
@@ -31,24 +40,20 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     public Task CreateAsync() => ExecuteAsync(_dialect.CreateSql);
 
     /// <summary>Inserts messages. It creates the table if the transaction can do that.</summary>
-    public async Task InsertAsync(IReadOnlyList<OutgoingMessage> messages)
+    /// <param name="messages">The messages.</param>
+    /// <param name="schema">The quoted name of the table's schema; null if the connection decides.</param>
+    public async Task InsertAsync(IReadOnlyList<OutgoingMessage> messages, string? schema)
     {
-        if (_dialect.IsMissingSql is { } query && await ExecuteAsync(query).ConfigureAwait(false) == 1)
+        var table = schema is null ? Name : $"{schema}.{Name}";
+        if (await IsMissingAsync(table).ConfigureAwait(false))
         {
-            // Two transactions that create the table at the same time would conflict.
-            await LockAsync(Buckets).ConfigureAwait(false);
-            await CreateAsync().ConfigureAwait(false);
+            await CreateInTransactionAsync(table).ConfigureAwait(false);
         }
 
-        // In ascending order, so that two transactions with the same keys do not deadlock.
-        foreach (var bucket in messages.Where(one => one.Key is not null).Select(BucketOf).Distinct().Order())
-        {
-            await LockAsync(bucket).ConfigureAwait(false);
-        }
-
+        await LockKeysAsync([.. messages.Where(one => one.Key is not null)]).ConfigureAwait(false);
         foreach (var message in messages)
         {
-            await ExecuteAsync("insert into sampan_outbox (topic, message) values (@topic, @message)", command =>
+            await ExecuteAsync($"insert into {table} (topic, message) values (@topic, @message)", command =>
             {
                 Add(command, "topic", message.Topic);
                 Add(command, "message", JsonSerializer.Serialize(message, JsonSerializerOptions.Web));
@@ -56,49 +61,79 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
         }
     }
 
-    /// <summary>Whether the table exists and has rows. Outside of a transaction only.</summary>
-    public async Task<bool> HasRowsAsync()
+    /// <summary>Returns the lowest and the highest ID; null without rows. Outside of a transaction only.</summary>
+    public async Task<(long First, long Last)?> ReadBoundsAsync()
     {
+        // PostgreSQL would log the failure of the query.
+        if (await IsMissingAsync(Name).ConfigureAwait(false))
+        {
+            return null;
+        }
+
         try
         {
-            return await ExecuteAsync("select 1 from sampan_outbox limit 1").ConfigureAwait(false) == 1;
+            var command = Create("select (select min(id) from sampan_outbox), (select max(id) from sampan_outbox)");
+            await using var closing = command.ConfigureAwait(false);
+            var reader = await command.ExecuteReaderAsync(stop).ConfigureAwait(false);
+            await using var ending = reader.ConfigureAwait(false);
+            await reader.ReadAsync(stop).ConfigureAwait(false);
+            return reader[0] is DBNull ? null : (reader.GetInt64(0), reader.GetInt64(1));
         }
         catch (DbException failure) when (OutboxDialect.IsTableMissing(failure))
         {
-            return false;
+            return null;
         }
     }
 
-    /// <summary>Reads the first rows, except those of some topics. A row that is unreadable has no message.</summary>
-    public async Task<List<(long Id, string Topic, OutgoingMessage? Message)>> ReadAsync(IReadOnlyList<string> except)
+    /// <summary>Reads the IDs of the first rows. It is one query, so it sees no gap in the rows of a key.</summary>
+    public async Task<List<long>> ReadIdsAsync(int count)
     {
-        var filter = string.Concat(except.Select((_, i) => FormattableString.Invariant($" and topic <> @t{i}")));
-        var command = Create(
-            $"select id, topic, message from sampan_outbox where 1 = 1{filter} order by id limit {RowsMax}");
+        var command = Create($"select id from sampan_outbox order by id limit {ListOf([count])}");
         await using var closing = command.ConfigureAwait(false);
-        foreach (var (i, topic) in except.Index())
-        {
-            Add(command, FormattableString.Invariant($"t{i}"), topic);
-        }
-
         var reader = await command.ExecuteReaderAsync(stop).ConfigureAwait(false);
         await using var ending = reader.ConfigureAwait(false);
-        List<(long, string, OutgoingMessage?)> rows = [];
+        List<long> ids = [];
+        while (await reader.ReadAsync(stop).ConfigureAwait(false))
+        {
+            ids.Add(reader.GetInt64(0));
+        }
+
+        return ids;
+    }
+
+    /// <summary>Reads rows in the order of their IDs, up to <see cref="CharactersMax"/>.</summary>
+    public async Task<List<OutboxRow>> ReadAsync(IReadOnlyList<long> ids)
+    {
+        List<OutboxRow> rows = [];
+        if (ids.Count == 0)
+        {
+            return rows;
+        }
+
+        var command = Create($"select id, topic, message from sampan_outbox where id in ({ListOf(ids)}) order by id");
+        await using var closing = command.ConfigureAwait(false);
+        var reader = await command.ExecuteReaderAsync(stop).ConfigureAwait(false);
+        await using var ending = reader.ConfigureAwait(false);
         for (var size = 0; size < CharactersMax && await reader.ReadAsync(stop).ConfigureAwait(false);)
         {
             var text = reader.GetString(2);
             size += text.Length;
-            rows.Add((reader.GetInt64(0), reader.GetString(1), Parse(text)));
+            rows.Add(new(reader.GetInt64(0), reader.GetString(1), text.Length, Parse(text)));
         }
 
         return rows;
     }
 
     /// <summary>Deletes rows whose messages the cluster has acknowledged.</summary>
-    public Task DeleteAsync(IEnumerable<long> ids)
+    public Task DeleteAsync(IReadOnlyList<long> ids) =>
+        ids.Count == 0 ? Task.CompletedTask : ExecuteAsync($"delete from sampan_outbox where id in ({ListOf(ids)})");
+
+    /// <summary>Executes a query. Returns its first value if that is a text.</summary>
+    public async Task<string?> ReadTextAsync(string sql)
     {
-        var list = string.Join(',', ids.Select(id => id.ToString(CultureInfo.InvariantCulture)));
-        return ExecuteAsync($"delete from sampan_outbox where id in ({list})");
+        var command = Create(sql);
+        await using var closing = command.ConfigureAwait(false);
+        return await command.ExecuteScalarAsync(stop).ConfigureAwait(false) as string;
     }
 
     /// <summary>Executes a statement. Returns its first value if that is a number.</summary>
@@ -115,12 +150,12 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
         };
     }
 
-    // Instances of all releases must choose the same lock.
-    private static int BucketOf(OutgoingMessage message)
-    {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{message.Topic}/{message.Key}"));
-        return ((hash[0] << 8) | hash[1]) % Buckets;
-    }
+    // Instances of all releases must choose the same locks.
+    private static long HashOf(string text) =>
+        BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+
+    private static string ListOf(IEnumerable<long> numbers) =>
+        string.Join(',', numbers.Select(number => number.ToString(CultureInfo.InvariantCulture)));
 
     private static OutgoingMessage? Parse(string text)
     {
@@ -140,6 +175,69 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
         var parameter = command.CreateParameter();
         (parameter.ParameterName, parameter.Value) = (name, value);
         command.Parameters.Add(parameter);
+    }
+
+    private async Task<bool> IsMissingAsync(string table) => _dialect.IsMissingSql is { } query
+        && await ExecuteAsync(query, command => Add(command, "name", table)).ConfigureAwait(false) == 1;
+
+    private async Task CreateInTransactionAsync(string table)
+    {
+        // Two transactions that create the table at the same time would conflict.
+        await LockAsync(Buckets).ConfigureAwait(false);
+        var sql = _dialect.CreateSql.Replace(Name, table, StringComparison.Ordinal);
+        try
+        {
+            await ExecuteAsync(sql).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (Inbox.InboxTable.IsForbidden(failure))
+        {
+            throw new InvalidOperationException(
+                $"The user of the database may not create the table {table}. An administrator can run: {sql}; "
+                + $"grant select, insert, delete on {table} to USER; grant usage on {table}_id_seq to USER;",
+                failure);
+        }
+    }
+
+    // Locks are taken in ascending order, so that two transactions with the same keys do not deadlock.
+    private async Task LockKeysAsync(List<OutgoingMessage> messages)
+    {
+        var keys = messages.ConvertAll(one => HashOf($"{one.Topic}/{one.Key}"));
+        var buckets = keys.Select(hash => (hash >>> 48) % Buckets).Distinct().Order().ToList();
+        if (_dialect != OutboxDialect.Postgres || keys.Count == 0)
+        {
+            foreach (var bucket in buckets)
+            {
+                await LockAsync((int)bucket).ConfigureAwait(false);
+            }
+
+            return;
+        }
+
+        // 1. A transaction locks its keys, and shares the locks of their topics. With too many keys, it locks their
+        //    topics exclusively instead. A setting lists the keys, because it ends or rolls back as their locks do.
+        // 2. Keys come first, so a transaction that waits for a key does not keep its holder from locking the topic.
+        // 3. Version 0.2 locks a bucket exclusively. The shared lock keeps the order during an upgrade.
+        var earlier = await ReadTextAsync("select current_setting('sampan.outbox_keys', true)").ConfigureAwait(false);
+        var held = $"{earlier}".Split(',', StringSplitOptions.RemoveEmptyEntries)
+            .Select(hash => long.Parse(hash, CultureInfo.InvariantCulture)).Union(keys).Take(KeyLocksMax + 1).ToList();
+        if (held.Count <= KeyLocksMax && string.Equals(ListOf(held), earlier, StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        var topics = messages.Select(one => one.Topic).Distinct(StringComparer.Ordinal).Select(HashOf).ToList();
+        var (exclusive, shared) = held.Count > KeyLocksMax ? (topics, []) : (keys, topics);
+        string[] calls =
+        [
+            .. exclusive.Distinct().Order().Select(hash => $"pg_advisory_xact_lock({ListOf([hash])})"),
+            .. shared.Order().Select(hash => $"pg_advisory_xact_lock_shared({ListOf([hash])})"),
+            .. buckets.Select(bucket => $"pg_advisory_xact_lock_shared({OutboxDialect.Locks}, {bucket})"),
+            $"set_config('sampan.outbox_keys', '{ListOf(held)}', true)",
+        ];
+
+        // A query can have 1,664 columns.
+        await ExecuteAsync(string.Join(';', calls.Chunk(1000).Select(part => $"select {string.Join(", ", part)}")))
+            .ConfigureAwait(false);
     }
 
     private Task LockAsync(int bucket) => _dialect.LockKeySql is { } sql

@@ -1,29 +1,29 @@
 using System.Data;
 using System.Data.Common;
-using Sampan.Messaging;
 
 namespace Sampan.Outbox;
 
-/// <summary>Sends the first rows of one outbox, and deletes them.</summary>
+/// <summary>Sends the next rows of one outbox, and deletes them.</summary>
 /// <remarks>
 /// A row is deleted only after its acknowledgment, so a crash sends it again, with the same ID. The lock of the relay
 /// only avoids such copies: without it, the first copies would still arrive in order.
 /// </remarks>
-internal sealed class RelayPass(Func<OutgoingMessage, CancellationToken, Task> send, CancellationToken stop)
+internal sealed class RelayPass(Backlog backlog, TimeProvider time, CancellationToken stop)
 {
-    // If this many topics are refused, the cluster is probably unavailable.
-    private const int FailedTopicsMax = 8;
+    // While the cluster has not answered for some rows, the pass keeps the lock, and sends other rows at these
+    // intervals. The queries also show the database that this instance is not frozen.
+    private static readonly TimeSpan _busyInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan _idleInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly List<string> _failedTopics = [];
+    // The deletions must be committed, even if some rows never get an answer.
+    private static readonly TimeSpan _sendTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _lastWait = TimeSpan.FromSeconds(2);
 
-    /// <summary>Whether the outbox had rows.</summary>
-    public bool HadRows { get; private set; }
+    /// <summary>The lowest and the highest ID at the beginning; null if the outbox had no rows.</summary>
+    public (long First, long Last)? Rows { get; private set; }
 
-    /// <summary>Whether a read was cut short, so that more rows may be waiting.</summary>
-    public bool IsBehind { get; private set; }
-
-    /// <summary>Why a row remains; null if none has failed.</summary>
-    public string? Failure { get; private set; }
+    /// <summary>Whether the pass has sent rows or found new ones, so that the next pass should follow soon.</summary>
+    public bool WasBusy { get; private set; }
 
     /// <summary>The IDs of the messages that were sent.</summary>
     public List<string> Sent { get; } = [];
@@ -31,12 +31,13 @@ internal sealed class RelayPass(Func<OutgoingMessage, CancellationToken, Task> s
     /// <summary>Runs the pass, unless another instance works on the database.</summary>
     public async Task RunAsync(DbConnection connection)
     {
-        HadRows = await new OutboxTable(connection, transaction: null, stop).HasRowsAsync().ConfigureAwait(false);
-        if (!HadRows)
+        var table = new OutboxTable(connection, transaction: null, stop);
+        if (await table.ReadBoundsAsync().ConfigureAwait(false) is not { } rows)
         {
             return;
         }
 
+        Rows = rows;
         var dialect = OutboxDialect.Of(connection);
         if (dialect is { TryLockRelaySql: not null, UnlockRelaySql: null })
         {
@@ -50,7 +51,7 @@ internal sealed class RelayPass(Func<OutgoingMessage, CancellationToken, Task> s
 
         try
         {
-            await RunAsync(new OutboxTable(connection, transaction: null, stop), dialect).ConfigureAwait(false);
+            await RunAsync(table, dialect).ConfigureAwait(false);
         }
         finally
         {
@@ -70,47 +71,18 @@ internal sealed class RelayPass(Func<OutgoingMessage, CancellationToken, Task> s
             return;
         }
 
-        // The rows of a topic that is refused must not hide those of other topics.
-        for (var failed = -1; failed < _failedTopics.Count && _failedTopics.Count < FailedTopicsMax;)
+        var begin = time.GetTimestamp();
+        bool isLast;
+        do
         {
-            failed = _failedTopics.Count;
-            var rows = await table.ReadAsync(_failedTopics).ConfigureAwait(false);
-            var chains = await Task.WhenAll(
-                rows.GroupBy(row => (row.Topic, row.Message?.Key, row.Message?.Key is null ? row.Id : 0))
-                    .Select(chain => SendAsync([.. chain]))).ConfigureAwait(false);
-            var sent = chains.SelectMany(chain => chain.Sent).ToList();
-            if (sent.Count > 0)
-            {
-                await table.DeleteAsync(sent.Select(row => row.Id)).ConfigureAwait(false);
-            }
-
-            Sent.AddRange(sent.Select(row => row.MessageId));
-            IsBehind = rows.Count == OutboxTable.RowsMax;
-            Failure ??= chains.Select(chain => chain.Failure).FirstOrDefault(failure => failure is not null);
-            _failedTopics.AddRange(chains.Where(chain => chain.Failure is not null).Select(chain => chain.Topic)
-                .Distinct(StringComparer.Ordinal));
+            isLast = time.GetElapsedTime(begin) >= _sendTime;
+            var isBusy = !isLast && await backlog.BeginAsync(table).ConfigureAwait(false);
+            var sent = await backlog.CollectAsync(isLast ? _lastWait : isBusy ? _busyInterval : _idleInterval)
+                .ConfigureAwait(false);
+            await table.DeleteAsync([.. sent.Select(row => row.Id)]).ConfigureAwait(false);
+            Sent.AddRange(sent.Select(row => row.Message?.Id).OfType<string>());
+            WasBusy |= isBusy || sent.Count > 0 || isLast;
         }
-    }
-
-    private async Task<(string Topic, List<(long Id, string MessageId)> Sent, string? Failure)> SendAsync(
-        List<(long Id, string Topic, OutgoingMessage? Message)> chain)
-    {
-        List<(long, string)> sent = [];
-        foreach (var (id, topic, message) in chain)
-        {
-            if (message is null)
-            {
-                return (topic, sent, $"this version cannot read the row {id} of sampan_outbox");
-            }
-
-            if (await Failures.OfAsync(send(message, stop)).ConfigureAwait(false) is { } failure)
-            {
-                return (topic, sent, $"the row {id} of sampan_outbox was not sent to {topic}: {failure.Message}");
-            }
-
-            sent.Add((id, message.Id));
-        }
-
-        return (chain[0].Topic, sent, null);
+        while (backlog.IsSending && !isLast);
     }
 }

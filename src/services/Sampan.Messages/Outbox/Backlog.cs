@@ -1,0 +1,137 @@
+using Sampan.Messaging;
+using ChainKey = (string Topic, string? Key, long Row);
+
+namespace Sampan.Outbox;
+
+/// <summary>Decides which rows of one outbox are sent next, and sends them. One pass uses it at a time.</summary>
+/// <remarks>
+/// The rows of a key form a chain, which is sent in order. A row without a key is a chain by itself. The key is inside
+/// the stored JSON, so this class remembers the chain of each row. It can then skip a chain that is long, slow or
+/// failing, without reading the chain's rows again.
+/// </remarks>
+internal sealed class Backlog(
+    Func<OutgoingMessage, CancellationToken, Task> send, TimeProvider time, CancellationToken stop)
+{
+    // Later rows wait until some of these are sent.
+    private const int KnownRowsMax = 100_000;
+    private const int ChainRowsMax = 32;
+
+    private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(1);
+
+    // After this time, a chain sends no further row. The process may have been frozen, and have lost the lock.
+    private static readonly TimeSpan _chainTime = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<long, (ChainKey Chain, int Characters)> _known = [];
+    private readonly Dictionary<ChainKey, (Task<Outcome> Task, int Characters)> _sending = [];
+    private readonly Dictionary<ChainKey, (long Row, long At, string Reason)> _failed = [];
+
+    /// <summary>Whether the cluster has yet to answer for a row.</summary>
+    public bool IsSending => _sending.Count > 0;
+
+    /// <summary>Why the oldest failed row remains; null if no row has failed.</summary>
+    public string? Failure => _failed.Count == 0 ? null : _failed.Values.MinBy(one => one.Row).Reason;
+
+    /// <summary>Begins to send the next rows. Returns whether it has found any besides failed ones.</summary>
+    public async Task<bool> BeginAsync(OutboxTable table)
+    {
+        var ids = await table.ReadIdsAsync(Math.Min(_known.Count + OutboxTable.RowsMax, KnownRowsMax))
+            .ConfigureAwait(false);
+
+        // Another instance can send a row, and an operator can delete it.
+        _known.Keys.Except(ids).ToList().ForEach(id => _known.Remove(id));
+        _failed.Where(one => !_known.ContainsKey(one.Value.Row)).ToList().ForEach(one => _failed.Remove(one.Key));
+        var rows = await table.ReadAsync([.. ids.Where(id => !_known.ContainsKey(id)).Take(OutboxTable.RowsMax)])
+            .ConfigureAwait(false);
+        foreach (var row in rows)
+        {
+            _known[row.Id] = ((row.Topic, row.Message?.Key, row.Message?.Key is null ? row.Id : 0), row.Characters);
+        }
+
+        // A row after an unknown row could overtake it.
+        var chains = Choose(ids.TakeWhile(_known.ContainsKey));
+        var isBusy = rows.Count > 0 || chains.Exists(chain => !_failed.ContainsKey(_known[chain[0]].Chain));
+        rows.AddRange(await table.ReadAsync([.. chains.SelectMany(chain => chain).Except(rows.Select(row => row.Id))])
+            .ConfigureAwait(false));
+        var read = rows.ToDictionary(row => row.Id);
+        foreach (var chain in chains.Where(chain => read.ContainsKey(chain[0])))
+        {
+            var own = chain.TakeWhile(read.ContainsKey).Select(id => read[id]).ToList();
+            _sending[_known[chain[0]].Chain] = (SendAsync(own), own.Sum(row => row.Characters));
+        }
+
+        return isBusy;
+    }
+
+    /// <summary>Waits for answers until a time has passed, and returns the rows that were acknowledged.</summary>
+    public async Task<List<OutboxRow>> CollectAsync(TimeSpan wait)
+    {
+        await Task.WhenAll(_sending.Values.Select(Task (one) => one.Task)).WaitAsync(wait, time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        List<OutboxRow> sent = [];
+        foreach (var (chain, (task, _)) in _sending.Where(one => one.Value.Task.IsCompleted).ToList())
+        {
+            var outcome = await task.ConfigureAwait(false);
+            sent.AddRange(outcome.Sent);
+            _sending.Remove(chain);
+            _failed.Remove(chain);
+            if (outcome.Failure is var (row, reason))
+            {
+                _failed[chain] = (row, time.GetTimestamp(), reason);
+            }
+        }
+
+        return sent;
+    }
+
+    // Each topic has limits of its own, so one that the cluster does not answer for leaves room for the others.
+    private List<List<long>> Choose(IEnumerable<long> ids)
+    {
+        var used = _sending.GroupBy(one => one.Key.Topic, StringComparer.Ordinal).ToDictionary(
+            topic => topic.Key,
+            topic => (Chains: topic.Count(), Characters: topic.Sum(one => (long)one.Value.Characters)),
+            StringComparer.Ordinal);
+        var (chosen, rows, characters) = (new List<List<long>>(), 0, 0L);
+        foreach (var chain in ids.GroupBy(id => _known[id].Chain).Where(chain => IsDue(chain.Key))
+            .OrderBy(chain => _failed.TryGetValue(chain.Key, out var failure) ? failure.At : long.MinValue)
+            .TakeWhile(_ => rows < OutboxTable.RowsMax && characters < OutboxTable.CharactersMax))
+        {
+            if (used.GetValueOrDefault(chain.Key.Topic)
+                is { Chains: < OutboxTable.RowsMax, Characters: < OutboxTable.CharactersMax } topic)
+            {
+                chosen.Add([.. chain.Take(_failed.ContainsKey(chain.Key) ? 1 : ChainRowsMax)]);
+                var size = chosen[^1].Sum(id => (long)_known[id].Characters);
+                used[chain.Key.Topic] = (topic.Chains + 1, topic.Characters + size);
+                (rows, characters) = (rows + chosen[^1].Count, characters + size);
+            }
+        }
+
+        return chosen;
+    }
+
+    private bool IsDue(ChainKey chain) => !_sending.ContainsKey(chain)
+        && (!_failed.TryGetValue(chain, out var failure) || time.GetElapsedTime(failure.At) >= _retryDelay);
+
+    private async Task<Outcome> SendAsync(List<OutboxRow> rows)
+    {
+        var (sent, begin) = (new List<OutboxRow>(), time.GetTimestamp());
+        foreach (var row in rows.TakeWhile(_ => sent.Count == 0 || time.GetElapsedTime(begin) < _chainTime))
+        {
+            var name = FormattableString.Invariant($"the row {row.Id} of sampan_outbox");
+            if (row.Message is null)
+            {
+                return new(sent, (row.Id, $"this version cannot read {name}"));
+            }
+
+            if (await Failures.OfAsync(send(row.Message, stop)).ConfigureAwait(false) is { } failure)
+            {
+                return new(sent, (row.Id, $"{name} was not sent to {row.Topic}: {failure.Message}"));
+            }
+
+            sent.Add(row);
+        }
+
+        return new(sent, Failure: null);
+    }
+
+    private sealed record Outcome(List<OutboxRow> Sent, (long Row, string Reason)? Failure);
+}

@@ -1,0 +1,74 @@
+using System.Collections.Concurrent;
+using System.Data.Common;
+
+namespace Sampan.Outbox;
+
+/// <summary>
+/// The schema in which the relay finds the table of each PostgreSQL database. An application can set another search
+/// path for each tenant, and must still insert into that table. Any thread.
+/// </summary>
+internal sealed class OutboxSchemas
+{
+    private const string PathSql = "select current_user || ' ' || current_setting('search_path')";
+
+    private const string IsChangedSql =
+        "select (source = 'session' or current_user <> session_user)::int from pg_settings where name = 'search_path'";
+
+    private const string SchemaSql = "select coalesce((select relnamespace::regnamespace::text from pg_class "
+        + "where oid = to_regclass('sampan_outbox')), quote_ident(current_schema()))";
+
+    private readonly ConcurrentDictionary<(IOutboxSource Source, string Name), Place> _places = [];
+
+    /// <summary>Reads the schema from a connection of the relay.</summary>
+    public async Task LearnAsync(IOutboxSource source, string name, DbConnection connection, CancellationToken stop)
+    {
+        if (OutboxDialect.Of(connection) == OutboxDialect.Postgres)
+        {
+            var table = new OutboxTable(connection, transaction: null, stop);
+            _places[(source, name)] = new Place(
+                await table.ReadTextAsync(PathSql).ConfigureAwait(false),
+                await table.ReadTextAsync(SchemaSql).ConfigureAwait(false));
+        }
+    }
+
+    /// <summary>Forgets all other databases, such as those of removed tenants.</summary>
+    public void Keep(IEnumerable<(IOutboxSource Source, string Name)> databases) =>
+        _places.Keys.Except(databases).ToList().ForEach(gone => _places.TryRemove(gone, out _));
+
+    /// <summary>Returns the schema that a transaction must name; null if it has the search path of the relay.</summary>
+    public async Task<string?> FindAsync(IOutboxSource source, string name, OutboxTable own, CancellationToken stop)
+    {
+        if (!_places.ContainsKey((source, name)))
+        {
+            // The pool may have no second connection, so one is opened only if the application has changed the path.
+            if (await own.ExecuteAsync(IsChangedSql).ConfigureAwait(false) == 0)
+            {
+                return null;
+            }
+
+            // Like the relay, this connection must not have the tenant of the caller.
+            Task learning;
+            using (ExecutionContext.SuppressFlow())
+            {
+                learning = ConnectAsync(source, name, stop);
+            }
+
+            await learning.ConfigureAwait(false);
+        }
+
+        var path = await own.ReadTextAsync(PathSql).ConfigureAwait(false);
+        var place = _places.GetValueOrDefault((source, name));
+        return string.Equals(path, place?.Path, StringComparison.Ordinal) ? null
+            : place?.Schema ?? throw new InvalidOperationException(
+                $"Without a tenant, the connections of {name} have no schema, so the outbox could not send this "
+                + "message. Give these connections a search path with an existing schema, such as public.");
+    }
+
+    private async Task ConnectAsync(IOutboxSource source, string name, CancellationToken stop)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await source.UseAsync(name, other => LearnAsync(source, name, other, stop), stop).ConfigureAwait(false);
+    }
+
+    private sealed record Place(string? Path, string? Schema);
+}

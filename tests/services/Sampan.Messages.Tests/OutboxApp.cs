@@ -1,0 +1,46 @@
+using System.Text;
+using System.Text.Json;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Sampan.Messaging;
+using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+
+namespace Sampan.Messages.Tests;
+
+/// <summary>An application with an outbox that is not started, so that its rows stay in the table.</summary>
+internal static class OutboxApp
+{
+    public static ServiceProvider Create(SharedQueue queue, Bank bank) => new ServiceCollection()
+        .AddSingleton<IConfiguration>(new ConfigurationManager { ["SampanServices:Kafka"] = queue.Server.KafkaAddress })
+        .AddLogging().AddEtcdClient(queue.Server.Endpoint).AddOutbox<BankContext>()
+        .AddDbContextPool<BankContext>(options => bank.Configure(options, retries: false)
+            .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning)))
+        .BuildServiceProvider();
+
+    public static async Task UseAsync(this ServiceProvider app, Func<BankContext, Task> work)
+    {
+        await using var scope = app.CreateAsyncScope();
+        await work(scope.ServiceProvider.GetRequiredService<BankContext>());
+    }
+
+    public static void Send(this BankContext context, string text, string key = "ann") =>
+        context.Send("orders", text, key, new() { IsRaw = true });
+
+    /// <summary>Returns the committed messages, and deletes them.</summary>
+    public static async Task<List<(string Id, string Text)>> TakeAsync(Bank bank)
+    {
+        await using var context = bank.CreateContext();
+        await context.Database.OpenConnectionAsync();
+        await new Outbox.OutboxTable(context.Database.GetDbConnection(), transaction: null, default).CreateAsync();
+        var rows = await context.Database.SqlQueryRaw<string>("select message from sampan_outbox order by id")
+            .ToListAsync();
+        await context.Database.ExecuteSqlRawAsync("delete from sampan_outbox");
+        return
+        [
+            .. rows.Select(row => JsonSerializer.Deserialize<OutgoingMessage>(row, JsonSerializerOptions.Web))
+                .OfType<OutgoingMessage>().Select(one => (one.Id, Encoding.UTF8.GetString(one.Value ?? []))),
+        ];
+    }
+}

@@ -1,0 +1,184 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Sampan.Base;
+using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.TestSupport;
+
+namespace Sampan.Messages.Tests;
+
+/// <summary>Purpose: a context that is used again after a failure stores exactly the messages of its commits.</summary>
+[Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
+public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : IClassFixture<SharedQueue>
+{
+    // A digit sends a message, and k one with another key. The other steps are in StepAsync.
+    [Theory]
+    [InlineData("begin add save 1 dispose begin add save 2 save commit", "2")]
+    [InlineData("begin 1 rollback add save", "")]
+    [InlineData("1 begin 2 rollback save", "1")]
+    [InlineData("begin 1 commit save", "1")]
+    [InlineData("begin 1 mark 2 back save commit", "1")]
+    [InlineData("debit 1 conflict reload debit 2 save", "2")]
+    [InlineData("debit 1 conflict reload debit save", "1")]
+    [InlineData("begin debit 1 conflict dispose begin reload debit k save commit", "k")]
+    [InlineData("debit 1 fail save", "1")]
+    [InlineData("debit 1 fail 2 save", "2")]
+    [InlineData("add begin 1 fail dispose begin 2 save commit", "2")]
+    [InlineData("add begin 1 fail dispose begin fail dispose begin save commit", "1")]
+    [InlineData("begin add save debit 1 fail dispose refused", "")]
+    [InlineData("begin add 1 fail dispose begin add 2 refused commit", "")]
+    [InlineData("begin add k debit 1 conflict rollback begin reload debit 2 refused commit", "")]
+    [InlineData("begin add 1 rollback refused refused clear 2 save", "2")]
+    [InlineData("begin mark 1 mark 2 back save commit", "1", true)]
+    [InlineData("begin add save 1 debit conflict reload save commit", "1", true)]
+    [InlineData("add debit 1 conflict reload add debit 2 save", "1 2", true)]
+    [InlineData("debit 1 conflict debit 2 save", "1 2", true)]
+    [InlineData("debit 1 fail add k save", "1 k", true)]
+    public async Task A_message_is_discarded_only_if_its_changes_are(string steps, string expected, bool warns = false)
+    {
+        var bank = await databases.CreateAsync(Access.SqliteContext);
+        await using var app = OutboxApp.Create(queue, bank);
+        using var log = new LogLines();
+        app.GetRequiredService<ILoggerFactory>().AddProvider(log);
+
+        await app.UseAsync(context => RunAsync(context, steps));
+
+        Assert.Equal(expected, string.Join(' ', (await OutboxApp.TakeAsync(bank)).Select(one => one.Text)));
+        Assert.Equal(warns, log.All.Any(line => line.Contains("may no longer match", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_message_stays_when_its_context_leaves_a_shared_transaction()
+    {
+        var bank = await databases.CreateAsync(Access.SqliteContext);
+        await using var app = OutboxApp.Create(queue, bank);
+
+        await app.UseAsync(async context =>
+        {
+            await context.Database.OpenConnectionAsync();
+            await using var shared = await context.Database.GetDbConnection().BeginTransactionAsync();
+            foreach (var step in (string[])["1", "save"])
+            {
+                await using var joined = await context.Database.UseTransactionAsync(shared);
+                await RunAsync(context, step);
+            }
+
+            await shared.CommitAsync();
+        });
+
+        Assert.Single(await OutboxApp.TakeAsync(bank));
+    }
+
+    // The database is the judge: each message has a row in the table of the application, with the same fate.
+    [Theory]
+    [OnDatabases]
+    public async Task Random_saves_savepoints_rollbacks_and_retries_store_the_committed_messages(Access access)
+    {
+        var bank = await databases.CreateAsync(access);
+        await bank.ExecuteAsync("create table facts (number int)");
+        Assert.Empty(await OutboxApp.TakeAsync(bank));
+        await using var app = OutboxApp.Create(queue, bank);
+        for (var seed = 0; seed < FuzzCount.Or(15); seed++)
+        {
+            var steps = Draw(new Prng(((ulong)seed * 6) + (ulong)access));
+            await app.UseAsync(async context =>
+            {
+                await RunAsync(context, steps);
+                var facts = await context.Database.SqlQueryRaw<int>("select number from facts").ToListAsync();
+                Assert.Equal(
+                    $"{string.Join(' ', facts.Order())} after {steps}",
+                    $"{string.Join(' ', (await OutboxApp.TakeAsync(bank)).Select(one => one.Text))} after {steps}");
+            });
+            await bank.ExecuteAsync("delete from facts");
+        }
+    }
+
+    [Fact]
+    public async Task Equal_messages_that_one_call_sends_for_several_tenants_have_different_IDs()
+    {
+        var ids = new List<string>();
+        var call = Bank.NewCall();
+        foreach (var tenant in (string[])["acme", "bolt"])
+        {
+            var bank = await databases.CreateAsync(Access.SqliteContext);
+            await using var app = OutboxApp.Create(queue, bank);
+            using var entered = app.GetRequiredService<CurrentTenant>().Enter(tenant);
+            call.Attempts = app.GetRequiredService<Inbox.InboxAttempts>();
+            await app.UseAsync(context => call.RunOnceAsync(context, () => RunAsync(context, "1")));
+            ids.Add(Assert.Single(await OutboxApp.TakeAsync(bank)).Id);
+        }
+
+        Assert.Distinct(ids);
+    }
+
+    private static string Draw(Prng prng)
+    {
+        var number = 0;
+        return string.Join(' ', Enumerable.Range(0, 5).Select(
+            _ => $"begin {Work(canMark: true)} {Pick("save commit", "save commit", "rollback", "dispose")}"));
+
+        string Pick(params string[] choices) => choices[prng.NextBelow(choices.Length)];
+
+        string Work(bool canMark) => string.Join(' ', Enumerable.Range(0, prng.NextBetween(1, 4)).Select(_ =>
+            prng.NextBelow(canMark ? 7 : 5) switch
+            {
+                0 => "add save",
+                1 => $"save debit {++number} conflict reload debit +{++number} save",
+                2 => $"save debit {++number} conflict clear attach",
+                3 => $"debit +{++number} conflict reload debit save",
+                4 => $"+{++number}",
+                _ => $"save mark {Work(canMark: false)} {Pick("back", "back", "save")}",
+            }));
+    }
+
+    private static async Task RunAsync(BankContext context, string steps)
+    {
+        var ann = await context.Accounts.SingleAsync(one => one.Owner == "ann");
+        foreach (var step in steps.Split(' '))
+        {
+            await StepAsync(context, ann, step);
+        }
+    }
+
+    private static Task StepAsync(BankContext context, Account ann, string step) => step switch
+    {
+        "begin" => context.Database.BeginTransactionAsync(),
+        "commit" => context.Database.CommitTransactionAsync(),
+        "rollback" => context.Database.RollbackTransactionAsync(),
+        "dispose" => Do(() => context.Database.CurrentTransaction?.Dispose()),
+        "mark" => Do(() => context.Database.CurrentTransaction?.CreateSavepoint("mark")),
+        "back" => Do(() => context.Database.CurrentTransaction?.RollbackToSavepoint("mark")),
+        "add" => Do(() => context.Add(new Account { Owner = $"{Guid.NewGuid()}" })),
+        "debit" => Do(() => ann.Balance--),
+        "reload" => context.Entry(ann).ReloadAsync(),
+        "attach" => Do(() => context.Attach(ann)),
+        "clear" => Do(context.ChangeTracker.Clear),
+        "save" => context.SaveChangesAsync(),
+        "refused" => Assert.ThrowsAsync<InvalidOperationException>(() => context.SaveChangesAsync()),
+        "conflict" => FailAsync<DbUpdateConcurrencyException>(
+            context,
+            """update "Accounts" set "Owner" = 'away' where "Owner" = 'ann'""",
+            """update "Accounts" set "Owner" = 'ann' where "Owner" = 'away'"""),
+        "fail" => FailAsync<DbUpdateException>(
+            context, "alter table Accounts rename to away", "alter table away rename to Accounts"),
+        ['+', .. var number] => Task.WhenAll(
+            Do(() => context.Send(number)),
+            context.Database.ExecuteSqlAsync($"insert into facts values ({int.Parse(number, provider: null)})")),
+        _ => Do(() => context.Send(step, key: step is "k" ? "other" : "ann")),
+    };
+
+    private static async Task FailAsync<TException>(BankContext context, string damage, string repair)
+        where TException : Exception
+    {
+        await context.Database.ExecuteSqlRawAsync(damage);
+        await Assert.ThrowsAsync<TException>(() => context.SaveChangesAsync());
+        await context.Database.ExecuteSqlRawAsync(repair);
+    }
+
+    private static Task Do(Action action)
+    {
+        action();
+        return Task.CompletedTask;
+    }
+}
