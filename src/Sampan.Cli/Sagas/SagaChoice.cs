@@ -34,20 +34,26 @@ internal static class SagaChoice
         {
             [var only] when IsTyped(only.Id)
                 && await reader.FindOtherTenantsAsync(only, cancellation) is [_, ..] more =>
-                (null, Ambiguous([only.FullId, .. more])),
+                (null, Ambiguous(id, [only, .. more])),
 
             // The ID of one saga looks like the ID and the tenant of another.
             [_, _, ..] when found.DistinctBy(saga => saga.Name, StringComparer.Ordinal).ToList() is [_] =>
-                (null, Ambiguous(found.Select(saga => saga.UniqueId))),
+                (null, Ambiguous(id, found)),
             [var only] => (only, string.Empty),
             [] => (null, $"There is no saga {typed}. {ShowAll}"),
             _ => (null, $"Several sagas have the ID {typed}: {string.Join(", ", found.Select(saga => saga.Path))}. "
                 + "Write the name too."),
         };
 
-        string Ambiguous(IEnumerable<string> ids) => $"Several tenants have a saga with the ID {PlainText.Name(id)}. "
-            + $"Write one of these IDs: {string.Join(", ", ids.Take(10).Select(one => PlainText.Line(one)))}";
-
         bool IsTyped(string other) => string.Equals(other, id, StringComparison.Ordinal);
+    }
+
+    // A removed tenant and its successor have the same name.
+    private static string Ambiguous(string typed, List<StoredSaga> sagas)
+    {
+        var needsUuid = sagas.Select(saga => saga.FullId).Union([typed], StringComparer.Ordinal).Count() <= sagas.Count;
+        var ids = sagas.Take(10).Select(saga => PlainText.Line(needsUuid ? saga.UniqueId : saga.FullId));
+        return $"Several tenants have a saga with the ID {PlainText.Name(typed)}. Write one of these IDs: "
+            + string.Join(", ", ids);
     }
 }

@@ -82,19 +82,24 @@ internal sealed class SagaReader(EtcdConnection connection)
         return [.. found.OfType<StoredSaga>()];
     }
 
-    /// <summary>Returns <c>ID@TENANT</c> of each saga that another tenant has started with the same ID.</summary>
+    /// <summary>Returns the sagas that other tenants have started with the same ID.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<IReadOnlyList<string>> FindOtherTenantsAsync(StoredSaga saga, CancellationToken cancellation)
+    public async Task<IReadOnlyList<StoredSaga>> FindOtherTenantsAsync(StoredSaga saga, CancellationToken cancellation)
     {
         var (keys, prefix) = (new SagaKeys(connection.Root, saga.Name), TenantIds.PrefixOf(saga.Id));
         var open = await connection.ReadAsync(EtcdRange.Prefix(keys.Open + prefix), cancellation);
         var ended = await connection.ReadAsync(EtcdRange.Prefix(keys.Ended + prefix), cancellation);
         return
         [
-            .. open.All.Values.Select(key => (Key: key.Key[keys.Open.Length..], SagaJson.ParseOpen(key)?.Id))
-                .Union(ended.All.Values
-                    .Select(key => (Key: key.Key[keys.Ended.Length..], SagaJson.ParseEnded(key)?.Id)))
-                .Where(other => string.Equals(other.Id, saga.Id, StringComparison.Ordinal)).Select(other => other.Key),
+            .. ended.All.Values.Select(key => EndedOf(keys, key))
+                .Concat(open.All.Values.Select(key => new StoredSaga
+                {
+                    Name = saga.Name,
+                    Id = key.Key[keys.Open.Length..],
+                    Open = SagaJson.ParseOpen(key),
+                }))
+                .Where(other => string.Equals(other.Open?.Id ?? other.Ended?.Id, saga.Id, StringComparison.Ordinal))
+                .DistinctBy(other => other.Id, StringComparer.Ordinal),
         ];
     }
 

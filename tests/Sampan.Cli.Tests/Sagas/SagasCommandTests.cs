@@ -260,7 +260,8 @@ public sealed class SagasCommandTests(SharedClusters clusters)
         await cluster.PutAsync($"{root}/sagas/pay/open/x2@bolt", $$"""{{Saga}}"bolt","id":"x2"}""");
 
         Assert.Equal(
-            $"sampan: Several tenants have a saga with the ID x2. Write one of these IDs: x2@{first}, x2@bolt\n",
+            "sampan: Several tenants have a saga with the ID x2. Write one of these IDs: "
+                + (first is "bolt" ? "x2@1, x2@bolt@1\n" : $"x2@{first}, x2@bolt\n"),
             await FailAsync("resolve", "x2", "--reason", "cash", "--root", root));
         Assert.Matches(
             first is "bolt" ? "these IDs: x2@1, x2@bolt@1" : "There is no saga",

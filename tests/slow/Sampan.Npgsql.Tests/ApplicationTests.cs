@@ -55,7 +55,9 @@ public sealed class ApplicationTests(Site site) : IDisposable
         await PostAsync("globex", "pay/18/60");
         await PostAsync("globex", "approve/18");
         Assert.Equal("globex 60", await NextAsync());
-        Assert.Equal(0, await SampanAsync(cluster, "sagas", "signal", "pay", "18", "approval", "--user=root:pw"));
+        Assert.Equal(1, await SampanAsync(cluster, "sagas", "signal", "pay", "18", "approval", "--user=root:pw"));
+        Assert.Equal(
+            0, await SampanAsync(cluster, "sagas", "signal", "--name=pay", "--step=approval", "--user=root:pw"));
         await SeenAsync(_log.WhenAsync("belongs to a removed tenant"));
 
         // A message belongs to the tenant whose database stores it.

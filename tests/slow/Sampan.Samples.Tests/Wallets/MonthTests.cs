@@ -134,11 +134,13 @@ public sealed class MonthTests : IAsyncLifetime, IDisposable
         await _wallet.SendAsync("DELETE /tenants/initech", unless: HttpStatusCode.NotFound);
         await successor.SignUpAsync();
         await successor.PayMuchAsync("printer");
-        await _site.SampanAsync("sagas signal pay printer approval");
+        var refusal = await _site.SampanAsync("sagas signal pay printer approval", unless: "Several tenants");
+        var first = refusal.Split("these IDs: ")[1].Split(',')[0];
+        await _site.SampanAsync($"sagas signal pay {first} approval");
         await Until.TrueAsync("the alarm in the chat", () => Task.FromResult(
             _site.Chat.Any(text => text.Contains("removed tenant", StringComparison.Ordinal))));
         await successor.CheckBalancesAsync();
-        await _site.SampanAsync("sagas resolve pay printer --reason removed", unless: "succeeded");
+        await _site.SampanAsync($"sagas resolve pay {first} --reason removed", unless: "succeeded");
         await successor.DecideAsync("printer", isApproved: false);
         _customers.Add(successor);
     }
