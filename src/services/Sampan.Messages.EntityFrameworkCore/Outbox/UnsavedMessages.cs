@@ -89,6 +89,9 @@ internal sealed class UnsavedMessages(DbContext context)
     {
         var own = _entries.FindAll(entry => entry.Transaction == transaction);
         own.ForEach(entry => entry.Transaction = null);
+
+        // Later interceptors can send messages while the committed transaction is still the current one.
+        _own = null;
         return own.Find(entry => !entry.WasInSave)?.Message;
     }
 
