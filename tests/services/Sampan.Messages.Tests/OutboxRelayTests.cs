@@ -52,8 +52,9 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
             NullLogger.Instance);
         await relay.StartAsync(default);
 
-        await UntilAsync(() => stalls.FindLasting().Count > 0);
-        Assert.EndsWith("was not sent to orders: no answer", stalls.FindLasting()["outbox"], StringComparison.Ordinal);
+        // The clock keeps moving, so a pass can exceed its time limit, and report that until the next pass.
+        await UntilAsync(() => stalls.FindLasting().TryGetValue("outbox", out var text)
+            && text.EndsWith("was not sent to orders: no answer", StringComparison.Ordinal));
         isUp = true;
         await UntilAsync(() => stalls.FindLasting().Count == 0);
 
