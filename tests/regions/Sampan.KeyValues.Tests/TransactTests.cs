@@ -104,10 +104,10 @@ public sealed class TransactTests
     public async Task Task_that_outlasts_the_function_reads_current_values()
     {
         var (three, later) = (new ThreeRegions(), new TaskCompletionSource());
-        var reading = await three.Store.TransactAsync(transaction =>
+        var reading = await three.Store.TransactAsync(async transaction =>
         {
-            transaction.Put("a", "old");
-            return Task.FromResult(ReadLaterAsync());
+            Assert.Null(await transaction.GetAsync("a"));
+            return ReadLaterAsync();
         });
 
         await three.Store.PutAsync("a", "new");

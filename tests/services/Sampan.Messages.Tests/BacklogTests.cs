@@ -59,6 +59,27 @@ public sealed class BacklogTests
     }
 
     [Theory]
+    [InlineData("before", false)]
+    [InlineData("after", true)]
+    public async Task A_late_acknowledgment_deletes_no_other_message_of_a_restored_database(string id, bool remains)
+    {
+        await using var database = new SqliteConnection("Data Source=:memory:");
+        await database.OpenAsync();
+        var table = new OutboxTable(database, transaction: null, default);
+        await table.InsertAsync([Create("orders", "ann", "before")], schema: null);
+        var acknowledged = new TaskCompletionSource();
+        var backlog = new Backlog((_, _) => acknowledged.Task, _time, default);
+        await backlog.BeginAsync(table);
+
+        await table.ExecuteAsync("drop table sampan_outbox");
+        await table.InsertAsync([Create("orders", "ann", id)], schema: null);
+        acknowledged.SetResult();
+        await new RelayPass(backlog, _time, default).RunAsync(database).WaitAsync(MessageApp.Limit);
+
+        Assert.Equal(remains, await table.ReadBoundsAsync() is not null);
+    }
+
+    [Theory]
     [InlineData(0, true)]
     [InlineData(1, true)]
     [InlineData(100, false)]

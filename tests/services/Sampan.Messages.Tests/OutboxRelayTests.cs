@@ -22,7 +22,7 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
     IReadOnlyList<string> IOutboxSource.Names => [.. Enumerable.Range(0, _databases).Select(i => $"t{i}")];
 
     [Fact]
-    public async Task A_thousand_idle_databases_cause_ten_queries_a_second()
+    public async Task A_thousand_idle_databases_cause_ten_visits_a_second()
     {
         _databases = 1000;
         await _database.OpenAsync();
@@ -52,9 +52,11 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
             NullLogger.Instance);
         await relay.StartAsync(default);
 
-        // The clock keeps moving, so a pass can exceed its time limit, and report that until the next pass.
-        await UntilAsync(() => stalls.FindLasting().TryGetValue("outbox", out var text)
-            && text.EndsWith("was not sent to orders: no answer", StringComparison.Ordinal));
+        // The clock keeps moving, so a pass can be canceled at its time limit, and report that until the next pass.
+        string? report = null;
+        await UntilAsync(() => stalls.FindLasting().TryGetValue("outbox", out report)
+            && !report.EndsWith("canceled.", StringComparison.Ordinal));
+        Assert.EndsWith("was not sent to orders: no answer", report, StringComparison.Ordinal);
         isUp = true;
         await UntilAsync(() => stalls.FindLasting().Count == 0);
 

@@ -92,16 +92,18 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
         Assert.Equal([false, hasUndo], calls.Take(2));
     }
 
-    [Fact]
-    public async Task A_request_without_the_header_does_not_look_successful()
+    [Theory]
+    [InlineData("ok", 400)]
+    [InlineData("fallback", 200)]
+    public async Task A_request_without_the_header_fails_unless_the_endpoint_handles_it(string endpoint, int status)
     {
         var bank = await databases.CreateAsync(Access.SqliteConnection);
         await using var service = await StartServiceAsync(call => bank.CallAsync(call), isGrpc: false);
         using var http = new HttpClient();
 
-        using var response = await http.PostAsync($"{service.Address}/ok", content: null);
+        using var response = await http.PostAsync($"{service.Address}/{endpoint}", content: null);
 
-        Assert.Equal(StatusCodes.Status400BadRequest, (int)response.StatusCode);
+        Assert.Equal(status, (int)response.StatusCode);
     }
 
     private static Task<WebProgram> StartServiceAsync(

@@ -71,7 +71,7 @@ internal sealed class RelayPass(Backlog backlog, TimeProvider time, Cancellation
             return;
         }
 
-        var begin = time.GetTimestamp();
+        var (begin, hasEarlierSends) = (time.GetTimestamp(), backlog.IsSending);
         bool isLast;
         do
         {
@@ -79,10 +79,19 @@ internal sealed class RelayPass(Backlog backlog, TimeProvider time, Cancellation
             var isBusy = !isLast && await backlog.BeginAsync(table).ConfigureAwait(false);
             var sent = await backlog.CollectAsync(isLast ? _lastWait : isBusy ? _busyInterval : _idleInterval)
                 .ConfigureAwait(false);
+            if (hasEarlierSends)
+            {
+                // After a restore or a failover of the database, the ID of a row can belong to another message.
+                var stored = await table.ReadAsync([.. sent.Select(row => row.Id)]).ConfigureAwait(false);
+                sent = [.. sent.IntersectBy(stored.Select(IdentityOf), IdentityOf)];
+            }
+
             await table.DeleteAsync([.. sent.Select(row => row.Id)]).ConfigureAwait(false);
             Sent.AddRange(sent.Select(row => row.Message?.Id).OfType<string>());
             WasBusy |= isBusy || sent.Count > 0 || isLast;
         }
         while (backlog.IsSending && !isLast);
+
+        static (long, string, string?) IdentityOf(OutboxRow row) => (row.Id, row.Topic, row.Message?.Id);
     }
 }

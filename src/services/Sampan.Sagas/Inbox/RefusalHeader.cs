@@ -53,17 +53,18 @@ internal sealed class RefusalHeader(HttpContext request)
     // An error that the endpoint has chosen keeps its status, because a step in code can expect that status.
     private Task WriteAsync()
     {
-        // gRPC has no status for a refusal, so a service that checks the answer reports it in its own way.
+        // gRPC has no status for a refusal, so a service that checks the answer reports it in its own way. An
+        // endpoint that checks for a wrong header can also serve callers that are not sagas.
         var response = request.Response;
         var isGrpc = response.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
-        if (_last is not { IsDone: false } answer || (isGrpc && answer.WasChecked))
+        var isRefusal = _last?.Code == StatusCodes.Status422UnprocessableEntity;
+        if (_last is not { IsDone: false } answer || (answer.WasChecked && (isGrpc || !isRefusal)))
         {
             return Task.CompletedTask;
         }
 
         var line = PlainText.Line(answer.Reason.ReplaceLineEndings(" ").Trim(), ReasonLengthMax);
         var reason = Uri.EscapeDataString(line.Length > 0 ? line : "refused");
-        var isRefusal = answer.Code == StatusCodes.Status422UnprocessableEntity;
 
         // With status 422, the endpoint refuses by itself, and the reason is in the body.
         if (isRefusal && response.StatusCode != answer.Code)
