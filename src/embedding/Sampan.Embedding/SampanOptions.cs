@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Io;
 
@@ -11,6 +12,12 @@ namespace Sampan;
 public sealed record SampanOptions
 {
     private const string StoreMark = "{Store}";
+
+    /// <summary>
+    /// The release whose defaults apply: <c>0.2</c> or <c>0.3</c>. With <c>0.3</c>, likely mistakes are refused instead
+    /// of logged. An option that you set yourself keeps its value. Without this setting, the defaults of 0.2 apply.
+    /// </summary>
+    public string? Defaults { get; set; }
 
     /// <summary>The name of the cluster. Stores of other clusters are refused.</summary>
     public string Cluster { get; set; } = "sampan";
@@ -86,6 +93,9 @@ public sealed record SampanOptions
     /// Certificates for the connections between stores; null: no TLS. All stores of a cluster use TLS, or none does.
     /// </summary>
     public SampanCertificates? Certificates { get; set; }
+
+    /// <summary>Whether <see cref="Defaults"/> selects the defaults of release 0.3.</summary>
+    internal bool HasDefaults03 => DefaultsVersion.Includes03(Defaults);
 
     /// <summary>The full path of the data directory.</summary>
     internal string FullDataPath => FullPathOf(DataPath.Trim().Replace(

@@ -1,6 +1,7 @@
 using System.Text;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Sampan.Base;
 
 namespace Sampan;
 
@@ -8,6 +9,12 @@ namespace Sampan;
 public sealed record SampanClientOptions
 {
     private static readonly TimeSpan _timeoutMax = TimeSpan.FromMinutes(15);
+
+    /// <summary>
+    /// The release whose defaults apply: <c>0.2</c> or <c>0.3</c>. With <c>0.3</c>, likely mistakes are refused instead
+    /// of logged. An option that you set yourself keeps its value. Without this setting, the defaults of 0.2 apply.
+    /// </summary>
+    public string? Defaults { get; set; }
 
     /// <summary>
     /// Where stores serve the endpoint of <c>MapSampan</c>, such as <c>http://10.0.0.1:8080</c>. One address suffices;
@@ -48,11 +55,15 @@ public sealed record SampanClientOptions
     /// </summary>
     public Action<GrpcChannelOptions>? Channel { get; set; }
 
+    /// <summary>Whether <see cref="Defaults"/> selects the defaults of release 0.3.</summary>
+    internal bool HasDefaults03 => DefaultsVersion.Includes03(Defaults);
+
     /// <summary>
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.
     /// </summary>
     public void Validate()
     {
+        DefaultsVersion.Check(Defaults);
         if (Addresses.Count == 0)
         {
             throw Wrong(nameof(Addresses), "empty; name the gRPC endpoint of a store, such as http://10.0.0.1:8080.");

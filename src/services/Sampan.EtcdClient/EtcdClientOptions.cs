@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Sampan.Base;
 using Sampan.Connections;
 
 namespace Sampan;
@@ -9,6 +10,12 @@ public sealed record EtcdClientOptions
     private static readonly TimeSpan _sessionTtlMin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _sessionTtlMax = TimeSpan.FromSeconds(300);
     private static readonly TimeSpan _requestTimeoutMax = TimeSpan.FromMinutes(15);
+
+    /// <summary>
+    /// The release whose defaults apply: <c>0.2</c> or <c>0.3</c>. With <c>0.3</c>, likely mistakes are refused instead
+    /// of logged. An option that you set yourself keeps its value. Without this setting, the defaults of 0.2 apply.
+    /// </summary>
+    public string? Defaults { get; set; }
 
     /// <summary>
     /// Client addresses of the cluster's members, such as <c>http://10.0.0.1:2379</c>; <c>host:port</c> suffices. An
@@ -62,6 +69,9 @@ public sealed record EtcdClientOptions
     /// </summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>Whether <see cref="Defaults"/> selects the defaults of release 0.3.</summary>
+    internal bool HasDefaults03 => DefaultsVersion.Includes03(Defaults);
+
     /// <summary>Whether a file for TLS is given. Then endpoints without a scheme use https.</summary>
     internal bool HasTlsFile => CertificateFile is not null || KeyFile is not null || TrustedCaFile is not null;
 
@@ -70,6 +80,7 @@ public sealed record EtcdClientOptions
     /// </summary>
     public void Validate()
     {
+        DefaultsVersion.Check(Defaults);
         var addresses = EndpointAddress.AllOf(this);
         if (HasTlsFile && !addresses.Any(address => address.Scheme is "https"))
         {

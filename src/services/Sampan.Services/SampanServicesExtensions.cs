@@ -102,6 +102,7 @@ public static class SampanServicesExtensions
     private static SampanClientOptions ClientOptionsOf(EtcdConnection cluster) => new()
     {
         Addresses = [.. cluster.Addresses.Select(address => address.GetLeftPart(UriPartial.Authority))],
+        Defaults = cluster.Options.Defaults,
         LearnsMembers = cluster.Options.LearnsMembers,
         UserName = cluster.Options.UserName,
         Password = cluster.Options.Password,

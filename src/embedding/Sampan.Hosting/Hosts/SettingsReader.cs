@@ -17,6 +17,7 @@ internal static class SettingsReader
         nameof(SampanOptions.GroupsMax), nameof(SampanOptions.RequestTimeout), nameof(SampanOptions.LeaseReads),
         nameof(SampanOptions.Certificates), nameof(SampanOptions.Strict), nameof(SampanOptions.Priorities),
         nameof(SampanOptions.SpreadLeaders), nameof(SampanOptions.SnapshotBytesPerSecond),
+        nameof(SampanOptions.Defaults),
     ];
 
     private static readonly string[] _certificateNames =
@@ -50,6 +51,9 @@ internal static class SettingsReader
 
         switch (name)
         {
+            case nameof(SampanOptions.Defaults):
+                options.Defaults = TextOf(setting);
+                break;
             case nameof(SampanOptions.Cluster):
                 options.Cluster = TextOf(setting);
                 break;

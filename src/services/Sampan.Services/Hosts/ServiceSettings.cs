@@ -28,7 +28,7 @@ internal sealed class ServiceSettings
             nameof(SampanConfigurationOptions.StartTimeout), nameof(SampanConfigurationOptions.LastGoodFile),
             nameof(SampanConfigurationOptions.SecretKeyFile), nameof(EtcdClientOptions.LearnsMembers),
             nameof(SampanConfigurationOptions.FailsOnTlsError), nameof(SampanDiscoveryOptions.WarmUp),
-            nameof(SampanDiscoveryOptions.Connections), nameof(SafeRetriesOnly),
+            nameof(SampanDiscoveryOptions.Connections), nameof(SafeRetriesOnly), nameof(EtcdClientOptions.Defaults),
             "Kafka", "TopicPrefix", // Sampan.Messages reads them.
         ];
         if (section.GetChildren().FirstOrDefault(
@@ -48,6 +48,7 @@ internal sealed class ServiceSettings
         var endpoints = _section.GetSection(nameof(options.Endpoints));
         options.Endpoints =
             [.. endpoints.GetChildren().Select(endpoint => endpoint.Value).Prepend(endpoints.Value).OfType<string>()];
+        options.Defaults = _section[nameof(options.Defaults)];
         options.Root = _section[nameof(options.Root)] ?? options.Root;
         options.UserName = _section[nameof(options.UserName)];
         options.Password = _section[nameof(options.Password)];
