@@ -3,7 +3,7 @@
 # http://127.0.0.1:2379/ui/. Other containers use a:2379, b:22379 and c:32379.
 # Kafka clients use 127.0.0.1:19092 on this machine, and a:9092 in other containers.
 # alarms.json has the receivers of alarms. To save a backup:
-#   docker compose exec -T a sampan backup save - --messages > cluster.backup
+#   docker compose exec -T a sampan backup save - > cluster.backup
 name: sampan
 
 x-member: &member
@@ -14,10 +14,10 @@ x-member: &member
   secrets: [alarms.json]
 
 x-settings: &settings
+  SAMPAN_DEFAULTS: "0.3"
   SAMPAN_LISTEN_PEER_URLS: http://0.0.0.0:2380
   SAMPAN_INITIAL_CLUSTER: a=http://a:2380,b=http://b:2380,c=http://c:2380
   SAMPAN_LISTEN_KAFKA_ADDRESS: 0.0.0.0:9092,host=0.0.0.0:9093
-  SAMPAN_KAFKA_REQUIRE_REPLICAS: "true"
   SAMPAN_ALARM_FILE: /run/secrets/alarms.json
   SAMPAN_ENABLE_UI: "true"
 

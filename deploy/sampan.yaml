@@ -1,6 +1,7 @@
 # Settings of a member. `sampan server --help` lists all of them.
 # Without changes, they are for a cluster of one member that only programs on this machine reach.
 data-dir: /var/lib/sampan
+defaults: "0.3"
 
 # For a cluster of three, remove the # from the lines below on all machines. Each has its own name and its own address.
 #name: a
@@ -11,7 +12,6 @@ data-dir: /var/lib/sampan
 
 # The message queue. For clients on this machine only, use 127.0.0.1.
 #listen-kafka-address: 10.0.0.1:9092
-#kafka-require-replicas: true
 
 # The receivers of alarms, and the dashboard at /ui/ of the client port.
 #alarm-file: /etc/sampan/alarms.json

@@ -25,7 +25,8 @@ resources:
   limits: {memory: 2Gi}
 
 # Further server settings (docs/reference/settings.md), such as `enable-ui: true`.
-settings: {}
+settings:
+  defaults: "0.3"
 
 # TLS for clients and between members. By default, the chart creates a CA and a certificate for ten years.
 tls:

@@ -10,6 +10,7 @@ using Sampan;
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSampanClient(options =>
 {
+    options.Defaults = "0.3";
     options.Addresses = (builder.Configuration["Cluster"] ?? "http://127.0.0.1:2379").Split(',');
     options.RequestTimeout = TimeSpan.FromSeconds(20);
 });

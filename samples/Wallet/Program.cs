@@ -33,13 +33,12 @@ builder.Services.AddSaga<Order>("pay", saga =>
 
     saga.TimeLimit = TimeSpan.FromMinutes(10);
     saga.CallLimit = TimeSpan.FromSeconds(30);
-    saga.RefusesPartialInput = true;
 });
 builder.Services.AddOutbox<Books>().AddMessageHandler<Line, AddToStatement>("bookings");
 builder.Services.AddQuartzHostedService().AddQuartz(quartz =>
 {
     quartz.ConfigureScheduler(scheduler => scheduler.InstanceName = "wallet");
-    quartz.UseSampanStore(store => store.RaiseAlarms = true);
+    quartz.UseSampanStore();
     quartz.UseDefaultRetryPolicy(RetryPolicy.Fixed(10, TimeSpan.FromSeconds(10)));
     quartz.ScheduleJob<CloseDay>(trigger => trigger.WithIdentity("close-day").WithCronSchedule("0 0 3 * * ?"));
 });

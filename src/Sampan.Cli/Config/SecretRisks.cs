@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Sampan.Cli.Commands;
 using Sampan.Secrets;
 using Sampan.Server;
 
@@ -57,24 +58,9 @@ internal static class SecretRisks
     private static async Task ConfirmAsync(string risk, TextWriter error, CancellationToken stop)
     {
         await Running.WriteLineAsync(error, $"{Running.Prefix}warning: {PlainText.Line(risk)}");
-        if (error != Console.Error || Console.IsInputRedirected || Console.IsErrorRedirected)
+        if (!await Confirmation.AskAsync("Continue?", error, stop))
         {
-            return;
+            throw new SecretException(Confirmation.Declined);
         }
-
-        await error.WriteAsync("Continue? [y/N] ");
-        var answer = ReadLineAsync();
-        await ((Task)answer).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (stop.IsCancellationRequested || await answer is not ("y" or "Y" or "yes"))
-        {
-            throw new SecretException("Nothing was changed.");
-        }
-    }
-
-    // The console blocks its thread, and Ctrl-C must still end the command.
-    private static async Task<string?> ReadLineAsync()
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        return Console.ReadLine()?.Trim();
     }
 }

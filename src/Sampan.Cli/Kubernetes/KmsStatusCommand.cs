@@ -22,12 +22,13 @@ internal static class KmsStatusCommand
             DefaultValueFactory = _ => "/registry/secrets/",
         };
         var strict = new Option<bool>("--strict") { Description = "Also fails if no API server uses the prefix." };
+        var defaults = new DefaultsOption("turns on --strict");
         var command = new ExplainedCommand(
             "status",
             "Counts the secrets that each key protects.",
             "The exit code is 1 until all secrets use the current key.")
         {
-            prefix, strict,
+            prefix, strict, defaults,
         };
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
         {
@@ -41,7 +42,7 @@ internal static class KmsStatusCommand
             if (code == 0 && counts.Total == 0
                 && !await IsOfApiServerAsync(cluster.Connection, below, cancellation))
             {
-                code = parsed.GetValue(strict) ? Running.Failed : code;
+                code = defaults.ValueOf(strict, parsed) ? Running.Failed : code;
                 advice += " No API server uses this prefix; it must be the --etcd-prefix, followed by /secrets/.";
             }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sampan.Cli.Commands;
 
 namespace Sampan.Cli.Sagas;
 
@@ -20,6 +21,13 @@ internal static class SagaBatch
         if (sagas.Count == 0)
         {
             return await Running.FailAsync(console, "No open saga matches. `sampan sagas` shows all.");
+        }
+
+        var selected = string.Join(", ", sagas.Take(5).Select(saga => saga.Path)) + (sagas.Count > 5 ? ", ..." : null);
+        var question = $"Selected sagas: {sagas.Count} ({PlainText.Line(selected)}). Change all of them?";
+        if (!await Confirmation.AskAsync(question, console.Error, cancellation))
+        {
+            return await Running.FailAsync(console, Confirmation.Declined);
         }
 
         var codes = new List<int>();

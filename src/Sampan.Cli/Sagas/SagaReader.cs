@@ -70,6 +70,23 @@ internal sealed class SagaReader(EtcdConnection connection)
         ];
     }
 
+    /// <summary>Returns the UUIDs of all open sagas and of all results.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    public async Task<HashSet<string?>> ReadUuidsAsync(CancellationToken cancellation)
+    {
+        var found = new HashSet<string?>(StringComparer.Ordinal);
+        foreach (var keys in (await ReadNamesAsync(cancellation)).Select(name => new SagaKeys(connection.Root, name)))
+        {
+            found.UnionWith((await ReadAllAsync(keys.Open)).Select(key => SagaJson.ParseOpen(key)?.Uuid));
+            found.UnionWith((await ReadAllAsync(keys.Ended)).Select(key => SagaJson.ParseEnded(key)?.Uuid));
+        }
+
+        return found;
+
+        async Task<IEnumerable<EtcdKeyValue>> ReadAllAsync(string prefix) => (await connection.ReadAsync(
+            EtcdRange.Prefix(prefix), ConnectedCluster.PageKeysMax, connection.Limits, cancellation)).All.Values;
+    }
+
     /// <summary>Returns the sagas with an ID, one for each name at most.</summary>
     /// <param name="name">The name; null for all names.</param>
     /// <param name="id">The ID.</param>

@@ -51,6 +51,7 @@ internal static class SagasCommand
                 SagaAction.Undo, "Abandons a step that had no effect, and undoes the earlier steps.", noEffect: true),
             Create(SagaAction.Resolve, "Marks the current step or undo as completed manually."),
             SagaSignalCommand.Create(connection, typed, filter),
+            InboxScanCommand.Create(connection),
         };
         Show(connection, typed, filter, command);
         filter.AddTo(command);

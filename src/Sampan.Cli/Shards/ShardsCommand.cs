@@ -74,6 +74,8 @@ internal sealed class ShardsCommand
         Description = "Refuses a move that can expose a password, or break the custom types of PgBouncer's clients.",
     };
 
+    private readonly DefaultsOption _defaults = new("turns on --reserve-name and --strict");
+
     /// <summary>Creates the command.</summary>
     public static Command Create()
     {
@@ -214,7 +216,7 @@ internal sealed class ShardsCommand
               sampan shards move shop 3 --to b --online
             """)
         {
-            _map, _shard, to, _online, _subscription, _reserve, _strict,
+            _map, _shard, to, _online, _subscription, _reserve, _strict, _defaults,
         };
         return With(command, async (parsed, run) =>
         {
@@ -248,7 +250,7 @@ internal sealed class ShardsCommand
               sampan shards drain crm a --online
             """)
         {
-            _map, server, to, _online, _subscription, _reserve, _strict, undo,
+            _map, server, to, _online, _subscription, _reserve, _strict, _defaults, undo,
         };
         return With(command, async (parsed, run) =>
         {
@@ -257,7 +259,7 @@ internal sealed class ShardsCommand
             var drain = new ServerDrain(run, ShardsRun.ServerOf(map, "SERVER", parsed.GetRequiredValue(server)));
             var target = parsed.GetValue(to) is { } name ? ShardsRun.ServerOf(map, "--to", name) : null;
             if (parsed.GetValue(undo)
-                && (target is not null || parsed.GetValue(_online) || run.ReservesName || run.IsStrict))
+                && (target is not null || Array.Exists([_online, _reserve, _strict], parsed.GetValue)))
             {
                 throw new ShardsException("--undo moves no shards; omit --to, --online, --strict and --reserve-name.");
             }
@@ -479,8 +481,8 @@ internal sealed class ShardsCommand
         return run with
         {
             Subscription = parsed.GetValue(_subscription),
-            ReservesName = parsed.GetValue(_reserve),
-            IsStrict = parsed.GetValue(_strict),
+            ReservesName = _defaults.ValueOf(_reserve, parsed),
+            IsStrict = _defaults.ValueOf(_strict, parsed),
         };
     }
 

@@ -32,7 +32,7 @@ internal static class BackupSaveCommand
         {
             Description = "Saves all messages and consumer offsets, not only delayed messages and dead letters.",
         };
-        var keep = KeepOption();
+        var (keep, defaults) = (KeepOption(), new DefaultsOption("turns on --messages"));
         var command = new ExplainedCommand(
             "save",
             "Saves a backup of a running cluster.",
@@ -46,7 +46,7 @@ internal static class BackupSaveCommand
               sampan backup save - | gzip > cluster.backup.gz
             """)
         {
-            file, messages, alarm, keep,
+            file, messages, alarm, keep, defaults,
         };
         connection.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
@@ -58,7 +58,8 @@ internal static class BackupSaveCommand
                 return await Running.FailAsync(console, mistake);
             }
 
-            var save = new Request(path, parsed.GetValue(messages), parsed.GetValue(keep));
+            var save = new Request(
+                path, defaults.ValueOf(messages, parsed), parsed.GetValue(messages), parsed.GetValue(keep));
             var code = await connection.RunClientAsync(
                 parsed, client => SaveAsync(client, save, console, cancellation));
             if (parsed.GetValue(alarm) is not { } limit)
@@ -163,7 +164,7 @@ internal static class BackupSaveCommand
         await ReceiveAsync(client, save.HasMessages, WriteAsync, stop);
         save.Check(backup.HasAllMessages, backup.Omissions);
         await backup.CompleteAsync(stop);
-        var note = save.HasMessages ? string.Empty : " Ordinary messages and consumer offsets need `save --messages`.";
+        var note = backup.HasAllMessages ? null : " Ordinary messages and consumer offsets need `save --messages`.";
         await Running.WriteLineAsync(error, $"Wrote {Amounts.Bytes(backup.LengthBytes)} to standard output.{note}");
 
         Task WriteAsync(ReadOnlyMemory<byte> part)
@@ -217,7 +218,8 @@ internal static class BackupSaveCommand
         return 0;
     }
 
-    private sealed record Request(string Path, bool HasMessages, int? Kept)
+    // An embedded store has no messages, so only the option itself needs them.
+    private sealed record Request(string Path, bool HasMessages, bool NeedsMessages, int? Kept)
     {
         // Bytes in a pipe cannot be taken back, so no other member can begin again.
         public bool HasPiped { get; set; }
@@ -225,7 +227,7 @@ internal static class BackupSaveCommand
         public string[] Omissions { get; private set; } = [];
 
         // Runs before the new backup is completed.
-        public void Check(bool hasAllMessages, string[] omissions) => Omissions = hasAllMessages || !HasMessages
+        public void Check(bool hasAllMessages, string[] omissions) => Omissions = hasAllMessages || !NeedsMessages
             ? omissions
             : throw new NotSupportedException(
                 "The member runs an earlier release, or is an embedded store. Upgrade it, or omit --messages.");

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Sampan.Backups;
+using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Serving;
 using Sampan.Etcd.Machine.Backup;
@@ -15,9 +16,10 @@ namespace Sampan.Cli.Snapshots;
 internal static class SnapshotRestoreCommand
 {
     private const long BumpMax = 1_000_000_000_000_000;
+    private const string Token = "initial-cluster-token";
 
     private static readonly string[] _names =
-        ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls", "initial-cluster-token"];
+        ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls", Token, "defaults"];
 
     /// <summary>Creates the command.</summary>
     public static Command Create(bool isBackup = false)
@@ -116,6 +118,15 @@ internal static class SnapshotRestoreCommand
             + $"{identity.ClusterId:x}. Keys: {keys}; revision: {state.Revision}.");
     }
 
+    // Two restores of a file with the same settings have the same IDs, so their members would accept each other.
+    private static string? FindReusedToken(Settings settings, InitialMember member) =>
+        !DefaultsVersion.IsValid(settings["defaults"]) ? settings.Wrong("defaults", DefaultsVersion.Allowed).Message
+        : DefaultsVersion.Includes03(settings["defaults"]) && member.Members.Count > 1
+        && !(settings.IsGiven(Token) && settings.SourceOf(Token) is $"--{Token}")
+            ? $"--{Token} is missing. Choose a token that no earlier restore has used, such as the date and time. "
+                + "Pass it to the restore of each member, and put it into their settings."
+            : null;
+
     private static Option<string?> FlagOf(string name)
     {
         var setting = Settings.All.Single(one => string.Equals(one.Name, name, StringComparison.Ordinal));
@@ -148,6 +159,7 @@ internal static class SnapshotRestoreCommand
                 return 0;
             }
 
+            failure ??= from.IsOnce ? null : FindReusedToken(settings, restore.Member);
             failure ??= from.IsBackup
                 ? await BackupPipes.UseAsync(from.Path, path => done = RestoreBackup(restore, path, bump), stop)
                 : DirectoryFailures.Of(

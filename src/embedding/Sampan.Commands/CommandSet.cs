@@ -25,6 +25,9 @@ public sealed class CommandSet<TState>
     private readonly List<StoredType> _all = [];
     private readonly Dictionary<Type, StoredType> _byType = [];
     private readonly JsonSerializerOptions _contract;
+    private readonly ValueWriter _values;
+    private readonly Lazy<ValueWriter> _wholeValues;
+    private readonly bool? _refusesPartialValues;
     private readonly NullCheck _nulls;
 
     /// <summary>
@@ -53,7 +56,8 @@ public sealed class CommandSet<TState>
     private CommandSet(JsonSerializerOptions json)
     {
         _contract = json;
-        Values = new ValueWriter(json);
+        _values = new ValueWriter(json);
+        _wholeValues = new(() => new ValueWriter(json) { RefusesLoss = true });
         _nulls = new NullCheck(Json);
         ContractCheck.OfState(json, typeof(TState));
         var deep = new JsonSerializerOptions(Json) { MaxDepth = JsonContract.DepthMax };
@@ -64,19 +68,17 @@ public sealed class CommandSet<TState>
     /// <summary>
     /// Whether a request fails if JSON would lose a part of it or of its result, such as the properties of a derived
     /// class. Such a command or query throws a <see cref="CommandException"/> and is not sent. Such a result throws an
-    /// <see cref="InvalidOperationException"/>, although its command is applied. By default, the loss is logged.
+    /// <see cref="InvalidOperationException"/>, although its command is applied. Otherwise, the loss is logged.
+    /// If you do not set this, stores and clients with the <c>Defaults</c> 0.3 refuse such values.
     /// </summary>
     public bool RefusesPartialValues
     {
-        get => Values.RefusesLoss;
-        init => Values.RefusesLoss = value;
+        get => _refusesPartialValues ?? false;
+        init => _refusesPartialValues = value;
     }
 
-    /// <summary>Writes commands, queries and results.</summary>
-    internal ValueWriter Values { get; }
-
     /// <summary>The JSON settings of all types in the set.</summary>
-    internal JsonSerializerOptions Json => Values.Json;
+    internal JsonSerializerOptions Json => _values.Json;
 
     /// <summary>The JSON form of the state, which may be nested more deeply than a command.</summary>
     internal JsonTypeInfo<TState> StateJson { get; }
@@ -103,17 +105,21 @@ public sealed class CommandSet<TState>
         return this;
     }
 
+    /// <summary>Returns the writer of commands, queries and results. Several stores can share this set.</summary>
+    internal ValueWriter ValuesFor(LossPolicy? losses) =>
+        _refusesPartialValues ?? losses?.RefusesByDefault ?? false ? _wholeValues.Value : _values;
+
     /// <summary>
     /// Encodes a command without its position in a session. Throws if it cannot be read back, because then the group
     /// could not apply it; a <see cref="CommandException"/> if a member is null and must not be.
     /// </summary>
-    internal Memory<byte> Encode(IStateCommand<TState> command, Action<string>? warn = null)
+    internal Memory<byte> Encode(IStateCommand<TState> command, LossPolicy? losses = null)
     {
         ArgumentNullException.ThrowIfNull(command);
         var type = Find(command.GetType(), nameof(Command));
         // Before the serializer reads properties that are computed from others.
         Check(command);
-        var json = Values.Write(command, type.Json.Type, warn);
+        var json = ValuesFor(losses).Write(command, type.Json.Type, losses?.Warn);
         Check(JsonSerializer.Deserialize(json, type.Json) as IStateCommand<TState>);
         return RequestFormat.EncodeCommand(type, json);
 
@@ -136,10 +142,10 @@ public sealed class CommandSet<TState>
         : null;
 
     /// <summary>Encodes a query.</summary>
-    internal byte[] Encode(IStateQuery<TState> query, Action<string>? warn = null)
+    internal byte[] Encode(IStateQuery<TState> query, LossPolicy? losses = null)
     {
         var type = Find(query.GetType(), nameof(Query));
-        return RequestFormat.EncodeQuery(type, Values.Write(query, type.Json.Type, warn));
+        return RequestFormat.EncodeQuery(type, ValuesFor(losses).Write(query, type.Json.Type, losses?.Warn));
     }
 
     /// <summary>Reads a stored state. Throws an <see cref="InvalidDataException"/> if the class cannot.</summary>

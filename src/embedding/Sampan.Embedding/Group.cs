@@ -43,7 +43,7 @@ public sealed class Group<TState>
         _store = store;
         _channel = new LocalChannel(group, store.Host);
         var timeout = store.Options.RequestTimeout;
-        _client = new CommandClient<TState>(commands, _channel, timeout, store.Time) { Warn = store.Guards.Warn };
+        _client = new CommandClient<TState>(commands, _channel, timeout, store.Time) { Losses = store.Guards.Losses };
         _retries = new RequestRetries(timeout, store.Time);
         _meter = store.Meter;
     }

@@ -13,6 +13,8 @@ public sealed record SampanOptions
 {
     private const string StoreMark = "{Store}";
 
+    private bool? _strict;
+
     /// <summary>
     /// The release whose defaults apply: <c>0.2</c> or <c>0.3</c>. With <c>0.3</c>, likely mistakes are refused instead
     /// of logged. An option that you set yourself keeps its value. Without this setting, the defaults of 0.2 apply.
@@ -85,9 +87,14 @@ public sealed record SampanOptions
     /// <summary>
     /// Whether the store refuses likely mistakes that it otherwise only logs: empty <see cref="Stores"/>, a restore
     /// that lacks a group, <c>MapSampan</c> without a decision about access, and a renamed property in a snapshot of
-    /// an earlier release. Set it in code for production, so that it also works if the settings are missing.
+    /// an earlier release. The default is true with <see cref="Defaults"/> 0.3, except that a host in the environment
+    /// Development can run alone.
     /// </summary>
-    public bool Strict { get; set; }
+    public bool Strict
+    {
+        get => _strict ?? HasDefaults03;
+        set => _strict = value;
+    }
 
     /// <summary>
     /// Certificates for the connections between stores; null: no TLS. All stores of a cluster use TLS, or none does.
@@ -96,6 +103,12 @@ public sealed record SampanOptions
 
     /// <summary>Whether <see cref="Defaults"/> selects the defaults of release 0.3.</summary>
     internal bool HasDefaults03 => DefaultsVersion.Includes03(Defaults);
+
+    /// <summary>Whether the host runs in the environment Development.</summary>
+    internal bool IsInDevelopment { get; set; }
+
+    /// <summary>Whether empty <see cref="Stores"/> are a mistake.</summary>
+    internal bool RequiresStores => _strict ?? (HasDefaults03 && !IsInDevelopment);
 
     /// <summary>The full path of the data directory.</summary>
     internal string FullDataPath => FullPathOf(DataPath.Trim().Replace(

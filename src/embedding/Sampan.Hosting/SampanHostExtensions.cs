@@ -39,6 +39,7 @@ public static class SampanHostExtensions
         services.AddSingleton(provider =>
         {
             var options = SettingsReader.Read(section);
+            options.IsInDevelopment = provider.GetService<IHostEnvironment>()?.IsDevelopment() == true;
             configure?.Invoke(options);
             return new SampanStore(
                 options,

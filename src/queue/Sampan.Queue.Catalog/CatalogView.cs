@@ -3,6 +3,10 @@ namespace Sampan.Queue.Catalog;
 /// <summary>The members and topics of the catalog at one time. It never changes, so any thread can use it.</summary>
 internal sealed class CatalogView
 {
+    // The copy of a failed message also has the error, and further headers.
+    private const int AddedBytes = 16 << 10;
+
+    private readonly Topic[] _large;
     private readonly Dictionary<string, Topic> _byName;
     private readonly Dictionary<long, Topic> _byId;
     private readonly HashSet<string> _deleted, _deletedInUse;
@@ -13,7 +17,12 @@ internal sealed class CatalogView
         Format = state.Format;
         LastTopicId = state.LastTopicId;
         Members = [.. state.Members.Values.OrderBy(member => member.KafkaId)];
-        Topics = [.. state.Topics.Values];
+        _large = [.. state.Topics.Values.Where(topic => topic.BatchBytesMax > TopicSettings.BasicBatchBytesMax)];
+        Topics =
+        [
+            .. state.Topics.Values.Select(
+                one => FindInheritedLimit(one.Name) is { } bytes ? one with { InheritedBytesMax = bytes } : one),
+        ];
         _byName = Topics.ToDictionary(topic => topic.Name, StringComparer.Ordinal);
         _byId = Topics.ToDictionary(topic => topic.Id);
         _deleted = new HashSet<string>(state.DeletedTopics, StringComparer.Ordinal);
@@ -50,6 +59,15 @@ internal sealed class CatalogView
 
     /// <summary>Returns the topic with this ID, or null.</summary>
     public Topic? FindTopic(long id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>
+    /// Returns the batch size that a topic of dead letters or retries needs for the large messages of the topic that it
+    /// belongs to; otherwise null.
+    /// </summary>
+    public int? FindInheritedLimit(string name) => Path.GetExtension(name) is Topic.DeadSuffix or Topic.RetrySuffix
+        && Array.FindLast(_large, topic => name.StartsWith($"{topic.Name}.", StringComparison.Ordinal)) is { } source
+            ? Math.Min(source.BatchBytesMax, int.MaxValue - AddedBytes) + AddedBytes
+            : null;
 
     /// <summary>Whether one of the topics that were deleted last had this name.</summary>
     public bool WasDeleted(string name) => _deleted.Contains(name);

@@ -20,6 +20,9 @@ internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting
     /// <summary>The end of the name of a topic with dead letters.</summary>
     public const string DeadSuffix = ".dead";
 
+    /// <summary>The end of the name of a topic with retries.</summary>
+    public const string RetrySuffix = ".retry";
+
     /// <summary>The number of partitions.</summary>
     [JsonIgnore]
     public int Partitions => Regions.Length;
@@ -34,7 +37,11 @@ internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting
 
     /// <summary>The largest batch that a producer may send to this topic, including its header.</summary>
     [JsonIgnore]
-    public int BatchBytesMax => (int)GetNumber(TopicSettings.MaxMessageBytes);
+    public int BatchBytesMax => Math.Max((int)GetNumber(TopicSettings.MaxMessageBytes), InheritedBytesMax);
+
+    /// <summary>The result of <see cref="CatalogView.FindInheritedLimit"/>, in a view.</summary>
+    [JsonIgnore]
+    public int InheritedBytesMax { get; init; }
 
     /// <summary>Whether the leader replaces the timestamps of the producer with its own time.</summary>
     [JsonIgnore]

@@ -15,6 +15,9 @@ internal static class TopicSettings
     /// <summary>The largest batch.</summary>
     public const string MaxMessageBytes = "max.message.bytes";
 
+    /// <summary>The highest <see cref="MaxMessageBytes"/> of format 1.</summary>
+    public const int BasicBatchBytesMax = 1_048_588;
+
     /// <summary>The size of a partition above which messages are deleted, or -1.</summary>
     public const string RetentionBytes = "retention.bytes";
 
@@ -43,7 +46,7 @@ internal static class TopicSettings
     public static ImmutableArray<SettingDefinition> Basic { get; } =
     [
         new(CleanupPolicy, List, "delete", "delete, compact"),
-        new(MaxMessageBytes, Number, "1048588", Max: 1_048_588),
+        new(MaxMessageBytes, Number, "1048588", Max: BasicBatchBytesMax),
         new(RetentionBytes, LongNumber, "-1", Min: -1),
         new(RetentionMs, LongNumber, "604800000", Min: -1),
         new(TimestampType, Word, "CreateTime", "CreateTime, LogAppendTime"),

@@ -1,4 +1,5 @@
 using Sampan.Calls;
+using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
@@ -132,10 +133,10 @@ public sealed class RemoteGroup<TState>
         CommandSet<TState> commands,
         TimeSpan requestTimeout,
         TimeProvider time,
-        Action<string> warn)
+        LossPolicy losses)
     {
         Commands = commands;
-        _client = new CommandClient<TState>(commands, channel, requestTimeout, time) { Warn = warn };
+        _client = new CommandClient<TState>(commands, channel, requestTimeout, time) { Losses = losses };
         _group = new RemoteGroup(channel, requestTimeout, time);
     }
 

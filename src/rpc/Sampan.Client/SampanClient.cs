@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using Sampan.Calls;
+using Sampan.Json;
 using Sampan.Routing;
 using Sampan.Wire;
 
@@ -33,6 +34,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     private readonly StoreEndpoint[] _endpoints;
     private readonly GrpcChannel[] _channels;
     private readonly TimeSpan _requestTimeout;
+    private readonly bool _hasDefaults03;
     private readonly bool _writesAcrossRegions;
     private readonly TimeProvider _time;
     private readonly MemberAddresses? _members;
@@ -74,6 +76,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
                     address, new Groups.GroupsClient(channel), options.CreateHeaders())),
         ];
         _requestTimeout = options.RequestTimeout;
+        _hasDefaults03 = options.HasDefaults03;
         _writesAcrossRegions = options.WritesAcrossRegions;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options with { }, time) : null;
@@ -85,6 +88,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         _endpoints = [.. endpoints];
         _channels = [];
         _requestTimeout = options.RequestTimeout;
+        _hasDefaults03 = options.HasDefaults03;
         _writesAcrossRegions = options.WritesAcrossRegions;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options, time) : null;
@@ -119,7 +123,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
                 all.Commands,
                 all.Client._requestTimeout,
                 all.Client._time,
-                all.Client.WarnOfLoss),
+                new LossPolicy(all.Client.WarnOfLoss, all.Client._hasDefaults03)),
             (Client: this, Commands: commands));
         return known is RemoteGroup<TState> typed && typed.Commands == commands
             ? typed

@@ -13,6 +13,8 @@ public sealed record SampanConfigurationOptions
 {
     private static readonly TimeSpan _startTimeoutMax = TimeSpan.FromMinutes(5);
 
+    private bool? _failsOnTlsError;
+
     /// <summary>The connection to the cluster: endpoints, user, certificates.</summary>
     public EtcdClientOptions Cluster { get; set; } = new();
 
@@ -49,9 +51,13 @@ public sealed record SampanConfigurationOptions
     /// <summary>
     /// Whether the start fails instead of using the last-good file if no member answers and a TLS handshake has failed.
     /// This stops a deployment with a wrong certificate, but also any start while the members' own certificates are
-    /// expired. The default is false.
+    /// expired. The default is true with the <see cref="EtcdClientOptions.Defaults"/> 0.3.
     /// </summary>
-    public bool FailsOnTlsError { get; set; }
+    public bool FailsOnTlsError
+    {
+        get => _failsOnTlsError ?? Cluster.HasDefaults03;
+        set => _failsOnTlsError = value;
+    }
 
     /// <summary>
     /// The file with the values of the last run. By default it is in the state directory of the systemd unit, or in the

@@ -32,6 +32,8 @@ public sealed class ReceivedMessage<T>(T value)
     public SagaCall Inbox => new(Id, Receiver, isFinal: true)
     {
         Attempts = Attempts,
+        Uses = Uses,
+        Tenant = Tenant,
         IdOwner = Tenant is { IsUser: false } ? Tenant : null,
         Answered = answer => LastAnswer = answer,
     };
@@ -44,6 +46,9 @@ public sealed class ReceivedMessage<T>(T value)
 
     /// <summary>Is told when the work of the inbox begins.</summary>
     internal Inbox.InboxAttempts? Attempts { get; init; }
+
+    /// <inheritdoc cref="SagaCall.Uses"/>
+    internal Inbox.InboxUses? Uses { get; set; }
 
     /// <summary>The topic and the consumer group. Each consumer group handles the message once.</summary>
     internal string Receiver { get; init; } = "message";

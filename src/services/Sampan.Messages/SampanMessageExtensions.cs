@@ -28,6 +28,10 @@ public static class SampanMessageExtensions
         SampanSagaExtensions.AddWorkContext(services);
         services.TryAddSingleton(provider => new Stalls(ClusterOf(provider).Connection.Time));
         services.AddHealthChecks().AddCheck<Stalls>("sampan-messages");
+
+        // Otherwise, an application that only sends would notice a wrong setting at its first message.
+        services.AddOptions<MessageOptions>(nameof(QueueClient)).ValidateOnStart().Configure<IServiceProvider>(
+            (options, provider) => _ = SampanSagaExtensions.HasDefaults03(provider) ? ClientOf(provider) : null);
         return services
             .AddSingleton(provider => new QueueClient(provider))
             .AddSingleton(one => new MessageWriter(ClientOf(one), one.GetRequiredService<InboxAttempts>()))

@@ -53,8 +53,7 @@ public static class SampanJobStoreExtensions
             new HealthCheckRegistration(name, check, failureStatus: null, tags: null));
         if (options.RaiseAlarms)
         {
-            quartz.AddJobListener(
-                provider => new JobAlarms(new ClusterAlarms(Require<EtcdConnection>(provider)), LoggerOf(provider)));
+            quartz.AddJobListener(provider => new JobAlarms(Require<EtcdConnection>(provider), LoggerOf(provider)));
         }
 
         AddTenants(quartz);

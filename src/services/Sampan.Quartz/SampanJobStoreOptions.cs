@@ -21,9 +21,9 @@ public sealed record SampanJobStoreOptions
 
     /// <summary>
     /// Whether a failed job raises the alarm <c>jobs.SCHEDULER</c>, which its next success ends. The default is
-    /// <c>false</c>. With users, the program needs the right to write <c>/sampan/alarms/jobs.SCHEDULER/</c>.
+    /// <c>true</c>. With users, the program needs the right to write <c>/sampan/alarms/jobs.SCHEDULER/</c>.
     /// </summary>
-    public bool RaiseAlarms { get; set; }
+    public bool RaiseAlarms { get; set; } = true;
 
     /// <summary>
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.

@@ -98,7 +98,7 @@ public static class SagaCallExtensions
                 {
                     if (await TryAsync(attempts, dialect, context, work).ConfigureAwait(false) is { } answer)
                     {
-                        return call.Report(answer);
+                        return attempts.Report(answer);
                     }
                 }
                 catch (Exception failure) when (IsConflict(failure, dialect) && ++conflicts < ConflictsMax)

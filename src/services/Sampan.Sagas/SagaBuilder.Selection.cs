@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Sampan.Records;
 using Sampan.Steps;
 
@@ -12,7 +14,7 @@ public sealed partial class SagaBuilder<T>
 
     /// <summary>
     /// Runs the preceding step, or the preceding <see cref="ForEach"/>, only for inputs that meet a condition. The
-    /// condition is evaluated once, when the saga starts.
+    /// condition decides once, when the saga starts.
     /// </summary>
     public SagaBuilder<T> When(Func<T, bool> condition)
     {
@@ -20,7 +22,7 @@ public sealed partial class SagaBuilder<T>
         var last = _groups.Count > 0
             ? _groups[^1]
             : throw new ArgumentException("When must follow the step that it applies to.", nameof(condition));
-        _groups[^1] = last with { Condition = input => last.Condition(input) && condition(input) };
+        _groups[^1] = last with { Condition = input => last.Condition?.Invoke(input) != false && condition(input) };
         return this;
     }
 
@@ -95,6 +97,36 @@ public sealed partial class SagaBuilder<T>
                 $"The input has too many items; a saga can have {StoredStepsMax} steps, including confirmations.",
                 nameof(input));
         };
+    }
+
+    /// <summary>
+    /// Returns the steps that a stored saga lacks, although a new saga with its input would have them. Only the
+    /// conditions of waits are evaluated again for this.
+    /// </summary>
+    [SuppressMessage("Design", "CA1031", Justification = "A condition of the application can throw.")]
+    internal string[] FindAddedSteps(SagaRecord record, JsonTypeInfo<T> json)
+    {
+        var stored = record.Steps.Select(step => step.DefinedName).ToHashSet(StringComparer.Ordinal);
+        return
+        [
+            .. from one in _groups
+               let step = _steps[one.First].Record
+               where one.Items is null && !stored.Contains(step.Name)
+                   && (one.Condition is null || (step.Wait is not null && MayHold(one.Condition)))
+               select step.Name,
+        ];
+
+        bool MayHold(Func<T, bool> condition)
+        {
+            try
+            {
+                return record.Input.Deserialize(json) is not { } input || condition(input);
+            }
+            catch (Exception)
+            {
+                return true;
+            }
+        }
     }
 
     private string? FindMistakeAsItem()

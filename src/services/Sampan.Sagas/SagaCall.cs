@@ -63,10 +63,13 @@ public sealed class SagaCall
     public SagaResult? Outcome { get; internal init; }
 
     /// <summary>The tenant of the saga, in the application that executes it.</summary>
-    internal Tenants.Tenant? Tenant { get; init; }
+    internal Tenants.Tenant? Tenant { get; set; }
 
     /// <summary>Is told when the work of the inbox begins; null outside of an application.</summary>
     internal InboxAttempts? Attempts { get; set; }
+
+    /// <summary>The other uses of inboxes by the same code; null if the application created the call.</summary>
+    internal InboxUses? Uses { get; set; }
 
     /// <summary>Is told each answer of the inbox.</summary>
     internal Action<SagaAnswer>? Answered { private get; set; }
@@ -102,9 +105,11 @@ public sealed class SagaCall
         var call = Read(httpContext.Request.Headers[HeaderName].ToString());
         call.Json = LossWarnings.ForResults(httpContext.RequestServices);
         call.Attempts = httpContext.RequestServices?.GetService<InboxAttempts>();
-        var refusals = httpContext.Features.Get<RefusalHeader>() ?? new RefusalHeader(httpContext);
-        httpContext.Features.Set(refusals);
-        call.Answered = refusals.Report;
+        call.Tenant = Tenants.Tenant.Parse(httpContext.Request.Headers[TenantHeaderName]);
+        call.Uses = httpContext.Features.Get<InboxUses>()
+            ?? (httpContext.RequestServices is { } services ? new InboxUses(services) : null);
+        httpContext.Features.Set(call.Uses);
+        call.Answered = RefusalHeader.Of(httpContext).Report;
         return ValueTask.FromResult(call);
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -106,7 +107,10 @@ public static class SampanSagaExtensions
     /// <summary>Adds what passes from a request to its sagas and messages.</summary>
     internal static void AddWorkContext(IServiceCollection services)
     {
-        services.AddCurrentTenant().AddHttpContextAccessor().TryAddSingleton(_ => new InboxAttempts());
+        services.AddCurrentTenant().AddHttpContextAccessor().TryAddSingleton(provider => new InboxAttempts
+        {
+            Tenants = HasDefaults03(provider) ? provider.GetRequiredService<CurrentTenant>() : null,
+        });
         services.TryAddSingleton(provider =>
         {
             var requests = provider.GetRequiredService<IHttpContextAccessor>();
@@ -135,7 +139,8 @@ public static class SampanSagaExtensions
         Func<EtcdConnection, ISagaCalls> createCalls,
         TimeSpan timeLimit,
         TimeSpan keepResults,
-        IServiceProvider provider)
+        IServiceProvider provider,
+        TimeSpan? keepChosenIds = null)
     {
         var shared = ClusterOf(provider);
         var connection = shared.Connection;
@@ -148,7 +153,10 @@ public static class SampanSagaExtensions
             keepResults,
             connection.Time,
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas"),
-            metrics);
+            metrics)
+        {
+            KeepChosenIds = keepChosenIds,
+        };
         var host = new SagaHost(context, shared);
         metrics.Add(name, host);
         return (context, host);
@@ -157,6 +165,14 @@ public static class SampanSagaExtensions
     /// <summary>How the program writes the input as JSON: as its endpoints do.</summary>
     internal static JsonTypeInfo<T> TypeOf<T>(IServiceProvider provider) =>
         ResultType.JsonOf<T>(ResultType.OptionsOf(provider));
+
+    /// <summary>Whether the defaults of 0.3 apply. A service that sagas only call can have no cluster.</summary>
+    internal static bool HasDefaults03(IServiceProvider provider)
+    {
+        var options = provider.GetService<EtcdSharedSession>()?.Connection.Options
+            ?? new() { Defaults = provider.GetService<IConfiguration>()?["SampanServices:Defaults"] };
+        return options.HasDefaults03;
+    }
 
     private static IDisposable? EnterTenant(HttpContext http)
     {
@@ -173,10 +189,11 @@ public static class SampanSagaExtensions
     private static JsonTypeInfo<T> InputTypeOf<T>(string saga, SagaBuilder<T> builder, IServiceProvider provider)
     {
         var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
+        var refuses = builder.ChosenRefusal ?? HasDefaults03(provider);
         var reported = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
         var json = DerivedValues.Watch(TypeOf<T>(provider).Options, DerivedValues.FindLostProperty, (input, loss) =>
         {
-            if (builder.RefusesPartialInput || input.Properties.Count == 0)
+            if (refuses || input.Properties.Count == 0)
             {
                 throw new ArgumentException($"The input of the saga \"{saga}\" would lack {loss}", nameof(input));
             }
@@ -199,12 +216,14 @@ public static class SampanSagaExtensions
             connection => new StepCalls(definition, provider, connection.Activities, connection.Time)
             {
                 FindLoss = input.FindLoss,
+                FindAdded = record => builder.FindAddedSteps(record, json),
                 Tenants = tenants,
                 Attempts = provider.GetRequiredService<InboxAttempts>(),
             },
             definition.TimeLimit,
             definition.KeepResults,
-            provider);
+            provider,
+            builder.ChosenKeepResults is null && HasDefaults03(provider) ? TimeSpan.FromDays(1) : null);
         if (definition.HasCode)
         {
             LossWarnings.ReportUnread(context.Logger, $"the input of the saga {definition.Name}", json);

@@ -71,7 +71,7 @@ public static class SampanServicesExtensions
                 // Each service has its own circuit breaker.
                 http => http.AddStandardResilienceHandler(ResilienceRules.Apply)
                     .SelectPipelineBy(_ => ResilienceRules.BreakerOf));
-        _ = settings.SafeRetriesOnly
+        _ = settings.SafeRetriesOnly(otherwise: cluster.HasDefaults03)
             ? builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(ResilienceRules.RetrySafely)
             : builder.Services.AddSingleton<IHttpMessageHandlerBuilderFilter, SecondHandlerWarning>();
 
@@ -92,6 +92,12 @@ public static class SampanServicesExtensions
         {
             settings.Apply(options);
             configure?.Invoke(options);
+            if (options.Cluster.HasDefaults03 && !cluster.HasDefaults03)
+            {
+                throw new ArgumentException(
+                    "Cluster.Defaults reaches only the configuration; set SampanServices:Defaults.", nameof(configure));
+            }
+
             discovery.LastGoodFile = settings.RegistryFileOf(options.LastGoodFile);
             options.Session = options.Cluster.IsSameAs(cluster) ? session : null;
         });

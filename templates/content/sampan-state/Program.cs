@@ -1,5 +1,5 @@
 var builder = WebApplication.CreateBuilder(args);
-builder.AddSampan(options => options.Strict = builder.Environment.IsProduction()).AddGroup(1, Stock.Commands);
+builder.AddSampan(options => options.Defaults = "0.3").AddGroup(1, Stock.Commands);
 builder.Services.AddHealthChecks().AddSampan();
 
 var app = builder.Build();

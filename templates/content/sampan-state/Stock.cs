@@ -2,8 +2,7 @@
 internal sealed class Stock
 {
     /// <summary>The commands that change the state. Their names are stored, so they stay as they are.</summary>
-    public static CommandSet<Stock> Commands =>
-        new CommandSet<Stock> { RefusesPartialValues = true }.Command<Change>("change");
+    public static CommandSet<Stock> Commands => new CommandSet<Stock>().Command<Change>("change");
 
     public SortedDictionary<string, int> Items { get; } = [];
 }

@@ -23,10 +23,12 @@ public sealed class PartialValueTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-partial-").FullName;
     private readonly LogLines _lines = new();
 
-    [Fact]
-    public async Task Each_loss_is_logged_once()
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData(false, "0.3")]
+    public async Task Each_loss_is_logged_once(bool? refuses, string? defaults)
     {
-        await using var store = await StartAsync(refuses: false);
+        await using var store = await StartAsync(refuses, defaults);
         foreach (var (loss, call) in _calls)
         {
             await call(store.Group<Till>());
@@ -35,10 +37,12 @@ public sealed class PartialValueTests : IDisposable
         }
     }
 
-    [Fact]
-    public async Task On_request_a_loss_is_refused_and_a_whole_value_is_not()
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(null, "0.3")]
+    public async Task On_request_a_loss_is_refused_and_a_whole_value_is_not(bool? refuses, string? defaults)
     {
-        await using var store = await StartAsync(refuses: true);
+        await using var store = await StartAsync(refuses, defaults);
         var till = store.Group<Till>();
         foreach (var (loss, call) in _calls)
         {
@@ -60,14 +64,15 @@ public sealed class PartialValueTests : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task<SampanStore> StartAsync(bool refuses)
+    private async Task<SampanStore> StartAsync(bool? refuses, string? defaults)
     {
-        var commands = new CommandSet<Till> { RefusesPartialValues = refuses }
+        var commands = (refuses is { } chosen ? new CommandSet<Till> { RefusesPartialValues = chosen } : new())
             .Command<Pay>("pay").Command<Pile>("pile").Command<Quote>("quote").Command<Give<Money?>>("money")
             .Command<Give<BigInteger>>("big").Command<Give<Hidden>>("hidden").Command<Give<Whole>>("whole");
         var groups = new SampanGroups();
         groups.AddGroup(1, commands);
         var options = new SampanOptions { DataPath = _folder, RequestTimeout = TimeSpan.FromMinutes(2) };
+        (options.Defaults, options.IsInDevelopment) = (defaults, true);
         var store = new SampanStore(options, groups, new OsFileSystem(), new BootTimeProvider(), _lines.Factory());
         store.Open();
         await store.StartAsync(CancellationToken.None);

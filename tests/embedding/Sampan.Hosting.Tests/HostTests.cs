@@ -54,10 +54,12 @@ public sealed class HostTests : IDisposable
         }
     }
 
-    [Fact]
-    public async Task A_strict_store_does_not_run_alone_by_mistake()
+    [Theory]
+    [InlineData("Strict", "true")]
+    [InlineData("Defaults", " 0.3")]
+    public async Task A_strict_store_does_not_run_alone_by_mistake(string setting, string value)
     {
-        var host = TestHost.Create(_folder, ("Strict", "true"));
+        var host = TestHost.Create(_folder, (setting, value));
         var failure = await Assert.ThrowsAsync<ArgumentException>(() => host.App.StartAsync());
         Assert.StartsWith("Stores is \"\"; it must be the addresses of all stores", failure.Message);
         Assert.Empty(Directory.GetFileSystemEntries(_folder));

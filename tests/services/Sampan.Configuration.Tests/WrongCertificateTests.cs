@@ -37,6 +37,7 @@ public sealed class WrongCertificateTests : IDisposable
 
         var shortly = TimeSpan.FromMilliseconds(1);
         Assert.Equal("5", await StartAsync(wrong, failsOnTlsError: false, shortly));
+        await Assert.ThrowsAsync<EtcdException>(() => StartAsync(wrong, failsOnTlsError: null, shortly));
         var error = await Assert.ThrowsAsync<EtcdException>(() => StartAsync(wrong, failsOnTlsError: true, shortly));
         Assert.StartsWith("The TLS handshake fails (localhost:", error.Message, StringComparison.Ordinal);
     }
@@ -50,13 +51,14 @@ public sealed class WrongCertificateTests : IDisposable
         RequestTimeout = TimeSpan.Zero,
     });
 
-    private async Task<string?> StartAsync(EtcdConnection connection, bool failsOnTlsError, TimeSpan timeout)
+    private async Task<string?> StartAsync(EtcdConnection connection, bool? failsOnTlsError, TimeSpan timeout)
     {
         await using var session = new EtcdSharedSession(connection);
         using var configuration = new ConfigurationManager();
         configuration.AddEtcdKeys($"{connection.Addresses[0]}", "shop/", options =>
         {
-            (options.Session, options.FailsOnTlsError, options.StartTimeout) = (session, failsOnTlsError, timeout);
+            (options.Session, options.Cluster.Defaults, options.StartTimeout) = (session, "0.3", timeout);
+            options.FailsOnTlsError = failsOnTlsError ?? options.FailsOnTlsError;
             options.LastGoodFile = Path.Combine(_folder, "last-good.json");
         });
         return configuration["Limit"];

@@ -229,11 +229,14 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
         Assert.Matches($"^Too large to copy from {_topic} .* no boxes$", HeaderOf(dead, "sampan-error"));
     }
 
-    [Fact]
-    public async Task A_large_message_becomes_a_whole_dead_letter_and_cannot_be_delayed()
+    [Theory]
+    [InlineData(".other")]
+    [InlineData(".shop.dead")]
+    public async Task A_large_message_becomes_a_whole_dead_letter_and_cannot_be_delayed(string earlierTopic)
     {
         var address = new AdminClientConfig { BootstrapServers = queue.Server.KafkaAddress };
         using var admin = new AdminClientBuilder(address).Build();
+        await admin.CreateTopicsAsync([new() { Name = _topic + earlierTopic }]);
         await admin.CreateTopicsAsync(
             [new() { Name = _topic, NumPartitions = 1, Configs = new() { ["max.message.bytes"] = "2100000" } }]);
         await using var app = await StartAsync(

@@ -21,14 +21,16 @@ internal sealed class MessageApp : IAsyncDisposable
         SharedQueue queue,
         Action<IServiceCollection> add,
         Func<ReceivedMessage<Order>, CancellationToken, Task>? handle,
-        (string Root, string? Prefix)? environment)
+        (string Root, string? Prefix)? environment,
+        string? defaults)
     {
         _handle = handle ?? ((_, _) => Task.CompletedTask);
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Configuration.AddInMemoryCollection([new("SampanServices:Kafka", queue.Server.KafkaAddress)]);
         builder.Configuration["SampanServices:TopicPrefix"] = environment?.Prefix;
         builder.Logging.AddProvider(Log);
-        builder.Services.AddEtcdClient(queue.Server.Endpoint, cluster => cluster.Root = environment?.Root ?? "/sampan")
+        var root = environment?.Root ?? "/sampan";
+        builder.Services.AddEtcdClient(queue.Server.Endpoint, etcd => (etcd.Root, etcd.Defaults) = (root, defaults))
             .AddSingleton(this).AddSingleton(new ServiceName("shop"));
         add(builder.Services);
         _host = builder.Build();
@@ -44,9 +46,10 @@ internal sealed class MessageApp : IAsyncDisposable
         SharedQueue queue,
         Action<IServiceCollection> add,
         Func<ReceivedMessage<Order>, CancellationToken, Task>? handle = null,
-        (string Root, string? Prefix)? environment = null)
+        (string Root, string? Prefix)? environment = null,
+        string? defaults = null)
     {
-        var app = new MessageApp(queue, add, handle, environment);
+        var app = new MessageApp(queue, add, handle, environment, defaults);
         try
         {
             await app._host.StartAsync();

@@ -106,10 +106,31 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
         Assert.Equal(status, (int)response.StatusCode);
     }
 
+    [Theory]
+    [InlineData("streamed")]
+    [InlineData("checked")]
+    public async Task A_streamed_response_or_a_checked_gRPC_answer_is_no_success(string endpoint)
+    {
+        var (bank, isGrpc) = (await databases.CreateAsync(Access.SqliteConnection), endpoint is "checked");
+        await using var service = await StartServiceAsync(
+            call => bank.CallAsync(call, () => throw new SagaRefusedException(Reason)), isGrpc, defaults: "0.3");
+        using var channel = GrpcChannel.ForAddress(service.Address);
+        await using var shop = await MessageApp.StartAsync(queue, services => services
+            .AddSingleton(new Step(async call => await channel.CreateCallInvoker().AsyncUnaryCall(
+                _debit, host: null, new(new Metadata { { SagaCall.HeaderName, call.Key } }), endpoint)))
+            .AddSaga<int>($"pay-{Guid.NewGuid():N}", saga =>
+                _ = isGrpc ? saga.Step<Step>("debit") : saga.Post("debit", $"{service.Address}/{endpoint}")));
+
+        var result = await shop.Services.GetRequiredService<Saga<int>>().RunAsync(500).WaitAsync(MessageApp.Limit);
+
+        Assert.Equal(SagaState.Running, result.State);
+    }
+
     private static Task<WebProgram> StartServiceAsync(
-        Func<SagaCall, Task<SagaAnswer>> debit, bool isGrpc) => WebProgram.StartAsync(
+        Func<SagaCall, Task<SagaAnswer>> debit, bool isGrpc, string? defaults = null) => WebProgram.StartAsync(
         builder =>
         {
+            builder.Configuration["SampanServices:Defaults"] = defaults;
             builder.WebHost.ConfigureKestrel(server => server.ConfigureEndpointDefaults(
                 listener => listener.Protocols = isGrpc ? HttpProtocols.Http2 : HttpProtocols.Http1));
             builder.Services.AddSingleton(debit).AddSingleton<IServiceMethodProvider<Service>, Service>().AddGrpc();
@@ -119,8 +140,9 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
         {
             app.MapControllers();
             app.MapGrpcService<Service>();
-            app.MapPost("/{kind}", async (SagaCall call, string kind) =>
+            app.MapPost("/{kind}", async (SagaCall call, string kind, HttpResponse response) =>
             {
+                await (kind is "streamed" ? response.WriteAsync("working") : Task.CompletedTask);
                 var answer = await debit(call);
                 if (kind is "audit")
                 {
@@ -152,8 +174,8 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
         public void OnServiceMethodDiscovery(ServiceMethodProviderContext<Service> context) =>
             context.AddUnaryMethod(_debit, [], async (_, kind, request) =>
             {
-                await debit(await SagaCall.BindAsync(request.GetHttpContext()));
-                return kind;
+                var answer = await debit(await SagaCall.BindAsync(request.GetHttpContext()));
+                return kind is "checked" && answer.Status != 200 ? "noted" : kind;
             });
     }
 }

@@ -68,6 +68,32 @@ public sealed class DeclarationTests(SharedStores stores)
         Assert.Equal(expected, await HealthOfAsync(program));
     }
 
+    [Theory]
+    [InlineData("0.2")]
+    [InlineData("0.3")]
+    public async Task With_new_defaults_a_start_keeps_a_missed_run_and_takes_the_new_schedule(string defaults)
+    {
+        var address = (await stores.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
+        var (key, missed) = (new TriggerKey("close"), _later.AddYears(-90));
+        await (await CreateAsync(trigger => trigger.StartAt(missed))).DisposeAsync();
+
+        await using var next = await CreateAsync(trigger => trigger.WithCronSchedule("0 0 0 1 6 ? 2099"));
+
+        var stored = Assert.IsAssignableFrom<ICronTrigger>(await next.Scheduler.GetTrigger(key));
+        Assert.Equal(defaults is "0.3" ? missed.Year : _later.Year, stored.NextFireTimeUtc?.Year);
+        if (defaults is "0.3")
+        {
+            await next.Scheduler.Start();
+            Assert.Equal(_later.Year, (await next.Probe.NextAsync()).NextFireTimeUtc?.Year);
+        }
+
+        Task<JobProgram> CreateAsync(Action<ITriggerConfigurator<ProbeJob>> schedule) => JobProgram.CreateAsync(
+            address,
+            $"missed-{defaults}",
+            quartz => quartz.ScheduleJob<ProbeJob>(trigger => schedule(trigger.WithIdentity(key))),
+            defaults: defaults);
+    }
+
     [Fact]
     public async Task A_large_set_with_a_wrong_job_stores_nothing_and_a_later_failure_says_what_is_stored()
     {

@@ -42,8 +42,7 @@ public sealed class JobAlarmTests(SharedStores stores)
     public async Task Each_call_of_a_job_with_an_input_is_a_cause_of_its_own()
     {
         var cluster = await stores.GetAsync(ServerKind.Sampan);
-        await using var program = await JobProgram.CreateAsync(
-            cluster.Addresses[0].ToString(), "payments", options: store => store.RaiseAlarms = true);
+        await using var program = await JobProgram.CreateAsync(cluster.Addresses[0].ToString(), "payments");
         await program.StartAsync();
         await program.Scheduler.ScheduleJob<Payment, int>(30, TimeSpan.Zero, new() { Name = "order-17" });
         await using var alarm = new KeyRangeCache(

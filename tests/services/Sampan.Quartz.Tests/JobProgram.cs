@@ -74,9 +74,10 @@ internal sealed class JobProgram : IAsyncDisposable
         Action<IQuartzBuilder>? configure = null,
         Action<SampanJobStoreOptions>? options = null,
         TimeSpan? requestTimeout = null,
-        string? scheduler = null)
+        string? scheduler = null,
+        string? defaults = null)
     {
-        var settings = new EtcdClientOptions { Endpoints = { address }, SessionTtl = SessionTtl };
+        var settings = new EtcdClientOptions { Endpoints = { address }, SessionTtl = SessionTtl, Defaults = defaults };
         settings.RequestTimeout = requestTimeout ?? settings.RequestTimeout;
         return CreateAsync(name, quartz =>
         {

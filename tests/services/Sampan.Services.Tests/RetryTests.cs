@@ -31,9 +31,10 @@ public sealed class RetryTests(SharedClusters clusters) : IClassFixture<SharedCl
     }
 
     [Theory]
-    [InlineData(false, 2)]
-    [InlineData(true, 1)]
-    public async Task A_second_handler_is_reported_or_kept_from_repeating_a_POST(bool isSafe, int received)
+    [InlineData("Defaults=0.2", 2)]
+    [InlineData("SafeRetriesOnly=true", 1)]
+    [InlineData("Defaults=0.3", 1)]
+    public async Task A_second_handler_is_reported_or_kept_from_repeating_a_POST(string setting, int received)
     {
         var requests = 0;
         await using var server = await ServeAsync(
@@ -43,13 +44,13 @@ public sealed class RetryTests(SharedClusters clusters) : IClassFixture<SharedCl
             "caller",
             builder => builder.Services.AddHttpClient("own")
                 .AddStandardResilienceHandler(options => options.Retry.Delay = TimeSpan.Zero),
-            settings: $"--SampanServices:SafeRetriesOnly={isSafe}");
+            settings: $"--SampanServices:{setting}");
         using var usual = caller.ClientOf("usual");
         using var http = caller.Application.Services.GetRequiredService<IHttpClientFactory>().CreateClient("own");
         using var response = await http.PostAsync(server.Urls.First(), content: null);
         Assert.Equal(received, requests);
         Assert.Equal(
-            isSafe ? 0 : 1, caller.Lines.All.Count(line => line.Contains("a second resil", StringComparison.Ordinal)));
+            received - 1, caller.Lines.All.Count(line => line.Contains("a second resil", StringComparison.Ordinal)));
     }
 
     [Fact]

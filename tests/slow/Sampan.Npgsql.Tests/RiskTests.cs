@@ -48,6 +48,7 @@ public sealed class RiskTests(Site site)
             site.Cluster, RunningFollower.OptionsOf(map.Name, FollowOptions.PgBouncer, await site.WriteAsync("")));
         await follower.SettleAsync();
         Assert.Contains("has custom types, such as status", await map.FailAsync("move", "0", "--to=b", "--strict"));
+        Assert.Contains("has custom types", await map.FailAsync("move", "0", "--to=b", "--defaults=0.3"));
         Assert.Equal(string.Empty, await map.DatabasesAsync(site.B));
 
         await map.MoveAsync("b", isOnline: false, run: run);

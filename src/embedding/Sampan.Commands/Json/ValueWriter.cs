@@ -28,7 +28,7 @@ internal sealed class ValueWriter
     public JsonSerializerOptions Json { get; }
 
     /// <summary>Whether a loss throws a <see cref="CommandException"/>.</summary>
-    public bool RefusesLoss { get; set; }
+    public bool RefusesLoss { get; init; }
 
     /// <summary>Returns the JSON of a value.</summary>
     /// <param name="value">The value.</param>

@@ -38,7 +38,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
         _sessions = sessions;
         _commands = commands;
         _json = commands.StateJson;
-        _result = new ResultWriter(commands.Values);
+        _result = new ResultWriter(commands.ValuesFor(losses: null));
     }
 
     /// <summary>The state, for reads on the thread that applies commands.</summary>
@@ -50,11 +50,11 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
     /// <summary>Protects the state of an application. Null for Sampan's states, which JSON restores exactly.</summary>
     public StateGuard<TState>? Guard { get; init; }
 
-    /// <summary>Logs what the JSON of a result loses.</summary>
-    public Action<string>? Warn
+    /// <summary>What happens if the JSON of a result loses a part of it.</summary>
+    public LossPolicy? Losses
     {
-        get => _result.Warn;
-        init => _result.Warn = value;
+        get;
+        init => (field, _result) = (value, new ResultWriter(_commands.ValuesFor(value)) { Warn = value?.Warn });
     }
 
     /// <summary>Completes when the state may have changed. Only the thread that applies commands can get it.</summary>

@@ -25,8 +25,8 @@ internal sealed class CommandClient<TState>
         _sender = new CommandSender(channel, _retries);
     }
 
-    /// <summary>Logs what the JSON of a command or query loses.</summary>
-    public Action<string>? Warn { get; init; }
+    /// <summary>What happens if the JSON of a command or query loses a part of it.</summary>
+    public LossPolicy? Losses { get; init; }
 
     /// <summary>
     /// Proposes a command and returns its result; see <see cref="CommandSender.SendAsync"/>. Throws a
@@ -35,7 +35,7 @@ internal sealed class CommandClient<TState>
     public async ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, ulong? term, CancellationToken cancellation)
     {
-        var sent = _commands.Encode(command, Warn);
+        var sent = _commands.Encode(command, Losses);
         return Decode<TResult>(await _sender.SendAsync(sent, term, cancellation).ConfigureAwait(false));
     }
 
@@ -43,7 +43,7 @@ internal sealed class CommandClient<TState>
     public async ValueTask<TResult> ReadAsync<TResult>(
         IQuery<TState, TResult> query, ReadConsistency consistency, CancellationToken cancellation)
     {
-        var sent = _commands.Encode(query, Warn);
+        var sent = _commands.Encode(query, Losses);
         var read = await _retries.SendAsync(
             (_channel, Query: sent, Consistency: consistency),
             consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,

@@ -73,11 +73,11 @@ internal static class OptionRules
     public static void CheckStores(SampanOptions options)
     {
         Require(
-            options.Stores.Count > 0 || !options.Strict,
+            options.Stores.Count > 0 || !options.RequiresStores,
             nameof(options.Stores),
             string.Empty,
-            "the addresses of all stores, even of a single one, because Strict is set. Check the spelling of the "
-            + "section Sampan");
+            "the addresses of all stores, even of a single one, because Defaults or Strict is set. Check the "
+            + "spelling of the section Sampan");
         var addresses = new Dictionary<StoreAddress, ulong>();
         foreach (var (store, text) in options.Stores)
         {

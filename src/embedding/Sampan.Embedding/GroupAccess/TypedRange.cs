@@ -47,7 +47,7 @@ internal sealed class TypedRange<TState>(
         {
             Observer = observer,
             Guard = application?.Guards?.Add(group, commands),
-            Warn = application?.Guards is { } guards ? guards.Warn : null,
+            Losses = application?.Guards?.Losses,
         };
 
         public void Delete(GroupId group) => application?.Guards?.Remove(group);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Sampan.Composition;
 using Sampan.Health;
+using Sampan.Json;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -44,6 +45,9 @@ internal sealed class StateGuards
         .OfType<(string Text, bool IsOutvoted)>().OrderByDescending(problem => problem.IsOutvoted);
 
     private IEnumerable<GuardedGroup> All => _groups.Select(entry => entry.Value);
+
+    /// <summary>What happens if JSON loses a part of a request or a result.</summary>
+    public LossPolicy Losses => new(Warn, _options.HasDefaults03);
 
     /// <summary>Creates the guard of a new state machine.</summary>
     public StateGuard<TState> Add<TState>(GroupId group, CommandSet<TState> commands)

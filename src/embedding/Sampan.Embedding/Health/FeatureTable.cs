@@ -79,6 +79,21 @@ internal sealed class FeatureTable(StoreHost host)
             where feature != Feature.KeyExpiry && Knows(member.Store, feature) != true
             select RecordAsync(member.Store, feature, AskAsync(member.Store, feature, cluster, cancellation)));
 
+    /// <summary>Returns the value of a hold that keeps a rollback possible; null if no member is older.</summary>
+    public async Task<string?> SuggestHoldAsync(Configuration cluster, CancellationToken cancellation)
+    {
+        await PrepareAsync(cluster, cancellation, Feature.All[^1]).ConfigureAwait(false);
+        if (!IsMissing(Feature.All[^1]))
+        {
+            return null;
+        }
+
+        await PrepareAsync(cluster, cancellation).ConfigureAwait(false);
+        return Encoding.UTF8.GetString(Encode(Feature.All.SkipLast(1).Where(feature => !IsMissing(feature))));
+
+        bool IsMissing(Feature feature) => cluster.Members.ToArray().Any(one => Knows(one.Store, feature) == false);
+    }
+
     private static byte[] Encode(IEnumerable<Feature> features) =>
         Encoding.UTF8.GetBytes(string.Join(',', features.Select(one => one.Name)));
 

@@ -118,7 +118,7 @@ internal sealed class MessageBackup(QueueStore queue, StoreHost host, bool hasAl
         if (hasAll && Array.Find(_members, member => answers[member].Length == 0) is > 0 and var old)
         {
             var reason = $"member {queue.Regions.Replicas.State.NameOf(old)} runs an earlier release, which cannot "
-                + "back up all messages: upgrade it, or omit --messages";
+                + "back up all messages: upgrade it, or pass --messages=false";
             throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, reason);
         }
     }
@@ -188,7 +188,8 @@ internal sealed class MessageBackup(QueueStore queue, StoreHost host, bool hasAl
     private void Omit(Topic topic, string reason) => _omitted[topic.Name] = !hasAll ? reason : throw new RaftException(
         RaftErrorCode.Unavailable,
         RequestOutcome.NotApplied,
-        $"the messages of {topic.Name} cannot be saved, because {reason}: see `sampan status`, or omit --messages");
+        $"the messages of {topic.Name} cannot be saved, because {reason}: see `sampan status`, or "
+        + "pass --messages=false");
 
     private async Task<bool> TrySendAsync(Topic topic, Partition partition, Func<FrozenPart, Task> add)
     {

@@ -11,20 +11,14 @@ internal static class DeadLetters
     public const string Suffix = Topic.DeadSuffix;
 
     /// <summary>The end of the name of a topic with retries.</summary>
-    public const string RetrySuffix = ".retry";
-
-    // A copy also has the error, and further headers.
-    private const int AddedBytes = 16 << 10;
+    public const string RetrySuffix = Topic.RetrySuffix;
 
     /// <summary>
     /// Returns the settings of a topic that is created by its first use. Those for dead letters and retries accept the
     /// large messages of the topic that they belong to.
     /// </summary>
     public static TopicSetting[] InheritSettings(string name, CatalogView view) =>
-        (IsTopic(name) || name.EndsWith(RetrySuffix, StringComparison.Ordinal))
-        && view.Topics.LastOrDefault(topic => name.StartsWith($"{topic.Name}.", StringComparison.Ordinal))
-            is { BatchBytesMax: > RecordBatch.SizeBytesMax and var limit }
-        && Math.Min(limit, RecordBatch.LargeBytesMax - AddedBytes) + AddedBytes is var bytes
+        view.FindInheritedLimit(name) is { } limit && Math.Min(limit, RecordBatch.LargeBytesMax) is var bytes
             ? [new(TopicSettings.MaxMessageBytes, bytes.ToString(CultureInfo.InvariantCulture))]
             : [];
 

@@ -27,6 +27,7 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
         new("cluster.space", ["quota", "etcd_alarm"]) { Item = "quota" },
         new("cluster.limits", ["limit"]) { Delay = _delay },
         new("cluster.clock", ["clock", "clock_jumped", "expiry_paused"]) { Delay = _delay },
+        new("cluster.roots", ["root_unwatched"]) { Delay = _delay },
         new("cluster.memory", ["memory"]) { IsOwn = true },
         new("cluster.disk", ["disk_stalled", "disk_full", "disk_low"]) { IsOwn = true },
         new("cluster.damage", ["messages_damaged", "keys_damaged", "file_damaged", "replica_stopped"])

@@ -29,6 +29,36 @@ internal sealed class UpgradeHosting : ServerPart
     public override RequestDelegate Before(RequestDelegate next) =>
         http => http.Request is { Method: "GET", Path.Value: "/features" } ? AnswerAsync(http) : next(http);
 
+    /// <inheritdoc/>
+    public override Task StartAsync(CancellationToken cancellation)
+    {
+        if (_member.Options.HasDefaults03)
+        {
+            _member.Host.Jobs.StartPeriodic("hold back new formats", TimeSpan.FromMilliseconds(500), HoldAsync);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    // A rolling upgrade begins its own hold, as `sampan upgrade hold` would.
+    private async Task HoldAsync(CancellationToken stopping)
+    {
+        var features = _member.Host.Features;
+        try
+        {
+            var members = new LocalChannel(EtcdGroup.Id, _member.Host).Group.Status.Configuration;
+            if (await features.SuggestHoldAsync(members, stopping).ConfigureAwait(false) is { } allowed
+                && await features.ReadHoldAsync(stopping).ConfigureAwait(false) is null)
+            {
+                await _member.Alarms.Keys.TryWriteAsync(FeatureTable.HoldKey, allowed, stopping).ConfigureAwait(false);
+            }
+        }
+        catch (RaftException)
+        {
+            // The cluster has no leader, so the next call tries again.
+        }
+    }
+
     private async Task AnswerAsync(HttpContext http)
     {
         try

@@ -157,6 +157,9 @@ public sealed record ServerOptions
     /// <summary>Whether the member compacts the history when the quota or the memory limit is near.</summary>
     internal bool CompactsNearLimit { get; init; } = true;
 
+    /// <summary>Whether the defaults of release 0.3 apply.</summary>
+    internal bool HasDefaults03 { get; init; }
+
     /// <summary>The origins of the web pages that may use the JSON API; <c>*</c> for all.</summary>
     public IReadOnlyList<string> Origins { get; init; } = [];
 
@@ -274,6 +277,7 @@ public sealed record ServerOptions
                 is var hashes && hashes > TimeSpan.Zero ? hashes : null,
             Retention = RetentionSettings.Read(settings),
             CompactsNearLimit = !settings.IsGiven("auto-compaction-retention"),
+            HasDefaults03 = settings.HasDefaults03,
             Jwt = JwtSettings.Read(settings),
             IgnoredVariables = settings.Ignored,
             QuotaBytes = quota == 0 ? MemoryBudget.OfProcess().QuotaBytes : quota < 0 ? long.MaxValue : quota,
@@ -483,7 +487,9 @@ public sealed record ServerOptions
         KafkaSessionTimeout = KafkaSettings.ReadSessionTimeout(settings),
         KafkaGroupRetention = KafkaSettings.ReadGroupRetention(settings),
         KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
-        KafkaRequiresReplicas = reader.Switch(KafkaSettings.RequireReplicas),
+        KafkaRequiresReplicas = settings.IsGiven(KafkaSettings.RequireReplicas)
+            ? reader.Switch(KafkaSettings.RequireReplicas)
+            : settings.HasDefaults03,
         KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
         KafkaRebalanceDelay =
             TimeSpan.FromMilliseconds(reader.Milliseconds(KafkaSettings.RebalanceDelay, 0, 60_000)),

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Sampan.Base;
 
 namespace Sampan.Server.Options;
 
@@ -34,6 +35,11 @@ public sealed class Settings
     [
         new() { Name = "name", Default = "default", Help = "This member's name, unique in the cluster." },
         new() { Name = "data-dir", Default = "", Help = "Data directory; NAME.sampan by default." },
+        new()
+        {
+            Name = "defaults", Default = "0.2",
+            Help = $"The release whose defaults apply: {DefaultsVersion.Allowed}. Later ones are safer.",
+        },
         new()
         {
             Name = "zone", Default = "",
@@ -300,6 +306,11 @@ public sealed class Settings
             pair => pair.Value with { Value = pair.Value.Written ?? pair.Value.Value },
             StringComparer.Ordinal))
         { Ignored = Ignored };
+
+    /// <summary>Whether the defaults of release 0.3 apply. Throws <see cref="SettingException"/>.</summary>
+    internal bool HasDefaults03 => DefaultsVersion.IsValid(this["defaults"])
+        ? DefaultsVersion.Includes03(this["defaults"])
+        : throw Wrong("defaults", DefaultsVersion.Allowed);
 
     /// <summary>Returns the value of a setting, or its default.</summary>
     public string this[string name] => _given.TryGetValue(name, out var given)

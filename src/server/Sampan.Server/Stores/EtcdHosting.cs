@@ -143,7 +143,8 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
         else if (_member.Options is { CompactsNearLimit: true, QuotaBytes: var quota })
         {
             var history = new HistoryWatch(
-                directory, Packages, quota, _member.Memory, Observers.Memory, _member.Logger);
+                directory, Packages, quota, _member.Memory, Observers.Memory, _member.Logger,
+                _member.Options.HasDefaults03);
             jobs.StartPeriodic("limit the history", HistoryWatch.Interval, history.CheckAsync);
         }
 

@@ -12,7 +12,8 @@ namespace Sampan.Server.Stores;
 /// <summary>
 /// Compacts the older half of etcd's history before it fills the default quota or the memory. Each member does this,
 /// not only the leader, because members can have different limits and must apply all writes. If only etcd's
-/// clients write, the quota refuses puts as in etcd, because those clients can depend on the history.
+/// clients write, the quota refuses puts as in etcd, because those clients can depend on the history. With the
+/// defaults of 0.3, the history never fills a quota.
 /// </summary>
 internal sealed class HistoryWatch(
     IGroupDirectory groups,
@@ -20,7 +21,8 @@ internal sealed class HistoryWatch(
     long quotaBytes,
     MemoryBudget budget,
     MemoryAlarm memory,
-    ILogger logger)
+    ILogger logger,
+    bool hasDefaults03)
 {
     /// <summary>The interval between two checks. The free part of a default quota lasts longer.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -30,7 +32,8 @@ internal sealed class HistoryWatch(
 
     // A quota that the administrator has chosen refuses puts as in etcd. Then only the memory counts, of which the
     // process needs some for other purposes.
-    private readonly long _limitBytes = quotaBytes == budget.QuotaBytes ? quotaBytes : budget.UsedBytesMax / 4 * 3;
+    private readonly long _limitBytes = quotaBytes == budget.QuotaBytes ? quotaBytes
+        : Math.Min(budget.UsedBytesMax / 4 * 3, hasDefaults03 ? quotaBytes : long.MaxValue);
 
     /// <summary>Returns when the history is small enough. One caller at a time.</summary>
     public async Task CheckAsync(CancellationToken stopping)
@@ -58,7 +61,8 @@ internal sealed class HistoryWatch(
 
     // A small history stays, because watchers need it, and its loss would gain little.
     private bool IsTooLarge(HistorySize size) =>
-        (packages.WereSeen && size.DataBytes >= BeginShare * _limitBytes && size.HistoryBytes > _limitBytes / 20)
+        ((hasDefaults03 || packages.WereSeen)
+            && size.DataBytes >= BeginShare * _limitBytes && size.HistoryBytes > _limitBytes / 20)
         || (memory.IsActive && size.HistoryBytes > budget.UsedBytesMax / 20);
 
     private async Task<bool> TryCompactAsync(IRaftGroup group, HistorySize size, CancellationToken stopping)

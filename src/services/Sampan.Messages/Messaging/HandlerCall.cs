@@ -33,6 +33,8 @@ internal sealed class HandlerCall<T, THandler>(
         var scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
+            message.Uses = new InboxUses(scope.ServiceProvider);
+
             // The scope disposes only what it has created.
             var registered = scope.ServiceProvider.GetService<THandler>();
             var handler = registered ?? ActivatorUtilities.CreateInstance<THandler>(scope.ServiceProvider);

@@ -48,14 +48,14 @@ internal sealed class HandlerGroup(QueueClient client, HandlerSettings settings)
         }
 
         var type = names is [var own, ..] ? PlainText.Name(own) : null;
-        if (_calls.Count > 1)
+        if (_calls.Count > 1 || (type is not null && client.HasDefaults03))
         {
             return Task.FromException(new RejectedMessageException(
                 $"The message has {(type is null ? "no type" : $"the type {type}")}, but the handlers read "
                 + $"{string.Join(", ", _calls.Keys)}. Add a handler of JsonElement for all other messages."));
         }
 
-        // The sender and the only handler can have different names for the same class.
+        // With the defaults of 0.2, the sender and the only handler can have different names for the same class.
         var only = _calls.Single();
         if (type is not null && !_reported.ContainsKey(type) && _reported.Count < ReportedMax
             && _reported.TryAdd(type, value: true))

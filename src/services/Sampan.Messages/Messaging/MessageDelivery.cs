@@ -174,7 +174,10 @@ internal sealed class MessageDelivery(
                         return;
                     }
 
-                    copy = MessageHeaders.ReferTo(received, error);
+                    copy = client.HasDefaults03
+                        ? throw new KafkaException(new Error(
+                            ErrorCode.MsgSizeTooLarge, "raise its max.message.bytes with `sampan topics set`"))
+                        : MessageHeaders.ReferTo(received, error);
                 }
 
                 await client.SendAsync(topic, copy, retry?.Delay, _aborted.Token).ConfigureAwait(false);

@@ -47,6 +47,14 @@ internal sealed class QueueClient : IDisposable
         _log = new ClientLog(Logger, Time);
         if (cluster.Root is not "/sampan" && Prefix.Length == 0)
         {
+            // A prefix that is derived from the root would silently abandon the topics of an existing service.
+            if (HasDefaults03 && provider.GetService<IConfiguration>()?[PrefixSetting] is null)
+            {
+                throw new InvalidOperationException(
+                    $"The Root is {cluster.Root}, but {PrefixSetting} is missing, so all environments would share "
+                    + "their topics. Set a prefix such as \"staging-\", or \"\" to keep the shared topics.");
+            }
+
             Log.SharedTopics(Logger, cluster.Root, PrefixSetting);
         }
 
@@ -81,6 +89,9 @@ internal sealed class QueueClient : IDisposable
 
     /// <summary>The largest batch that the sender is configured for.</summary>
     public int MessageBytesMax { get; private set; }
+
+    /// <inheritdoc cref="EtcdClientOptions.HasDefaults03"/>
+    public bool HasDefaults03 => _cluster.Options.HasDefaults03;
 
     public CurrentTenant Tenants { get; }
 

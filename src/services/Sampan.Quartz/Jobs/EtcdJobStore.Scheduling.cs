@@ -68,7 +68,12 @@ internal sealed partial class EtcdJobStore
     public ValueTask<bool> ReplaceTrigger(
         TriggerKey triggerKey, IOperableTrigger trigger, CancellationToken cancellationToken = default) => ChangeAsync(
             jobs => SchedulePlans.ReplaceTrigger(
-                jobs, triggerKey, trigger, keepsPause: !_scheduler.Start.IsComplete),
+                jobs,
+                triggerKey,
+                _connection.Options.HasDefaults03 && _scheduler.Start.IsDeclaring
+                    ? FiredTimes.WithMissed(trigger, jobs.Find(triggerKey), _time.GetUtcNow())
+                    : trigger,
+                keepsPause: !_scheduler.Start.IsComplete),
             cancellationToken);
 
     /// <summary>

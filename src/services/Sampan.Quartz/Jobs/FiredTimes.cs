@@ -4,7 +4,7 @@ using Sampan.JobStorage;
 
 namespace Sampan.Jobs;
 
-/// <summary>Prevents that a trigger fires a time again after it was replaced.</summary>
+/// <summary>Keeps a replaced trigger from firing a time again, and from losing a time that is due.</summary>
 internal static class FiredTimes
 {
     /// <summary>
@@ -26,6 +26,25 @@ internal static class FiredTimes
             var calendar = Misfires.CalendarOf(jobs, trigger.CalendarName);
             trigger.NextFireTimeUtc = TimeAfter(fired, trigger, calendar) ?? next;
         }
+    }
+
+    /// <summary>
+    /// Returns the trigger that a starting program stores. If the replaced trigger has missed a time, the new one
+    /// begins there, so that its misfire policy decides. Quartz's <c>IgnoreDuplicates</c> would ignore a new schedule.
+    /// </summary>
+    public static IOperableTrigger WithMissed(IOperableTrigger trigger, StoredTrigger? replaced, DateTimeOffset now)
+    {
+        if (replaced?.Next is not { } missed || missed > now || trigger.StartTimeUtc > now
+            || !(trigger.NextFireTimeUtc > now))
+        {
+            return trigger;
+        }
+
+        // A transaction can be planned again, after another instance has fired that time.
+        var copy = (IOperableTrigger)trigger.Clone();
+        copy.StartTimeUtc = copy is ICronTrigger && missed < copy.StartTimeUtc ? missed : copy.StartTimeUtc;
+        copy.NextFireTimeUtc = missed;
+        return copy;
     }
 
     private static DateTimeOffset? TimeAfter(DateTimeOffset time, IOperableTrigger trigger, ICalendar? calendar)

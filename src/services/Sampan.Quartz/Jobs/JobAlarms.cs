@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Quartz;
 using Sampan.JobStorage;
@@ -8,8 +9,13 @@ namespace Sampan.Jobs;
 /// Raises an alarm when a job has failed, and ends it after the next success, on any instance. One listener serves one
 /// scheduler.
 /// </summary>
-internal sealed class JobAlarms(ClusterAlarms alarms, ILogger logger) : IJobListener
+internal sealed class JobAlarms(EtcdConnection cluster, ILogger logger) : IJobListener
 {
+    // A job that runs once never succeeds later, so its item stays until an operator ends the alarm.
+    private const int ItemsMax = 200;
+
+    private readonly ClusterAlarms _alarms = new(cluster);
+
     /// <inheritdoc/>
     public string Name => "Sampan.Alarms";
 
@@ -35,14 +41,21 @@ internal sealed class JobAlarms(ClusterAlarms alarms, ILogger logger) : IJobList
         {
             if (jobException is null)
             {
-                await alarms.EndAsync(name, job, cancellationToken).ConfigureAwait(false);
+                await _alarms.EndAsync(name, job, cancellationToken).ConfigureAwait(false);
             }
             else
             {
                 var text = $"The job {job} has failed on {context.Scheduler.SchedulerInstanceId}: "
                     + jobException.GetBaseException().Message;
-                await alarms.RaiseAsync(name, text, job, cancellationToken).ConfigureAwait(false);
+                var prefix = new AlarmKeys(cluster.Root).ItemsOf(name);
+                var items = await cluster.ReadAsync(EtcdRange.Prefix(prefix), cancellationToken).ConfigureAwait(false);
+                var item = items.All.Count < ItemsMax || items.Find(prefix + job) is not null ? job : "further jobs";
+                await _alarms.RaiseAsync(name, text, item, cancellationToken).ConfigureAwait(false);
             }
+        }
+        catch (EtcdException denial) when (denial.Code is StatusCode.PermissionDenied && jobException is null)
+        {
+            // A user who cannot raise the alarm has none to end.
         }
         catch (EtcdException exception)
         {

@@ -12,8 +12,14 @@ internal sealed class InboxAttempts
 {
     private readonly AsyncLocal<Attempt?> _current = new();
 
+    /// <summary>Separates the IDs of a call that works for several tenants; null to keep the IDs of 0.2.</summary>
+    public CurrentTenant? Tenants { get; init; }
+
     /// <summary>Begins an attempt, which lasts until the calling asynchronous method returns.</summary>
-    public void Begin(SagaCall call) => _current.Value = new Attempt(call.Key);
+    public void Begin(SagaCall call) => _current.Value = new Attempt(
+        Tenants?.Entered is { } tenant && !string.Equals(tenant.Name, call.Tenant?.Name, StringComparison.Ordinal)
+            ? $"{call.Key}@{tenant.Name}"
+            : call.Key);
 
     /// <summary>Returns the ID of the next message with this content; null outside of an attempt.</summary>
     public string? NextId(string topic, string? key, ReadOnlySpan<byte> value)

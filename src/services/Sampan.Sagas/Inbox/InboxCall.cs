@@ -25,6 +25,9 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
     private bool _wasTableCreated;
     private DbException? _nameInUse;
 
+    // What the last attempt has done, for InboxUses.
+    private (string Place, string? Record)? _use;
+
     /// <summary>Executes a call by the transactions of a connection.</summary>
     public static async Task<SagaAnswer> ExecuteAsync(
         SagaCall call, bool isUndo, DbConnection connection, Func<DbTransaction, Task> work, Func<SagaAnswer>? result)
@@ -54,7 +57,7 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
                 {
                     if (await attempts.TryAsync(connection, work).ConfigureAwait(false) is { } answer)
                     {
-                        return call.Report(answer);
+                        return attempts.Report(answer);
                     }
                 }
                 catch (DbException failure)
@@ -83,6 +86,17 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
                 "A transaction is open. The inbox commits one of its own before the saga gets the answer, so call it "
                 + "without a transaction.");
         }
+    }
+
+    /// <summary>Reports the answer of the last attempt, after its transaction has ended.</summary>
+    public SagaAnswer Report(SagaAnswer answer)
+    {
+        if (answer.IsDone && _use is var (place, record))
+        {
+            call.Uses?.Add(call, place, record);
+        }
+
+        return call.Report(answer);
     }
 
     /// <summary>
@@ -135,7 +149,20 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
             return new InboxOutcome(SagaAnswer.Done, MustCommit: true);
         }
 
+        return await RepeatAsync(transaction).ConfigureAwait(false);
+    }
+
+    private static string PlaceOf(DbTransaction transaction) =>
+        $"{transaction.Connection?.DataSource}/{transaction.Connection?.Database}";
+
+    private async Task<InboxOutcome> RepeatAsync(DbTransaction transaction)
+    {
         var outcome = AnswerTo(await InboxTable.ReadAsync(transaction, call).ConfigureAwait(false));
+        if (call.Uses is not null)
+        {
+            _use = (PlaceOf(transaction), await InboxTable.ReadTimeAsync(transaction, call).ConfigureAwait(false));
+        }
+
         return result is not null && outcome.Answer == SagaAnswer.Done
             && await InboxTable.ReadAsync(transaction, InboxTable.ResultRowOf(call)).ConfigureAwait(false) is { } first
                 ? outcome with { Answer = SagaAnswer.DoneWithJson(_ => first) }
@@ -159,7 +186,7 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
 
     private async Task<InboxOutcome> WorkAsync(DbTransaction transaction, Func<Task> work)
     {
-        _hasWorked = true;
+        (_hasWorked, _use) = (true, (PlaceOf(transaction), null));
         call.Attempts?.Begin(call);
         await transaction.SaveAsync(Savepoint).ConfigureAwait(false);
         try

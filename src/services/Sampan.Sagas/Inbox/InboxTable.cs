@@ -53,15 +53,12 @@ internal sealed class InboxTable(InboxDialect dialect)
             + "where saga = @saga and step = @step and state = 'done'").ConfigureAwait(false) == 1;
 
     /// <summary>Returns the state of a step, or null.</summary>
-    public static async Task<string?> ReadAsync(DbTransaction transaction, SagaCall call)
-    {
-        var command = CreateCommand(
-            transaction, "select state from sampan_inbox where saga = @saga and step = @step", call);
-        await using (command.ConfigureAwait(false))
-        {
-            return (string?)await command.ExecuteScalarAsync().ConfigureAwait(false);
-        }
-    }
+    public static Task<string?> ReadAsync(DbTransaction transaction, SagaCall call) =>
+        ReadAsync(transaction, call, "state");
+
+    /// <summary>Returns when the row of a step was changed, as precisely as the database knows it.</summary>
+    public static Task<string?> ReadTimeAsync(DbTransaction transaction, SagaCall call) =>
+        ReadAsync(transaction, call, "cast(time as char(40))");
 
     /// <summary>Creates the table if it does not exist.</summary>
     public async Task CreateAsync(DbTransaction transaction)
@@ -113,6 +110,16 @@ internal sealed class InboxTable(InboxDialect dialect)
             command.CommandTimeout = 0;
             Add(command, "before", before);
             return await command.ExecuteNonQueryAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<string?> ReadAsync(DbTransaction transaction, SagaCall call, string column)
+    {
+        var command = CreateCommand(
+            transaction, $"select {column} from sampan_inbox where saga = @saga and step = @step", call);
+        await using (command.ConfigureAwait(false))
+        {
+            return (string?)await command.ExecuteScalarAsync().ConfigureAwait(false);
         }
     }
 

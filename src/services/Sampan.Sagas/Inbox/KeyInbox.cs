@@ -20,6 +20,9 @@ internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTrans
     private bool _isRenewed;
     private string? _refusal;
 
+    // The revision of the key for which the last transaction has skipped the work.
+    private string? _duplicateOf;
+
     /// <summary>Adapts work that has no result.</summary>
     public static Func<KeyTransaction, Task<SagaAnswer>> WithoutResult(Func<KeyTransaction, Task> work)
     {
@@ -49,6 +52,11 @@ internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTrans
             {
                 answer = Refuse(refusal.Message);
             }
+        }
+
+        if (answer.IsDone)
+        {
+            call.Uses?.Add(call, KeyOf(call.Step), _duplicateOf);
         }
 
         return call.Report(answer);
@@ -96,6 +104,7 @@ internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTrans
                     ? await WorkAsync(keys, Undone).ConfigureAwait(false)
                     : SagaAnswer.Refused($"The step {call.Step} is confirmed.");
             case (Done, false) or (_, true):
+                _duplicateOf = FormattableString.Invariant($"{found?.Revision}");
                 return DoneWith(result);
             default:
                 return SagaAnswer.Refused($"The step {call.Step} was {state} by an earlier call.");

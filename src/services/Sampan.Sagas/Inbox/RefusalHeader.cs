@@ -12,10 +12,28 @@ internal sealed class RefusalHeader(HttpContext request)
     /// <summary>The header with the percent-encoded reason of a refusal. In gRPC, it is a trailer.</summary>
     public const string Name = "sampan-refusal";
 
+    /// <summary>Marks a response that began before the inbox had answered. Only its end shows the success.</summary>
+    public const string EarlyName = "sampan-early";
+
     private const int ReasonLengthMax = 200;
-    private const string InvalidArgument = "3", Aborted = "10";
+    private const string InvalidArgument = "3", Aborted = "10", Internal = "13";
 
     private SagaAnswer? _last;
+
+    /// <summary>Returns the object that all calls of a request share.</summary>
+    public static RefusalHeader Of(HttpContext request)
+    {
+        if (request.Features.Get<RefusalHeader>() is not { } header)
+        {
+            request.Features.Set(header = new RefusalHeader(request));
+            if (!request.Response.HasStarted)
+            {
+                request.Response.OnStarting(header.WriteAsync);
+            }
+        }
+
+        return header;
+    }
 
     /// <summary>Returns the reason in the value of the header.</summary>
     public static string ReasonOf(string value) => PlainText.Line(Uri.UnescapeDataString(value), ReasonLengthMax);
@@ -31,20 +49,10 @@ internal sealed class RefusalHeader(HttpContext request)
     /// <summary>Remembers an answer. Throws for a refusal if the response has already started.</summary>
     public void Report(SagaAnswer answer)
     {
-        if (_last is null && answer.IsDone)
+        if (!answer.IsDone && _last is not { IsDone: false } && request.Response.HasStarted)
         {
-            return;
-        }
-
-        if (_last is null)
-        {
-            if (request.Response.HasStarted)
-            {
-                throw new InvalidOperationException(
-                    $"The response started before the inbox refused the call, so call it first. {answer.Reason}");
-            }
-
-            request.Response.OnStarting(WriteAsync);
+            throw new InvalidOperationException(
+                $"The response started before the inbox refused the call, so call it first. {answer.Reason}");
         }
 
         _last = answer.After(_last);
@@ -53,12 +61,18 @@ internal sealed class RefusalHeader(HttpContext request)
     // An error that the endpoint has chosen keeps its status, because a step in code can expect that status.
     private Task WriteAsync()
     {
-        // gRPC has no status for a refusal, so a service that checks the answer reports it in its own way. An
-        // endpoint that checks for a wrong header can also serve callers that are not sagas.
         var response = request.Response;
+        if (_last is null)
+        {
+            response.Headers[EarlyName] = "true";
+        }
+
+        // An endpoint that checks for a wrong header can also serve callers that are not sagas. With the defaults of
+        // 0.2, a gRPC service that checks the answer reports a refusal in its own way.
         var isGrpc = response.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
         var isRefusal = _last?.Code == StatusCodes.Status422UnprocessableEntity;
-        if (_last is not { IsDone: false } answer || (answer.WasChecked && (isGrpc || !isRefusal)))
+        if (_last is not { IsDone: false } answer || (answer.WasChecked
+            && (!isRefusal || (isGrpc && !SampanSagaExtensions.HasDefaults03(request.RequestServices)))))
         {
             return Task.CompletedTask;
         }
@@ -77,7 +91,7 @@ internal sealed class RefusalHeader(HttpContext request)
             response.StatusCode = isRefusal && answer.WasChecked ? 500 : answer.Code;
             if (isGrpc)
             {
-                response.Headers.GrpcStatus = isRefusal ? Aborted : InvalidArgument;
+                response.Headers.GrpcStatus = !isRefusal ? InvalidArgument : answer.WasChecked ? Internal : Aborted;
                 response.Headers.GrpcMessage = reason;
             }
         }

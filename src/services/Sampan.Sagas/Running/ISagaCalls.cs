@@ -22,6 +22,9 @@ internal interface ISagaCalls
     /// <summary>Returns why this version of the program cannot execute a stored saga; null if it can.</summary>
     string? FindObstacle(SagaRecord record);
 
+    /// <summary>Returns the steps that the program has added since a saga began.</summary>
+    Func<SagaRecord, string[]>? FindAdded => null;
+
     /// <summary>The part of an input that must be equal when a request repeats the ID of a saga.</summary>
     JsonElement IdentityOf(JsonElement input) => input;
 

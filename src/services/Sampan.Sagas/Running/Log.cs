@@ -42,6 +42,13 @@ internal static partial class Log
         + "than KeepResults, a saga that was retried with the same ID can run twice: {Reason}")]
     public static partial void StartUnfenced(ILogger logger, string saga, string reason);
 
+    [LoggerMessage(
+        20012, LogLevel.Warning, "the saga {Saga} {Id} began before these steps were added, so it skips them: {Steps}")]
+    public static partial void StepsSkipped(ILogger logger, string saga, string id, string steps);
+
+    [LoggerMessage(20013, LogLevel.Error, "{Mistake}")]
+    public static partial void WorkSkipped(ILogger logger, string mistake);
+
     [LoggerMessage(20007, LogLevel.Warning, "the instances of the saga {Saga} are not known: {Reason}")]
     public static partial void TakeoverFailed(ILogger logger, string saga, string reason);
 }

@@ -25,6 +25,9 @@ internal sealed record SagaContext(
     /// <summary>How long one call can take, unless the program or the saga has another limit.</summary>
     public static TimeSpan DefaultCallLimit { get; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long results are kept if the caller has chosen the ID; null if as long as the others.</summary>
+    public TimeSpan? KeepChosenIds { get; init; }
+
     /// <summary>How waiting sagas continue. The simulator has one thread, which runs them too.</summary>
     public TaskCreationOptions Continuations { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;
 

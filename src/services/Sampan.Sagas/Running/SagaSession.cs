@@ -397,6 +397,12 @@ internal sealed class SagaSession : IAsyncDisposable
         {
             Log.TakenOver(
                 _context.Logger, _context.Keys.Name, saga.Id, saga.Record.Steps[saga.Record.Position].Name);
+            if (saga.Record.State == SagaState.Running
+                && _context.Calls.FindAdded?.Invoke(saga.Record) is [_, ..] added)
+            {
+                Log.StepsSkipped(_context.Logger, _context.Keys.Name, saga.Id, string.Join(", ", added));
+            }
+
             Run(written, isTakenOver: true);
         }
     }

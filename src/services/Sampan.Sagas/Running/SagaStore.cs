@@ -15,6 +15,7 @@ internal sealed class SagaStore(SagaContext context, AlarmKeys alarms, string in
     private static readonly TimeSpan _keepChanged = TimeSpan.FromDays(30);
 
     private readonly ResultLeases _results = LeasesOf(context, context.KeepResults);
+    private readonly ResultLeases? _chosenResults = context.KeepChosenIds is { } time ? LeasesOf(context, time) : null;
     private readonly ResultLeases _changedResults = LeasesOf(
         context, context.KeepResults > _keepChanged ? context.KeepResults : _keepChanged);
 
@@ -70,7 +71,9 @@ internal sealed class SagaStore(SagaContext context, AlarmKeys alarms, string in
         CancellationToken stop)
     {
         var value = JsonSerializer.Serialize(result, SagaJson.Readable.EndedSaga);
-        var leases = result.Operator is null ? _results : _changedResults;
+        var leases = result.Operator is not null ? _changedResults
+            : string.Equals(before.Id, result.Uuid, StringComparison.Ordinal) ? _results
+            : _chosenResults ?? _results;
         for (long missing = 0; ;)
         {
             var lease = await RepeatAsync(() => leases.GetAsync(missing, stop), stop).ConfigureAwait(false);

@@ -40,6 +40,9 @@ internal sealed class StepCalls(
     public Func<JsonElement, string?> FindLoss { get; init; } = _ => null;
 
     /// <inheritdoc/>
+    public Func<SagaRecord, string[]>? FindAdded { get; init; }
+
+    /// <inheritdoc/>
     public JsonSerializerOptions? Json { get; } = LossWarnings.ForResults(provider);
 
     /// <inheritdoc/>
@@ -92,6 +95,7 @@ internal sealed class StepCalls(
             IsConfirm = step.Confirm,
             Tenant = tenant,
             Attempts = Attempts,
+            Uses = new InboxUses(provider),
         };
         using var entered = Tenants?.Restore(tenant);
         using var span = Baggage.StartSpan(

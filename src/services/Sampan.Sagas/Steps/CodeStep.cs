@@ -14,6 +14,8 @@ internal sealed class CodeStep<
     IServiceScopeFactory scopes, JsonTypeInfo<T> json) : IStepCode
     where TStep : ISagaStep<T>
 {
+    private static bool HasUndo => typeof(IUndoableStep<T>).IsAssignableFrom(typeof(TStep));
+
     /// <inheritdoc/>
     public async Task<CallOutcome> CallAsync(JsonElement input, SagaCall call, CancellationToken stop)
     {
@@ -27,9 +29,8 @@ internal sealed class CodeStep<
             : OutcomeOf(running.Exception?.GetBaseException());
 
         // The step can ignore the answer of its inbox.
-        var hasUndo = typeof(IUndoableStep<T>).IsAssignableFrom(typeof(TStep));
         return inbox is not { IsDone: false } || outcome.Result == CallResult.Refused ? outcome
-            : inbox.Code == 422 ? RefusalHeader.OutcomeOf(inbox.Reason, inbox.WasChecked && !hasUndo)
+            : inbox.Code == 422 ? RefusalHeader.OutcomeOf(inbox.Reason, inbox.WasChecked && !HasUndo)
             : OutcomeOf(inbox, call);
     }
 
@@ -37,7 +38,8 @@ internal sealed class CodeStep<
     {
         SagaRefusedException => new CallOutcome(CallResult.Refused, failure.Message),
         RpcException remote when remote.Trailers.GetValue(RefusalHeader.Name) is { } refusal =>
-            RefusalHeader.OutcomeOf(RefusalHeader.ReasonOf(refusal), needsOperator: false),
+            RefusalHeader.OutcomeOf(
+                RefusalHeader.ReasonOf(refusal), remote.StatusCode == StatusCode.Internal && !HasUndo),
         _ => new CallOutcome(CallResult.Unknown, failure?.Message ?? "the step was canceled"),
     };
 

@@ -109,6 +109,14 @@ internal sealed class HttpStep(
 
         if (response.IsSuccessStatusCode)
         {
+            if (response.Headers.Contains(RefusalHeader.EarlyName) && response.Content.Headers.ContentLength is null)
+            {
+                var reading = requests.HasResult
+                    ? response.Content.LoadIntoBufferAsync(AnswerBytesMax, stop)
+                    : response.Content.CopyToAsync(Stream.Null, stop);
+                await reading.ConfigureAwait(false);
+            }
+
             return new CallOutcome(CallResult.Done, string.Empty);
         }
 

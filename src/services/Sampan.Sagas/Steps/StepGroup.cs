@@ -6,8 +6,8 @@ namespace Sampan.Steps;
 /// <param name="First">The position of its first step in the definition.</param>
 internal sealed record StepGroup<T>(int First)
 {
-    /// <summary>Whether a saga with this input has the steps.</summary>
-    public Func<T, bool> Condition { get; init; } = _ => true;
+    /// <summary>Whether a saga with this input has the steps; null if every saga has them.</summary>
+    public Func<T, bool>? Condition { get; init; }
 
     /// <summary>Creates the function that returns the steps for all items; null for a single step.</summary>
     public Func<IServiceProvider, Func<T, IEnumerable<SagaStepRecord>>>? Items { get; init; }
@@ -18,7 +18,8 @@ internal sealed record StepGroup<T>(int First)
     {
         var parts = groups.Select(one => (one.Condition, Select: one.Items?.Invoke(provider) ?? Of(steps[one.First])))
             .ToList();
-        return input => parts.Where(part => part.Condition(input)).SelectMany(part => part.Select(input));
+        return input => parts.Where(part => part.Condition?.Invoke(input) != false)
+            .SelectMany(part => part.Select(input));
     }
 
     private static Func<T, IEnumerable<SagaStepRecord>> Of(StepDefinition step) => _ => step.HasConfirm

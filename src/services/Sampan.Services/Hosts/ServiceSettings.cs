@@ -40,7 +40,7 @@ internal sealed class ServiceSettings
     }
 
     /// <summary>Whether the application's own standard resilience handlers must not repeat unsafe requests.</summary>
-    public bool SafeRetriesOnly => ReadSwitch(nameof(SafeRetriesOnly), otherwise: false);
+    public bool SafeRetriesOnly(bool otherwise) => ReadSwitch(nameof(SafeRetriesOnly), otherwise);
 
     /// <summary>Changes the settings of the connection to the cluster.</summary>
     public void Apply(EtcdClientOptions options)

@@ -29,6 +29,7 @@ public sealed class ProblemAlarmsTests
     [InlineData("keys_blocked", "cluster.regions/placement", 60)]
     [InlineData("etcd_alarm", "cluster.space/quota", 0)]
     [InlineData("quota", "cluster.space/quota", 0)]
+    [InlineData("root_unwatched", "cluster.roots/b", 60)]
     [InlineData("limit", "cluster.limits/b", 60)]
     [InlineData("memory", "cluster.memory/b", 0)]
     [InlineData("disk_low", "cluster.disk/b", 0)]

@@ -26,8 +26,9 @@ public sealed class MessageBackupTests : IDisposable
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
-    public async Task Saved_messages_keep_their_offsets_and_no_offset_is_used_again(bool hasAll)
+    [InlineData(true, "--messages")]
+    [InlineData(true, "--defaults=0.3")]
+    public async Task Saved_messages_keep_their_offsets_and_no_offset_is_used_again(bool hasAll, params string[] flags)
     {
         await using (var first = await StartAsync())
         {
@@ -37,7 +38,7 @@ public sealed class MessageBackupTests : IDisposable
             await producer.ProduceAsync("sampan.delayed", new() { Value = "c", Headers = headers });
             await CommitAsync(first, offset: 1);
             await first.PutAsync(DeadAlarm + Dead, "There are dead letters.");
-            Assert.Contains("Saved", (await SaveAsync(first, hasAll ? ["--messages"] : [])).Output);
+            Assert.Contains("Saved", (await SaveAsync(first, flags)).Output);
         }
 
         var status = await CommandRun.OfAsync("backup", "status", FilePath);

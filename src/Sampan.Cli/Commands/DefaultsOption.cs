@@ -1,0 +1,50 @@
+using System.CommandLine;
+using Sampan.Base;
+using Sampan.Server.Options;
+
+namespace Sampan.Cli.Commands;
+
+/// <summary><c>--defaults</c>, which turns on the safe switches of a command.</summary>
+internal sealed class DefaultsOption : Option<string?>
+{
+    private const string Variable = $"{Settings.Prefix}DEFAULTS";
+
+    /// <summary>Creates it for a command.</summary>
+    /// <param name="effect">What the command does with the defaults of 0.3.</param>
+    public DefaultsOption(string effect)
+        : base("--defaults")
+    {
+        Description = $"The release whose defaults apply; also {Variable}. 0.3 {effect}.";
+        HelpName = "release";
+        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(Variable)?.Trim().Trim('"', '\'')
+            is { Length: > 0 } text ? text : ReadFile();
+        Validators.Add(parsed =>
+        {
+            if (parsed.GetValueOrDefault<string?>() is { } text && !DefaultsVersion.IsValid(text))
+            {
+                parsed.AddError($"{(parsed.Implicit ? Variable : Name)} is '{PlainText.Name(text)}'; it must be "
+                    + $"{DefaultsVersion.Allowed}.");
+            }
+        });
+    }
+
+    /// <summary>Returns the value of a switch that is on with the defaults of 0.3.</summary>
+    public bool ValueOf(Option<bool> option, ParseResult parsed) => parsed.GetResult(option) is { Implicit: false }
+        ? parsed.GetValue(option)
+        : DefaultsVersion.Includes03(parsed.GetValue(this));
+
+    // A command on a member's machine follows that member.
+    private static string? ReadFile()
+    {
+        var none = new Dictionary<string, string>(StringComparer.Ordinal);
+        try
+        {
+            return Settings.Gather(none, none, Environment.GetEnvironmentVariable(Settings.FileVariable))["defaults"];
+        }
+        catch (SettingException)
+        {
+            // The backup timer also runs on machines that have no member.
+            return null;
+        }
+    }
+}

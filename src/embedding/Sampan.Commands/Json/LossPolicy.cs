@@ -1,0 +1,6 @@
+namespace Sampan.Json;
+
+/// <summary>What a store or a client does if JSON loses a part of a command, a query or a result.</summary>
+/// <param name="Warn">Logs an accepted loss.</param>
+/// <param name="RefusesByDefault">Whether a loss is refused unless the set of commands says otherwise.</param>
+internal sealed record LossPolicy(Action<string> Warn, bool RefusesByDefault);

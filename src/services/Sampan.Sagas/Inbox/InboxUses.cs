@@ -1,0 +1,46 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Sampan.Inbox;
+
+/// <summary>
+/// Notices that one request, step or handler uses the same inbox twice. The inbox takes the second use for a duplicate,
+/// and skips its work. Any thread.
+/// </summary>
+internal sealed class InboxUses(IServiceProvider services)
+{
+    // Guards the set.
+    private readonly Lock _gate = new();
+    private readonly HashSet<(string Place, string? Record)> _done = [];
+
+    /// <summary>Adds a use that the inbox has answered as done. Throws or logs if it is a second one.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="place">The database, or the key.</param>
+    /// <param name="record">
+    /// Null if the work has run. Otherwise, it tells the record that was found from those in other schemas.
+    /// </param>
+    public void Add(SagaCall call, string place, string? record)
+    {
+        lock (_gate)
+        {
+            // When the caller retries, both uses find the record, and the mistake must not pass then.
+            var isSecond = !_done.Add((place, record)) || _done.Contains((place, null));
+            if (record is null || !isSecond)
+            {
+                return;
+            }
+        }
+
+        var mistake = $"The inbox was called twice for {PlainText.Line(call.Key)}, and has skipped the second delegate "
+            + "as a duplicate. Do all work for a database in one call.";
+        if (SampanSagaExtensions.HasDefaults03(services))
+        {
+            throw new InvalidOperationException(mistake);
+        }
+
+        if (services.GetService<ILoggerFactory>() is { } logs)
+        {
+            Running.Log.WorkSkipped(logs.CreateLogger("Sampan.Sagas"), mistake);
+        }
+    }
+}

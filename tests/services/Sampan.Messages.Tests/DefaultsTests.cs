@@ -1,0 +1,129 @@
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json.Nodes;
+using Confluent.Kafka;
+using Microsoft.Extensions.DependencyInjection;
+using Sampan.Inbox;
+using Sampan.TestSupport;
+using static Sampan.Messages.Tests.MessageApp;
+
+namespace Sampan.Messages.Tests;
+
+/// <summary>Purpose: one setting selects the safe behavior of messages and sagas.</summary>
+[Trait("Level", "Slow")]
+public sealed class DefaultsTests(SharedQueue queue) : IClassFixture<SharedQueue>
+{
+    private readonly string _name = $"pay-{Guid.NewGuid():N}";
+
+    [Theory]
+    [InlineData("0.4")]
+    [InlineData("true")]
+    public void An_unknown_release_is_refused(string defaults) => Assert.All(
+        (Action[])
+        [
+            new EtcdClientOptions { Defaults = defaults }.Validate,
+            new SampanClientOptions { Defaults = defaults }.Validate,
+        ],
+        validate => Assert.StartsWith(
+            $"Defaults is \"{defaults}\"; it must be 0.2 or 0.3.", Assert.Throws<ArgumentException>(validate).Message));
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("staging-", false)]
+    [InlineData("", false)]
+    public async Task A_sender_with_another_root_must_choose_its_topics(string? prefix, bool isRefused)
+    {
+        var refusal = await Record.ExceptionAsync(async () =>
+        {
+            await using var app = await StartAsync(
+                queue, services => services.AddMessageSender(), environment: ("/staging", prefix), defaults: "0.3");
+        });
+
+        Assert.Equal(isRefused ? true : null, refusal?.Message.Contains("TopicPrefix is missing"));
+    }
+
+    [Fact]
+    public async Task The_only_handler_gets_untyped_messages_but_no_other_type()
+    {
+        await using var app = await StartAsync(
+            queue, services => services.AddMessageHandler<Order, Handler>(_name), defaults: "0.3");
+
+        await app.Sender.SendAsync(_name, new Refund("ann", 1), "ann", default);
+        await app.Sender.SendAsync(_name, new { Customer = "ann", Number = 2 }, "ann", default);
+
+        Assert.Equal(2, (await app.HandledAsync(1))[0].Value.Number);
+        var error = (await queue.ReadAsync($"{_name}.shop.dead", 1))[0].Headers.GetLastBytes("sampan-error");
+        Assert.Contains("has the type DefaultsTests.Refund", Encoding.UTF8.GetString(error));
+    }
+
+    [Fact]
+    public async Task A_dead_letter_that_does_not_fit_waits_with_its_body()
+    {
+        await using var app = await StartAsync(
+            queue,
+            services => services.AddMessageHandler<Order, Handler>(_name),
+            defaults: "0.3");
+        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig
+        {
+            BootstrapServers = queue.Server.KafkaAddress,
+            MessageMaxBytes = 3_000_000,
+            CompressionType = CompressionType.Gzip,
+        }).Build();
+
+        await producer.ProduceAsync(_name, new() { Value = new string('a', 2_000_000) });
+
+        await app.Log.WhenAsync("raise its max.message.bytes").WaitAsync(Limit);
+    }
+
+    [Theory]
+    [InlineData("0.2", 1)]
+    [InlineData("0.3", 3)]
+    public async Task Direct_sends_for_other_tenants_get_their_own_IDs(string defaults, int count)
+    {
+        await using var app = await StartAsync(queue, services => services.AddMessageSender(), defaults: defaults);
+        var call = new SagaCall("1", "close") { Tenant = Tenants.Tenant.Parse("acme") };
+        var (earlier, attempts) = (new InboxAttempts(), app.Services.GetRequiredService<InboxAttempts>());
+
+        string?[] ids = [IdOf(earlier, "acme"), IdOf(attempts, "acme"), IdOf(attempts, "b"), IdOf(attempts, "c")];
+
+        Assert.Equal((ids[0], count), (ids[1], ids.Distinct().Count()));
+
+        string? IdOf(InboxAttempts one, string tenant)
+        {
+            using var entered = app.Services.GetRequiredService<CurrentTenant>().Enter(tenant);
+            one.Begin(call);
+            return one.NextId("fees", key: null, "5"u8);
+        }
+    }
+
+    [Fact]
+    public async Task A_saga_refuses_a_partial_input_and_remembers_a_chosen_ID_for_a_day()
+    {
+        await using var app = await StartAsync(
+            queue, one => one.AddMessageSender().AddSaga<Change>(_name, saga => saga.Send(_name)), defaults: "0.3");
+        var (saga, cluster) =
+            (app.Services.GetRequiredService<Saga<Change>>(), app.Services.GetRequiredService<EtcdConnection>());
+
+        await Assert.ThrowsAsync<ArgumentException>(() => saga.StartAsync(new Refund("ann", 1)));
+        Assert.InRange(await HoursOfAsync(await saga.RunAsync(new("ann"), "17")), 24, 48);
+        Assert.InRange(await HoursOfAsync(await saga.RunAsync(new("ann"))), 1, 2);
+
+        async Task<long> HoursOfAsync(SagaResult result)
+        {
+            var key = $"/sampan/sagas/{_name}/ended/{result.Id}";
+            var stored = await Poll.UntilAsync(
+                () => cluster.ReadAsync(EtcdRange.Key(key), default), found => found.All.Count > 0);
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+            using var answer = await http.PostAsJsonAsync(
+                new Uri(cluster.Addresses[0], "/v3/lease/timetolive"),
+                new JsonObject { ["ID"] = stored.Find(key)?.Lease });
+            return (await answer.Content.ReadFromJsonAsync<Lease>())?.GrantedTtl / 3600 ?? 0;
+        }
+    }
+
+    private record Change(string Customer);
+
+    private sealed record Refund(string Customer, int Number) : Change(Customer);
+
+    private sealed record Lease(long GrantedTtl);
+}
