@@ -31,16 +31,11 @@ static class Bank
 
         string KeyOf(string account) => $"{name}/account/{account}";
 
-        async Task ChangeAsync(KeyTransaction keys, string account, long amount)
+        // The step is refused if the account does not exist, or if its balance would become negative.
+        Task ChangeAsync(KeyTransaction keys, string account, long amount)
         {
-            var before = BalanceOf(await keys.GetAsync(KeyOf(account)))
-                ?? throw new SagaRefusedException($"{account} has no account");
-            if (before + amount < 0)
-            {
-                throw new SagaRefusedException("not enough money");
-            }
-
-            keys.Add(KeyOf(account), amount);
+            keys.Write(KeyWrite.Add(KeyOf(account), amount).IfPresent().IfAtLeast(-amount));
+            return Task.CompletedTask;
         }
     }
 

@@ -389,7 +389,10 @@ public sealed class KeyValueStore
             RegionStatus.Done => new KeyWriteResult(
                 result.Revision, failed: null, PreviousOf(writes, result, first: 0)),
             RegionStatus.ConditionFailed => new KeyWriteResult(
-                result.Revision, result.Failed, PreviousOf(writes, result, first: result.Failed)),
+                result.Revision, result.Failed, PreviousOf(writes, result, first: result.Failed))
+            {
+                IsFailedKeyAbsent = result.Found is [{ Revision: 0 }],
+            },
             RegionStatus.NotANumber => throw Limits.RefuseNumber(writes[result.Failed].Key),
             RegionStatus.TooLarge => throw Limits.RefuseTooLarge(
                 $"The value of \"{new Bytes(writes[result.Failed].Key)}\" would be above 1 MiB, or the write stores or "

@@ -5,7 +5,8 @@ using Sampan.Regions.Machine.Writes;
 namespace Sampan;
 
 /// <summary>
-/// One operation of an atomic write, with at most one condition. It sees the effects of the operations before it.
+/// One operation of an atomic write, which sees the effects of the operations before it. It has at most one condition,
+/// except that <see cref="IfPresent"/> can be combined with a condition on a number.
 /// </summary>
 /// <remarks>
 /// With <c>using static Sampan.KeyWrite;</c> a write reads as
@@ -42,10 +43,18 @@ public readonly record struct KeyWrite
     /// The same operation, if the key is at least this number before it. An absent key counts as 0. A value that is not
     /// a number causes a <see cref="CommandException"/>.
     /// </summary>
-    public KeyWrite IfAtLeast(long number) => new(WithoutCondition().IfNumber(ConditionKind.AtLeast, number));
+    public KeyWrite IfAtLeast(long number) => IfNumber(ConditionKind.AtLeast, number);
 
     /// <summary>The same operation, if the key is at most this number before it. See <see cref="IfAtLeast"/>.</summary>
-    public KeyWrite IfAtMost(long number) => new(WithoutCondition().IfNumber(ConditionKind.AtMost, number));
+    public KeyWrite IfAtMost(long number) => IfNumber(ConditionKind.AtMost, number);
+
+    /// <summary>
+    /// The same operation, if the key exists. It can be combined with <see cref="IfAtLeast"/> or
+    /// <see cref="IfAtMost"/>, in any order.
+    /// </summary>
+    public KeyWrite IfPresent() => new(
+        (Operation.Condition is ConditionKind.AtLeast or ConditionKind.AtMost ? Operation : WithoutCondition())
+        .IfPresent());
 
     /// <summary>The same operation, if the key is absent.</summary>
     public KeyWrite IfAbsent() => new(WithoutCondition().IfAbsent());
@@ -95,8 +104,13 @@ public readonly record struct KeyWrite
             + "ExpireIfNew and KeepExpiry.")
         : Operation with { KeepsExpiry = keeps };
 
+    private KeyWrite IfNumber(ConditionKind bound, long number) => new(Operation.Condition == ConditionKind.Present
+        ? Operation.IfNumber(bound, number).IfPresent()
+        : WithoutCondition().IfNumber(bound, number));
+
     private WriteOperation WithoutCondition() => Operation.Condition == ConditionKind.None
         ? Operation
         : throw new InvalidOperationException(
-            $"The operation on \"{new Bytes(Operation.Key)}\" already has a condition; it can have only one.");
+            $"The operation on \"{new Bytes(Operation.Key)}\" already has a condition; it can have only one, or "
+            + "IfPresent with one of IfAtLeast and IfAtMost.");
 }

@@ -24,4 +24,7 @@ public sealed class KeyWriteResult
     /// Other operations have null. After a failure, only the one whose condition was not met has its key here.
     /// </summary>
     public IReadOnlyList<KeyValue?> Previous { get; }
+
+    /// <summary>Whether the key of <see cref="FailedCondition"/> was absent.</summary>
+    internal bool IsFailedKeyAbsent { get; init; }
 }

@@ -9,4 +9,8 @@ namespace Sampan.Regions.Machine;
 /// <param name="OldestRow">The number of the oldest row of an unfinished write; 0 if there is none.</param>
 /// <param name="LastRow">The number of the latest such row; 0 if the region has never had a step.</param>
 internal readonly record struct RegionDeadlines(
-    long ExpiryTicks, long ViewTicks, WriteHold Hold, ulong OldestRow = 0, ulong LastRow = 0);
+    long ExpiryTicks, long ViewTicks, WriteHold Hold, ulong OldestRow = 0, ulong LastRow = 0)
+{
+    /// <inheritdoc cref="State.RegionState.HasPresenceSteps"/>
+    public bool HasPresenceSteps { get; init; }
+}

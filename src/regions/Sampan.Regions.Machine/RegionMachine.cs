@@ -78,7 +78,10 @@ internal sealed class RegionMachine : IStateMachine
 
     /// <summary>What needs a command after some time, on the thread that applies commands.</summary>
     public RegionDeadlines Deadlines =>
-        new(_state.NextExpiryTicks, _backups.ViewEndTicks, _state.Hold, _rows.Oldest, _state.LastRow);
+        new(_state.NextExpiryTicks, _backups.ViewEndTicks, _state.Hold, _rows.Oldest, _state.LastRow)
+        {
+            HasPresenceSteps = _state.HasPresenceSteps,
+        };
 
     /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)
@@ -172,7 +175,8 @@ internal sealed class RegionMachine : IStateMachine
         return kind switch
         {
             RegionCommandKind.Write or RegionCommandKind.WriteEach or RegionCommandKind.WriteExpiring
-                or RegionCommandKind.Steps => ApplyWrite(position, kind, body, isResultWanted),
+                or RegionCommandKind.Steps or RegionCommandKind.PresenceSteps =>
+                ApplyWrite(position, kind, body, isResultWanted),
             RegionCommandKind.Expire => _expiry.Apply(_state, body).Encode(),
             RegionCommandKind.Backup => _backups.Apply(_state, body).Encode(),
             RegionCommandKind.PrepareMove => _moves.Prepare(_state, body).Encode(),
@@ -202,7 +206,7 @@ internal sealed class RegionMachine : IStateMachine
     }
 
     private RegionResult Run(RegionCommandKind kind, ReadOnlyMemory<byte> body) =>
-        kind == RegionCommandKind.Steps ? _transactions.Run(_state, body) : _writer.Run(_state, kind, body);
+        RegionFormat.HasSteps(kind) ? _transactions.Run(_state, kind, body) : _writer.Run(_state, kind, body);
 
     // Nothing may be pending before a view is frozen, or a whole chunk is added or deleted.
     private static bool NeedsWriteFirst(RegionCommandKind kind) => kind

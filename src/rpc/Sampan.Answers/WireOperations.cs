@@ -6,16 +6,24 @@ namespace Sampan.Answers;
 internal static class WireOperations
 {
     /// <summary>Whether an operation needs the permission to write its key.</summary>
-    public static bool Writes(Operation operation) => !operation.HasCheck && operation.Update?.HasCheck != true;
+    public static bool Writes(Operation operation) =>
+        !operation.HasCheck && (operation.Update ?? operation.IfPresent)?.HasCheck != true;
 
     /// <summary>Whether an operation needs the permission to read its key.</summary>
     public static bool Reads(Operation operation) => !Writes(operation) || operation.ReturnPrevious
-        || operation.ConditionCase != Operation.ConditionOneofCase.None
+        || operation.ConditionCase != Operation.ConditionOneofCase.None || operation.IfPresent is not null
         || operation.Update is { ConditionCase: not Update.ConditionOneofCase.None };
 
     /// <summary>Converts an operation, or throws an <see cref="ArgumentException"/>.</summary>
     public static KeyWrite Decode(Operation operation)
     {
+        if (operation.IfPresent is { } update)
+        {
+            return operation.ConditionCase == Operation.ConditionOneofCase.None
+                ? Decode(new Operation(operation) { Update = update }).IfPresent()
+                : throw Refuse(operation, "has if_present, so it cannot have if_absent, if_revision or if_value");
+        }
+
         var write = WithExpiry(WithCondition(ChangeOf(operation), operation), operation);
         return operation.ReturnPrevious ? write.ReturnPrevious() : write;
     }

@@ -13,6 +13,9 @@ public sealed class EarlierReleaseFactAttribute : FactAttribute, INeedsPrograms
     /// <summary>The commit of the previous release.</summary>
     public const string Previous = "0c042d7d";
 
+    /// <summary>The commit of the release that has transactions, but not <c>IfPresent</c>.</summary>
+    public const string Transactions = "88a0e150";
+
     /// <summary>The commit of the first release, which has only etcd's keys, without leases.</summary>
     public const string First = "12b7fcc";
 

@@ -53,6 +53,34 @@ public sealed class TransactionUpgradeTests(ITestOutputHelper output)
             await CrashingCaller.RunAsync(addresses, step, store => store.WriteAsync(_transfer).AsTask()));
     }
 
+    [EarlierReleaseFact(EarlierReleaseFactAttribute.Transactions)]
+    public async Task IfPresent_is_refused_until_the_last_member_is_upgraded()
+    {
+        const byte IfPresentTag = 106;
+        using var cluster = new MemberCluster(
+            EarlierReleaseFactAttribute.ProgramOf(EarlierReleaseFactAttribute.Transactions));
+        await cluster.ReadyAsync(0, 1, 2);
+        var addresses = TransactionLoad.AddressesOf(cluster);
+        using var client = TwoRegions.Connect(addresses);
+        await TwoRegions.SplitAsync(client, "m", members: 3);
+        await client.KeyValues().WriteAsync(Put("ann", "100"), Put("zoe", "0"));
+        await UpgradeAsync(cluster, 0);
+        await UpgradeAsync(cluster, 1);
+        var (debit, credit) = (_transfer[0], _transfer[1]);
+        KeyWrite[][] writes = [[debit, credit.IfPresent()], [debit.IfPresent(), credit], [credit.IfPresent()]];
+
+        await AssertRefusedAsync(addresses[0], "member m2 runs an earlier release: upgrade it", writes);
+        await AssertRefusedAsync(addresses[2], "different versions of Sampan", writes);
+        await Assert.ThrowsAsync<RpcException>(() => DebitAsync(addresses[0], IfPresentTag));
+        await Assert.ThrowsAsync<RpcException>(() => DebitAsync(addresses[2], IfPresentTag));
+        Assert.True((await client.KeyValues().WriteAsync(_transfer)).Succeeded);
+
+        await UpgradeAsync(cluster, 2);
+        Assert.True((await client.KeyValues().WriteAsync(writes[0])).Succeeded);
+        await DebitAsync(addresses[2], IfPresentTag);
+        Assert.Equal(["79", "20"], (await client.KeyValues().GetAsync(["ann", "zoe"])).Select(one => $"{one?.Value}"));
+    }
+
     private static async Task UpgradeAsync(MemberCluster cluster, int member)
     {
         await cluster.StopAsync(member);
@@ -61,23 +89,23 @@ public sealed class TransactionUpgradeTests(ITestOutputHelper output)
         await cluster.ReadyAsync(0, 1, 2);
     }
 
-    // The request is { key: "ann", update: { add: -1, if_at_least: 1 } }.
-    private static async Task DebitAsync(string address)
+    // The request is { key: "ann", update: { add: -1, if_at_least: 1 } }. Another tag replaces `update`.
+    private static async Task DebitAsync(string address, byte tag = 98)
     {
         var raw = Marshallers.Create<byte[]>(bytes => bytes, bytes => bytes);
         var write = new Method<byte[], byte[]>(MethodType.Unary, "sampan.v1.Kv", "Write", raw, raw);
         using var channel = GrpcChannel.ForAddress(address);
         await channel.CreateCallInvoker()
-            .AsyncUnaryCall(write, host: null, default, [10, 11, 10, 3, .. "ann"u8, 98, 4, 24, 1, 48, 2]);
+            .AsyncUnaryCall(write, host: null, default, [10, 11, 10, 3, .. "ann"u8, tag, 4, 24, 1, 48, 2]);
     }
 
-    private async Task AssertRefusedAsync(string address, string reason)
+    private async Task AssertRefusedAsync(string address, string reason, KeyWrite[][]? writes = null)
     {
         using var client = new SampanClient(new SampanClientOptions
         {
             Addresses = [address], LearnsMembers = false, RequestTimeout = TimeSpan.FromMinutes(1),
         });
-        foreach (var write in (KeyWrite[][])[_transfer, [_transfer[0]], [Add("ann", -10), Add("zoe", 10)]])
+        foreach (var write in writes ?? [_transfer, [_transfer[0]], [Add("ann", -10), Add("zoe", 10)]])
         {
             var refusal = await Record.ExceptionAsync(() => client.KeyValues().WriteAsync(write).AsTask());
             output.WriteLine($"{refusal?.GetType().Name}: {refusal?.Message}");

@@ -28,8 +28,9 @@ public sealed class TransferTests : IDisposable
 
         foreach (var store in (KeyValueStore[])[embedded, client.KeyValues()])
         {
-            Assert.True((await store.WriteAsync(Add("a", -30).IfAtLeast(30), Add("z", 30))).Succeeded);
+            Assert.True((await store.WriteAsync(Add("a", -30).IfPresent().IfAtLeast(30), Add("z", 30))).Succeeded);
             Assert.Equal(1, (await store.WriteAsync(Add("z", 71), Add("a", -71).IfAtLeast(71))).FailedCondition);
+            Assert.Equal(1, (await store.WriteAsync(Add("a", -1), Add("y", 1).IfPresent())).FailedCondition);
         }
 
         // The operations are { key: "a", update: { add: -1, if_at_least: 1 } } and { key: "z", add: 1 }.

@@ -47,6 +47,35 @@ public sealed class StoredFormatTests
         Assert.Equal(0UL, region.Machine.Deadlines.OldestRow);
     }
 
+    [Theory]
+    [InlineData("region-4", false)]
+    [InlineData("region-5", true)]
+    public void A_stored_command_of_kind_14_leaves_format_5(string name, bool hadPresenceSteps)
+    {
+        var region = new TestRegion(1) { TimeTicks = 2_000 };
+        using var snapshot = new MemorySnapshot(Read(name)[0], index: 1);
+        region.Machine.Install(snapshot);
+        Assert.Equal(hadPresenceSteps, region.Machine.Deadlines.HasPresenceSteps);
+
+        var results = region.ApplyMove(Read("region-5")[1]).Found;
+
+        Assert.Equal(
+            "ConditionFailed ConditionFailed ConditionFailed Done Done Done Done",
+            string.Join(' ', results.Select(found => TestRegion.Decode(found.Value.ToArray()).Status)));
+        Assert.Equal("116", region.Get("c"));
+        Assert.True(new RegionMachine(region.Id, region.Storage, hasAllKeys: false).Deadlines.HasPresenceSteps);
+    }
+
+    /// <summary>A replica of an earlier release gives this result too.</summary>
+    [Fact]
+    public void Kind_12_cannot_carry_the_conditions_of_kind_14()
+    {
+        var command = Read("region-5")[1];
+        command[^(RegionFormat.SplitCommand(command).Body.Length + 1)] = 12;
+
+        Assert.Equal(RegionStatus.Invalid, new TestRegion(1, hasAllKeys: true).ApplyMove(command).Status);
+    }
+
     private static byte[][] Read(string name) =>
     [
         .. File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests/compatibility", name, "region.txt"))

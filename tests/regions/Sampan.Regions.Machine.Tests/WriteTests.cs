@@ -137,7 +137,7 @@ public sealed class WriteTests
 
     /// <summary>Another store may know the command, so the replicas would differ.</summary>
     [Theory]
-    [InlineData(1, 14)]
+    [InlineData(1, 15)]
     [InlineData(2, 1)]
     public void Command_of_a_later_version_stops_the_region(byte version, byte kind)
     {

@@ -42,11 +42,35 @@ public sealed class UpgradeTests
         var store = cluster.Store(1).KeyValues();
         await store.PutAsync("ann", "30", TimeSpan.FromDays(1));
         await Poll.UntilAsync(
-            () => cluster.Store(1).Host.Features.AnswerFor(new(3)).AsSpan().IndexOf("transactions"u8) >= 0);
+            () => cluster.Store(1).Host.Features.AnswerFor(new(3)).AsSpan().IndexOf("transactions,if-present"u8) >= 0);
 
         await cluster.StopAsync(3);
 
-        Assert.True((await store.WriteAsync(KeyWrite.Add("ann", -30).IfAtLeast(30))).Succeeded);
+        Assert.True((await store.WriteAsync(KeyWrite.Add("ann", -30).IfPresent().IfAtLeast(30))).Succeeded);
+    }
+
+    [Fact]
+    public async Task IfPresent_is_refused_during_a_hold_unless_it_is_in_use()
+    {
+        await using var cluster = await TestCluster.StartAsync(1, groups => groups.AddKeyValues());
+        var credit = KeyWrite.Add("ann", 1).IfPresent();
+        await WriteAsync(KeyWrite.Add("ann", 1).IfAtLeast(0), isHeld: true);
+
+        var refusal = await Assert.ThrowsAsync<RaftException>(() => WriteAsync(credit, isHeld: true));
+        Assert.Contains("IfPresent cannot be used", refusal.Message, StringComparison.Ordinal);
+
+        await WriteAsync(credit, isHeld: false);
+        await cluster.StopAsync(1);
+        await cluster.StartAsync(1);
+        Assert.Equal(2, await cluster.Store(1).KeyValues().AddAsync("ann", 0));
+        await WriteAsync(credit, isHeld: true);
+
+        async Task WriteAsync(KeyWrite write, bool isHeld)
+        {
+            var store = cluster.Store(1);
+            store.Host.Features.ReadHoldAsync = _ => Task.FromResult(isHeld ? "key-expiry,transactions" : null);
+            Assert.True((await store.KeyValues().WriteAsync(write)).Succeeded);
+        }
     }
 
     private static void AddEarlierRelease(SampanGroups groups)

@@ -63,11 +63,11 @@ public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue
         var second = await Step.RunOnceAsync(Store, WithdrawAsync);
 
         Assert.Equal((422, 422, 100), (first.Status, second.Status, await Store.AddAsync(_saga, 0)));
-        Assert.Equal($"The condition on \"{_saga}\" does not hold.", first.Reason);
+        Assert.Equal($"The key \"{_saga}\" does not exist.", first.Reason);
 
         Task WithdrawAsync(KeyTransaction keys)
         {
-            keys.Write(store::Sampan.KeyWrite.Add(_saga, -30).IfAtLeast(30));
+            keys.Write(store::Sampan.KeyWrite.Add(_saga, -30).IfPresent().IfAtLeast(30));
             return Task.CompletedTask;
         }
     }

@@ -22,8 +22,8 @@ public sealed class BankTests
         await bank.Started;
 
         await TransferAsync("bob", 30, "Succeeded");
-        await TransferAsync("eve", 30, "deposit: eve has no account");
-        await TransferAsync("bob", 999_971, "withdraw: not enough money");
+        await TransferAsync("eve", 30, """deposit: The key \"bank-b/account/eve\" does not exist.""");
+        await TransferAsync("bob", 999_971, """withdraw: The condition on \"bank-a/account/ann\" does not hold.""");
         await TransferAsync("bob", -5, "withdraw: the amount is -5, but must be positive");
         Assert.Equal("""{"ann":999970,"bob":30,"total":1000000}""", await bank.GetAsync("/"));
         await Poll.UntilContainsAsync("ann paid 30", () => Task.FromResult(bank.Output));

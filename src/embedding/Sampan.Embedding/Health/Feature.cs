@@ -32,10 +32,13 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The steps of writes across regions, and the operations that only they can carry.</summary>
     public static readonly Feature Transactions = new("transactions", "transactions and conditions on numbers");
 
+    /// <summary>The steps with the condition that a key exists.</summary>
+    public static readonly Feature IfPresent = new("if-present", "the condition IfPresent");
+
     /// <summary>The features of this release, the oldest first.</summary>
     public static IReadOnlyList<Feature> All =>
     [
         KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,
-        ConsumerProtocol, KafkaListeners, Transactions,
+        ConsumerProtocol, KafkaListeners, Transactions, IfPresent,
     ];
 }

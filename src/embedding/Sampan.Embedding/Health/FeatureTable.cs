@@ -72,10 +72,11 @@ internal sealed class FeatureTable(StoreHost host)
         await ReadHoldAsync(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature);
 
     /// <summary>Asks the members in advance, so that a feature can also be used while one of them is down.</summary>
-    public Task PrepareAsync(Configuration cluster, CancellationToken cancellation, Feature? only = null) =>
+    public Task PrepareAsync(
+        Configuration cluster, CancellationToken cancellation, IReadOnlyList<Feature>? only = null) =>
         Task.WhenAll(
             from member in cluster.Members.ToArray()
-            from feature in only is null ? Feature.All : [only]
+            from feature in only ?? Feature.All
             where feature != Feature.KeyExpiry && Knows(member.Store, feature) != true
             select RecordAsync(member.Store, feature, AskAsync(member.Store, feature, cluster, cancellation)));
 

@@ -47,7 +47,7 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
 
             var start = batch.Request.Written.Length;
             batch.Callers.Add(caller);
-            if (Kind == RegionCommandKind.Steps)
+            if (RegionFormat.HasSteps(Kind))
             {
                 batch.Request.Raw(item.Operand.Span);
             }

@@ -18,6 +18,9 @@ internal sealed class RegionClient
     private readonly CommandSender _sender;
     private readonly (ClientBatching Shared, RegionBatches Writes, RegionBatches Gets, RegionBatches Steps)? _batches;
 
+    // These steps can wait for an upgrade, which must not delay the other steps.
+    private readonly RegionBatches? _presenceSteps;
+
     /// <summary>A client of the region at the end of this channel.</summary>
     public RegionClient(IGroupChannel channel, TimeSpan requestTimeout, TimeProvider time)
     {
@@ -29,11 +32,15 @@ internal sealed class RegionClient
     /// <summary>A client that joins the requests of its callers, as soon as the stores accept that.</summary>
     public RegionClient(
         IRegionDirectory directory, GroupId region, ClientBatching shared, TimeSpan requestTimeout, TimeProvider time)
-        : this(directory.Open(region), requestTimeout, time) => _batches = (
+        : this(directory.Open(region), requestTimeout, time)
+    {
+        _batches = (
             shared,
             new(this, directory, shared.Writes, isWrite: true),
             new(this, directory, shared.Gets, isWrite: false),
             new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.Steps });
+        _presenceSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.PresenceSteps };
+    }
 
     /// <summary>Sends an atomic write, which takes effect at most once.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -50,17 +57,19 @@ internal sealed class RegionClient
 
     /// <summary>Sends an encoded <see cref="TransactionStep"/>, which takes effect at most once.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<RegionResult> StepAsync(ReadOnlyMemory<byte> step, CancellationToken cancellation)
+    public async ValueTask<RegionResult> StepAsync(
+        ReadOnlyMemory<byte> step, RegionCommandKind kind, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (step.Length <= RegionBatches.ItemBytesMax && _batches is var (shared, _, _, batches) && shared.IsAccepted()
+        var batches = kind == RegionCommandKind.Steps ? _batches?.Steps : _presenceSteps;
+        if (step.Length <= RegionBatches.ItemBytesMax && batches is not null && _batches?.Shared.IsAccepted() == true
             && await batches.SendAsync(WriteOperation.Put(default, step), cancellation).ConfigureAwait(false)
                 is { } joined)
         {
             return joined;
         }
 
-        var batch = await WriteAsync(TransactionStep.CommandOf(step.Span), cancellation).ConfigureAwait(false);
+        var batch = await WriteAsync(TransactionStep.CommandOf(step.Span, kind), cancellation).ConfigureAwait(false);
         return BatchFormat.ResultOfWrite(batch, position: 0)
             ?? throw new UnreachableException("a region executes the first step of each batch");
     }

@@ -123,8 +123,8 @@ internal sealed class RegionRouter
     public ValueTask<RegionResult> SendAsync(TransactionStep step, CancellationToken cancellation = default) =>
         SendAsync(
             step.FirstKey,
-            step.Encode(),
-            static (region, encoded, ended) => region.StepAsync(encoded, ended),
+            (Bytes: step.Encode(), step.Command),
+            static (region, encoded, ended) => region.StepAsync(encoded.Bytes, encoded.Command, ended),
             ReadConsistency.Linearizable,
             cancellation);
 

@@ -59,8 +59,8 @@ internal sealed class TransactionRun(
     {
         // A single read is consistent by itself.
         if ((writes, reads) is ([], _) or ([{ Kind: OperationKind.Check }], 1)
-            || (await store.ExecuteAsync(writes, mayCross: true, cancellation).ConfigureAwait(false))
-                .FailedCondition is not { } failed)
+            || await store.ExecuteAsync(writes, mayCross: true, cancellation).ConfigureAwait(false)
+                is not { FailedCondition: { } failed } result)
         {
             return true;
         }
@@ -68,10 +68,11 @@ internal sealed class TransactionRun(
         _contended = writes[failed].Key;
         if (failed >= reads)
         {
-            throw new KeyConditionException($"The condition on \"{KeyText.Of(_contended.Span)}\" does not hold.")
-            {
-                Key = _contended,
-            };
+            var key = KeyText.Of(_contended.Span);
+            var reason = writes[failed].NeedsPresence && result.IsFailedKeyAbsent
+                ? $"The key \"{key}\" does not exist."
+                : $"The condition on \"{key}\" does not hold.";
+            throw new KeyConditionException(reason) { Key = _contended };
         }
 
         return false;

@@ -72,7 +72,8 @@ internal static class BatchFormat
         };
 
     private static ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> request, bool isWrite) => isWrite
-        ? RegionFormat.SplitCommand(request) is (RegionCommandKind.WriteEach or RegionCommandKind.Steps, var items)
+        ? RegionFormat.SplitCommand(request) is var (kind, items)
+            && (kind == RegionCommandKind.WriteEach || RegionFormat.HasSteps(kind))
             ? items
             : default
         : RegionFormat.SplitQuery(request) is (RegionQueryKind.GetEach, var keys) ? keys : default;

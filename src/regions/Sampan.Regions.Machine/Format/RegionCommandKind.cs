@@ -43,4 +43,7 @@ internal enum RegionCommandKind : byte
 
     /// <summary>An <see cref="Ingest"/> that also carries the rows of unfinished writes.</summary>
     IngestRows = 13,
+
+    /// <summary><see cref="Steps"/> whose operations can require that their keys exist.</summary>
+    PresenceSteps = 14,
 }

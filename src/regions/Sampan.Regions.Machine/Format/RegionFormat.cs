@@ -28,7 +28,7 @@ namespace Sampan.Regions.Machine.Format;
 /// WriteEach, WriteExpiring  as Write; if 2 is added to the second field, a time to live in ms (8) follows the operand
 /// Expire       the largest number of keys to delete (4)
 /// Backup       step (1), ID of the backup (8)
-/// Steps        number of steps (4), each as a TransactionStep
+/// Steps, PresenceSteps  number of steps (4), each as a TransactionStep
 /// IngestRows   as Ingest; after the chunk: the fence (8), the number of rows (4), each row (length, bytes)
 /// </code>
 /// <para>
@@ -157,7 +157,7 @@ internal static class RegionFormat
         RequestFormat.IsOpen(command)
         || (RequestFormat.TryReadCommand(command, out _)
             && KindOf(RequestFormat.NamedPartOf(command)) is >= (byte)RegionCommandKind.Write
-                and <= (byte)RegionCommandKind.IngestRows);
+                and <= (byte)RegionCommandKind.PresenceSteps);
 
     /// <summary>Whether a command belongs to the second set, which stores of earlier releases cannot apply.</summary>
     public static bool NeedsUpgrade(ReadOnlyMemory<byte> command) =>
@@ -183,6 +183,10 @@ internal static class RegionFormat
     public static bool IsWrite(RegionCommandKind kind) =>
         kind is RegionCommandKind.Write or RegionCommandKind.WriteEach or RegionCommandKind.WriteExpiring;
 
+    /// <summary>Whether commands of this kind have steps.</summary>
+    public static bool HasSteps(RegionCommandKind kind) =>
+        kind is RegionCommandKind.Steps or RegionCommandKind.PresenceSteps;
+
     /// <summary>Returns the operations of a write of any kind; null for other bytes.</summary>
     public static List<WriteOperation>? OperationsOf(ReadOnlyMemory<byte> command) =>
         SplitCommand(command) is var (kind, body) && IsWrite(kind)
@@ -191,13 +195,13 @@ internal static class RegionFormat
 
     /// <summary>Returns the steps of a command; null for other bytes.</summary>
     public static TransactionStep[]? StepsOf(ReadOnlyMemory<byte> command) =>
-        SplitCommand(command) is (RegionCommandKind.Steps, var body) ? TransactionStep.TryReadAll(body) : null;
+        SplitCommand(command) is var (kind, body) && HasSteps(kind) ? TransactionStep.TryReadAll(body, kind) : null;
 
     /// <summary>Returns the first key of a write; empty for other commands.</summary>
     public static ReadOnlyMemory<byte> FirstKeyOf(ReadOnlyMemory<byte> command) => SplitCommand(command) switch
     {
-        (RegionCommandKind.Steps, { Length: > sizeof(int) } body) =>
-            TransactionStep.TryReadFirst(body)?.FirstKey ?? default,
+        (var kind, { Length: > sizeof(int) } body) when HasSteps(kind) =>
+            TransactionStep.TryReadFirst(body, kind)?.FirstKey ?? default,
         var (kind, body) => IsWrite(kind) ? WriteOperation.ReadFirstKey(body) : default,
     };
 
@@ -229,7 +233,7 @@ internal static class RegionFormat
     public static bool IsOfClient(ReadOnlySpan<byte> command) =>
         RequestFormat.IsOpen(command)
         || (IsKnown(command) && (RegionCommandKind)KindOf(RequestFormat.NamedPartOf(command)) is var kind
-            && (IsWrite(kind) || kind is RegionCommandKind.RaiseRevision or RegionCommandKind.Steps));
+            && (IsWrite(kind) || HasSteps(kind) || kind == RegionCommandKind.RaiseRevision));
 
     /// <summary>Whether a command can store more than before: it is no deletion.</summary>
     public static bool NeedsSpace(ReadOnlySpan<byte> command) => OperationsOf(command.ToArray())

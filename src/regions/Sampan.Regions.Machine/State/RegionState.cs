@@ -13,7 +13,7 @@ internal sealed class RegionState
 {
     // In format 1, sessions included no results. Its records are valid in the later ones. A state has the lowest
     // format with the fields that it needs, so that stores of earlier releases can read it.
-    private const byte PlainFormat = 2, TimedFormat = 3, Format = 4;
+    private const byte PlainFormat = 2, TimedFormat = 3, StepsFormat = 4, Format = 5;
 
     /// <summary>The state of a new region, which has all keys or none.</summary>
     public RegionState(bool hasAllKeys) => Range = hasAllKeys ? KeyRange.All : null;
@@ -60,6 +60,9 @@ internal sealed class RegionState
     /// <summary>The latest deadline of an abort that was deleted, here or before its key came here.</summary>
     public long FenceTicks { get; set; }
 
+    /// <summary>Whether the region has executed such a command, which proves that all members know it.</summary>
+    public bool HasPresenceSteps { get; set; }
+
     /// <summary>Describes the region to its callers.</summary>
     public RegionReport Report => new(Range, Version, Revision, LastTarget, Move);
 
@@ -67,6 +70,7 @@ internal sealed class RegionState
     /// Encodes it: format (1), applied index (8), number of sessions (4), next checked session (8), and the
     /// <see cref="RegionReport"/>. Format 3 adds time (8), next expiry (8), the hold's backup (8), its end (8), whether
     /// it is intact (1), and whether the region is restored (1). Format 4 adds the last row (8) and the fence (8).
+    /// Format 5 has the same fields, and stands for <see cref="HasPresenceSteps"/>.
     /// </summary>
     public byte[] Encode() => EncodeAt(AppliedIndex);
 
@@ -75,7 +79,7 @@ internal sealed class RegionState
     {
         var writer = new ByteWriter();
         var format = NextExpiryTicks == 0 && Hold == default && !IsRestored ? PlainFormat : TimedFormat;
-        format = LastRow == 0 && FenceTicks == 0 ? format : Format;
+        format = HasPresenceSteps ? Format : LastRow == 0 && FenceTicks == 0 ? format : StepsFormat;
         writer.Byte(format);
         writer.UInt64(appliedIndex);
         writer.Int32(Sessions);
@@ -88,7 +92,7 @@ internal sealed class RegionState
             writer.Byte(IsRestored ? (byte)1 : (byte)0);
         }
 
-        if (format == Format)
+        if (format >= StepsFormat)
         {
             writer.UInt64(LastRow, (ulong)FenceTicks);
         }
@@ -112,6 +116,7 @@ internal sealed class RegionState
             AppliedIndex = reader.UInt64(),
             Sessions = reader.Int32(),
             NextChecked = reader.UInt64(),
+            HasPresenceSteps = format == Format,
         };
         var report = RegionReport.ReadFrom(ref reader);
         if (format >= TimedFormat)
@@ -121,7 +126,7 @@ internal sealed class RegionState
             state.IsRestored = reader.Byte() != 0;
         }
 
-        if (format == Format)
+        if (format >= StepsFormat)
         {
             (state.LastRow, state.FenceTicks) = (reader.UInt64(), (long)reader.UInt64());
         }

@@ -25,14 +25,15 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
     private static readonly RegionResult _invalid = new() { Status = RegionStatus.Invalid };
 
     /// <summary>Executes the steps of a command. See <see cref="BatchFormat.ResultOfWrite"/>.</summary>
-    public RegionResult Run(RegionState state, ReadOnlyMemory<byte> body)
+    public RegionResult Run(RegionState state, RegionCommandKind kind, ReadOnlyMemory<byte> body)
     {
-        if (TransactionStep.TryReadAll(body) is not { } steps)
+        if (TransactionStep.TryReadAll(body, kind) is not { } steps)
         {
             return _invalid;
         }
 
         state.LastRow = Math.Max(state.LastRow, 1);
+        state.HasPresenceSteps |= kind == RegionCommandKind.PresenceSteps;
         var results = new List<FoundKey>(steps.Length);
         for (var bytes = 0L; results.Count < steps.Length && bytes < RegionLimits.PageBytes;)
         {

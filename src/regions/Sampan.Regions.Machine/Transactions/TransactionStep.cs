@@ -46,6 +46,11 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
         _ => Operations[0].Key,
     };
 
+    /// <summary>The oldest kind of command that can carry it.</summary>
+    public RegionCommandKind Command => Array.Exists(Operations, static operation => operation.NeedsPresence)
+        ? RegionCommandKind.PresenceSteps
+        : RegionCommandKind.Steps;
+
     /// <summary>Encodes it as an item of a batch.</summary>
     public ReadOnlyMemory<byte> Encode()
     {
@@ -67,21 +72,21 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
     }
 
     /// <summary>Returns the command with one encoded step.</summary>
-    public static Memory<byte> CommandOf(ReadOnlySpan<byte> step)
+    public static Memory<byte> CommandOf(ReadOnlySpan<byte> step, RegionCommandKind kind = RegionCommandKind.Steps)
     {
-        var command = BatchFormat.Begin(isWrite: true, step.Length + 64, RegionCommandKind.Steps);
+        var command = BatchFormat.Begin(isWrite: true, step.Length + 64, kind);
         command.Raw(step);
         return BatchFormat.End(command, isWrite: true, count: 1);
     }
 
     /// <summary>Decodes the body of a command; null if it cannot be read.</summary>
-    public static TransactionStep[]? TryReadAll(ReadOnlyMemory<byte> body)
+    public static TransactionStep[]? TryReadAll(ReadOnlyMemory<byte> body, RegionCommandKind command)
     {
         var reader = new ByteReader(body);
         var steps = new TransactionStep[reader.Count(RegionLimits.OperationsMax)];
         for (var i = 0; i < steps.Length; i++)
         {
-            if (TryRead(ref reader) is not { } step)
+            if (TryRead(ref reader, command) is not { } step)
             {
                 return null;
             }
@@ -93,14 +98,14 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
     }
 
     /// <summary>Decodes the first step in the body of a command; null if it cannot be read.</summary>
-    public static TransactionStep? TryReadFirst(ReadOnlyMemory<byte> body)
+    public static TransactionStep? TryReadFirst(ReadOnlyMemory<byte> body, RegionCommandKind command)
     {
         var reader = new ByteReader(body[sizeof(int)..]);
-        return TryRead(ref reader);
+        return TryRead(ref reader, command);
     }
 
     /// <summary>Decodes the next step; null if it cannot be read.</summary>
-    public static TransactionStep? TryRead(ref ByteReader reader)
+    public static TransactionStep? TryRead(ref ByteReader reader, RegionCommandKind command)
     {
         var step = new TransactionStep((TransactionStepKind)reader.Byte(), reader.UInt128())
         {
@@ -115,7 +120,7 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
         };
         for (var i = 0; i < step.Operations.Length; i++)
         {
-            if (!WriteOperation.TryRead(ref reader, RegionCommandKind.Steps, out step.Operations[i]))
+            if (!WriteOperation.TryRead(ref reader, command, out step.Operations[i]))
             {
                 return null;
             }

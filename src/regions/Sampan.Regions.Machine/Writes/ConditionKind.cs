@@ -20,4 +20,13 @@ internal enum ConditionKind : byte
 
     /// <summary>The key is a number, and not above this one. An absent key counts as 0.</summary>
     AtMost = 5,
+
+    /// <summary>The key exists.</summary>
+    Present = 6,
+
+    /// <summary>Both <see cref="Present"/> and <see cref="AtLeast"/>.</summary>
+    PresentAtLeast = 7,
+
+    /// <summary>Both <see cref="Present"/> and <see cref="AtMost"/>.</summary>
+    PresentAtMost = 8,
 }

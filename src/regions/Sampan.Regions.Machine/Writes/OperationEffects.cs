@@ -11,7 +11,13 @@ internal static class OperationEffects
     /// <summary>Returns <see cref="RegionStatus.Done"/> if the condition is met.</summary>
     public static RegionStatus Judge(in WriteOperation operation, in StoredValue stored)
     {
-        var number = operation.Condition is ConditionKind.AtLeast or ConditionKind.AtMost ? NumberIn(stored) : 0;
+        if (operation.NeedsPresence && stored.Revision == 0)
+        {
+            return RegionStatus.ConditionFailed;
+        }
+
+        var number = operation.Condition is ConditionKind.AtLeast or ConditionKind.AtMost
+            or ConditionKind.PresentAtLeast or ConditionKind.PresentAtMost ? NumberIn(stored) : 0;
         if (number is null)
         {
             return RegionStatus.NotANumber;
@@ -22,8 +28,8 @@ internal static class OperationEffects
             ConditionKind.Absent => stored.Revision == 0,
             ConditionKind.Revision => stored.Revision == operation.Revision,
             ConditionKind.Value => stored.Revision != 0 && stored.Value.Span.SequenceEqual(operation.Value.Span),
-            ConditionKind.AtLeast => number >= unchecked((long)operation.Revision),
-            ConditionKind.AtMost => number <= unchecked((long)operation.Revision),
+            ConditionKind.AtLeast or ConditionKind.PresentAtLeast => number >= unchecked((long)operation.Revision),
+            ConditionKind.AtMost or ConditionKind.PresentAtMost => number <= unchecked((long)operation.Revision),
             _ => true,
         };
         return isMet ? RegionStatus.Done : RegionStatus.ConditionFailed;

@@ -43,6 +43,9 @@ internal readonly record struct WriteOperation
     /// <summary>Whether only a <see cref="RegionCommandKind.Steps"/> command can carry it.</summary>
     public bool NeedsStep => KeepsExpiry || Kind == OperationKind.Check || Condition > ConditionKind.Value;
 
+    /// <summary>Whether only a <see cref="RegionCommandKind.PresenceSteps"/> command can carry it.</summary>
+    public bool NeedsPresence => Condition >= ConditionKind.Present;
+
     /// <summary>Whether the operation reads the key. Others are much faster if the key is not in memory.</summary>
     public bool NeedsPrevious => ReturnsPrevious || KeepsExpiry || Condition != ConditionKind.None
         || Kind is OperationKind.Append or OperationKind.Add or OperationKind.Check;
@@ -84,6 +87,17 @@ internal readonly record struct WriteOperation
     /// <summary>The same, if the key is at least or at most a number.</summary>
     public WriteOperation IfNumber(ConditionKind bound, long number) =>
         this with { Condition = bound, Revision = unchecked((ulong)number) };
+
+    /// <summary>The same, if the key exists. A condition on its number stays.</summary>
+    public WriteOperation IfPresent() => this with
+    {
+        Condition = Condition switch
+        {
+            ConditionKind.AtLeast => ConditionKind.PresentAtLeast,
+            ConditionKind.AtMost => ConditionKind.PresentAtMost,
+            _ => ConditionKind.Present,
+        },
+    };
 
     /// <summary>The same, if the key is absent.</summary>
     public WriteOperation IfAbsent() => this with { Condition = ConditionKind.Absent };
@@ -142,7 +156,7 @@ internal readonly record struct WriteOperation
     /// <summary>Decodes an operation. Each kind of command keeps the meaning of its first release.</summary>
     public static bool TryRead(ref ByteReader reader, RegionCommandKind command, out WriteOperation operation)
     {
-        var (hasFlags, isStep) = (command != RegionCommandKind.Write, command == RegionCommandKind.Steps);
+        var (hasFlags, isStep) = (command != RegionCommandKind.Write, RegionFormat.HasSteps(command));
         var kind = (OperationKind)reader.Byte();
         var flags = reader.Byte();
         var condition = (ConditionKind)reader.Byte();
@@ -157,7 +171,8 @@ internal readonly record struct WriteOperation
             KeepsExpiry = isStep && (flags & KeepFlag) != 0,
             LifeMilliseconds = hasFlags && (flags & LifeFlag) != 0 ? unchecked((long)reader.UInt64()) : 0,
         };
-        return operation.IsValid() && (isStep ? kind != OperationKind.DeleteRange : !operation.NeedsStep);
+        return operation.IsValid() && (isStep ? kind != OperationKind.DeleteRange : !operation.NeedsStep)
+            && (!operation.NeedsPresence || command == RegionCommandKind.PresenceSteps);
     }
 
     /// <summary>Returns the key of the first operation of a write.</summary>
@@ -174,7 +189,7 @@ internal readonly record struct WriteOperation
     }
 
     private bool IsValid() =>
-        Condition is >= ConditionKind.None and <= ConditionKind.AtMost
+        Condition is >= ConditionKind.None and <= ConditionKind.PresentAtMost
         && LifeMilliseconds is >= 0 and <= RegionLimits.LifeMillisecondsMax
         && Kind switch
         {

@@ -45,9 +45,13 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
             await _store.Upgrade.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
         }
 
-        if (_store is not null && RegionFormat.SplitCommand(command).Kind == RegionCommandKind.Steps)
+        if (_store is not null && RegionFormat.SplitCommand(command).Kind is var kind && RegionFormat.HasSteps(kind))
         {
             await _store.Transactions.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
+            if (kind == RegionCommandKind.PresenceSteps)
+            {
+                await _store.Presence.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
+            }
         }
 
         if (group == RegionNumber.Placement && SetsInheritingRule(command.Span)

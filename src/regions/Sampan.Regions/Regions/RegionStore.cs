@@ -1,4 +1,5 @@
 using Sampan.Composition;
+using Sampan.Health;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -51,7 +52,8 @@ internal sealed class RegionStore : IDisposable
         });
         Problem = options.FindProblem();
         Machines = new DurableRegions(Database) { Problem = Problem };
-        Transactions = new TransactionUpgrade(Replicas, Machines);
+        Transactions = new TransactionUpgrade(Replicas, Machines, Feature.Transactions, region => region.LastRow > 0);
+        Presence = new TransactionUpgrade(Replicas, Machines, Feature.IfPresent, region => region.HasPresenceSteps);
         Upgrade = new RegionUpgrade(Replicas);
         Queue = new QueuePlacement(Replicas, Goals);
     }
@@ -85,6 +87,9 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>Knows whether all stores can apply writes across regions.</summary>
     public TransactionUpgrade Transactions { get; }
+
+    /// <summary>Knows whether all stores can apply the condition that a key exists.</summary>
+    public TransactionUpgrade Presence { get; }
 
     /// <summary>Completes the writes of callers that have crashed; null before the store runs.</summary>
     public AbandonedWrites? Abandoned { get; private set; }

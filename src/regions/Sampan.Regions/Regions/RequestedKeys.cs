@@ -69,7 +69,7 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
 
     /// <summary>Returns the ranges of keys that a command for a region deletes.</summary>
     public static IEnumerable<KeyRange> DeletedRangesOf(ReadOnlyMemory<byte> command) =>
-        RegionFormat.SplitCommand(command).Kind == RegionCommandKind.Steps
+        RegionFormat.HasSteps(RegionFormat.SplitCommand(command).Kind)
             ? []
             : RegionFormat.OperationsOf(command)?.Where(write => write.Kind == OperationKind.DeleteRange)
                 .Select(write => write.Keys) ?? [];

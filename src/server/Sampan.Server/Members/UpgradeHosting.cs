@@ -82,6 +82,7 @@ internal sealed class UpgradeHosting : ServerPart
         var obstacle = (feature == Feature.KeyExpiry && placement.AreRegionsUpgraded)
             || (feature == Feature.RuleInheritance && placement.HasInheritance)
             || (feature == Feature.Transactions && _member.KeyValues.Store.Transactions.IsInUse)
+            || (feature == Feature.IfPresent && _member.KeyValues.Store.Presence.IsInUse)
             || (feature == Feature.TopicSettings && _member.Queue.Store.Settings.AreExtended)
             || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(_member.Queue.Store))
             || ((feature == Feature.ConsumerProtocol || feature == Feature.KafkaListeners)

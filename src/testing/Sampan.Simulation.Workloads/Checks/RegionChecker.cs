@@ -91,7 +91,8 @@ internal sealed class RegionChecker
             case RegionCommandKind.Write or RegionCommandKind.WriteEach or RegionCommandKind.WriteExpiring:
                 Written(id, region, position, command.Payload, result);
                 break;
-            case RegionCommandKind.Steps when _executed.Add((id, position.Session, position.Sequence)):
+            case RegionCommandKind.Steps or RegionCommandKind.PresenceSteps
+                when _executed.Add((id, position.Session, position.Sequence)):
                 Stepped(id, region, command, result);
                 break;
             case RegionCommandKind.PrepareMove when result.Status == RegionStatus.Done:

@@ -28,7 +28,7 @@ internal sealed class RegionChannel(SimulationWorld world, RegisterClients clien
     {
         // This workload stands for a cluster during the upgrade, whose clients must do without steps.
         if (world.Shape.Workload == SimulatedWorkload.Regions
-            && RegionFormat.SplitCommand(command).Kind == RegionCommandKind.Steps)
+            && RegionFormat.HasSteps(RegionFormat.SplitCommand(command).Kind))
         {
             return ValueTask.FromException<ReadOnlyMemory<byte>>(new RaftException(
                 RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "a member is not upgraded yet"));

@@ -81,9 +81,10 @@ public sealed class KvServiceTests : IDisposable
         using var client = TwoRegions.Connect(options.ClientUrls);
         await TwoRegions.SplitAsync(client, "m");
 
+        Assert.Equal(1U, (await WriteAsync("'add':1", "'if_present':{'add':1,'if_at_least':0}")).FailedCondition);
         Assert.True((await WriteAsync("'update':{'add':50,'ttl_if_new_ms':86400000}", "'add':0")).Succeeded);
         var expiry = Assert.NotNull((await client.KeyValues().GetAsync("a"))?.ExpiresAt);
-        await WriteAsync("'update':{'add':-30,'if_at_least':30,'ttl_if_new_ms':1}", "'add':30");
+        await WriteAsync("'update':{'add':-30,'if_at_least':30,'ttl_if_new_ms':1}", "'if_present':{'add':30}");
         Assert.False((await WriteAsync("'update':{'add':-30,'if_at_least':30}", "'add':30")).Succeeded);
         Assert.Equal(1U, (await WriteAsync("'add':1", "'update':{'check':true,'if_at_most':29}")).FailedCondition);
         var read = await WriteAsync(
@@ -95,6 +96,7 @@ public sealed class KvServiceTests : IDisposable
         [
             ("'update':{'if_at_least':1}", "no change"), ("'check':true,'ttl_ms':1", "stores no value"),
             ("'update':{'add':1,'if_at_most':1},'if_absent':true", "two conditions"),
+            ("'if_present':{'add':1},'if_absent':true", "has if_present"), ("'if_present':{}", "no change"),
             ("'update':{'delete':true,'keep_expiry':true}", "stores no value"),
             ("'update':{'add':1,'keep_expiry':true},'ttl_ms':1", "only one of"),
             ("'update':{'add':1,'ttl_if_new_ms':0}", "ttl_if_new_ms is 0"),

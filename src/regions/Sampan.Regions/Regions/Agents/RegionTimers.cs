@@ -46,7 +46,8 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
             {
                 // The first write across regions can come while a member is down.
                 var members = placement.Status.Configuration;
-                Begin(default, () => host.Features.PrepareAsync(members, stopping, Feature.Transactions));
+                Feature[] features = [Feature.Transactions, Feature.IfPresent];
+                Begin(default, () => host.Features.PrepareAsync(members, stopping, features));
             }
 
             var now = host.Time.GetUtcNow().UtcTicks;
