@@ -12,7 +12,7 @@ public sealed class KeyTransaction
 {
     private readonly KeyValueStore _store;
 
-    // Guards the fields below.
+    // Guards the fields below. It is taken before the lock of an outer transaction.
     private readonly Lock _gate = new();
     private readonly OrderedDictionary<Bytes, KeyValue?> _reads = [];
     private readonly OrderedDictionary<Bytes, List<(WriteOperation Write, int Order)>> _writes = [];
@@ -28,6 +28,18 @@ public sealed class KeyTransaction
 
     /// <summary>Canceled when the caller cancels the transaction, or when its time limit ends.</summary>
     public CancellationToken Cancellation { get; }
+
+    /// <summary>Whether the function is still running.</summary>
+    internal bool IsRunning
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return !_hasEnded;
+            }
+        }
+    }
 
     /// <summary>
     /// Returns a key with its value; null if it is absent. It includes the earlier writes of this transaction, after
@@ -111,22 +123,11 @@ public sealed class KeyTransaction
     }
 
     /// <summary>
-    /// Reads the committed value of a key, and protects that read. It omits the writes of this transaction, because a
-    /// caller of the store may keep the value. A task that outlasts the function reads the current value.
+    /// Executes a get that the function has sent to the store. A task that outlasts the function reads the current
+    /// value.
     /// </summary>
-    internal async ValueTask<KeyValue?> JoinAsync(Bytes key, CancellationToken cancellation)
-    {
-        lock (_gate)
-        {
-            if (!_hasEnded && _reads.TryGetValue(key, out var known))
-            {
-                return known;
-            }
-        }
-
-        return Protect(
-            key, await _store.ReadKeyAsync(key, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false));
-    }
+    internal async ValueTask<KeyValue?> GetForStoreAsync(Bytes key, CancellationToken cancellation) =>
+        ShowWrites(key, await JoinAsync(key, cancellation).ConfigureAwait(false));
 
     /// <summary>
     /// Ends it, and returns its write and the number of its reads. The operations that check the reads come first, so
@@ -166,14 +167,11 @@ public sealed class KeyTransaction
     /// <summary>Throws if the function is running. Its other writes would take effect once for each run.</summary>
     internal void RefuseOtherWrite()
     {
-        lock (_gate)
+        if (IsRunning)
         {
-            if (!_hasEnded)
-            {
-                throw new InvalidOperationException(
-                    "The function of a transaction can run several times, so it cannot write through the store or "
-                    + "another transaction. Use its own transaction, or write before or after it.");
-            }
+            throw new InvalidOperationException(
+                "The function of a transaction can run several times, so it cannot write through the store or "
+                + "another transaction. Use its own transaction, or write before or after it.");
         }
     }
 
@@ -181,6 +179,41 @@ public sealed class KeyTransaction
         write.Kind is OperationKind.Put or OperationKind.Delete && IsUnconditional(write);
 
     private static bool IsUnconditional(WriteOperation write) => write.Condition == ConditionKind.None;
+
+    // Reads the committed value of a key, and protects that read.
+    private async ValueTask<KeyValue?> JoinAsync(Bytes key, CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            if (!_hasEnded && _reads.TryGetValue(key, out var known))
+            {
+                return known;
+            }
+        }
+
+        return Protect(
+            key, await _store.ReadKeyAsync(key, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false));
+    }
+
+    // Returns what the function sees of a committed key through the store, or through an inner transaction.
+    private KeyValue? ShowWrites(Bytes key, KeyValue? found)
+    {
+        lock (_gate)
+        {
+            if (_hasEnded || _store.Usage.HasDefaults03)
+            {
+                return _hasEnded ? found : WithWrites(key, found);
+            }
+
+            if (_writes.GetValueOrDefault(key)?.Exists(one => one.Write.Kind != OperationKind.Check) != true)
+            {
+                return _outer is null ? found : _outer.ShowWrites(key, found);
+            }
+        }
+
+        _store.Usage.OnHiddenWrite();
+        return found;
+    }
 
     private KeyValue? Protect(Bytes key, KeyValue? found)
     {
@@ -197,6 +230,7 @@ public sealed class KeyTransaction
 
     private KeyValue? WithWrites(Bytes key, KeyValue? found)
     {
+        found = _outer is null ? found : _outer.ShowWrites(key, found);
         var own = _writes.GetValueOrDefault(key) ?? [];
         foreach (var (write, _) in own.Where(one => one.Write.Kind != OperationKind.Check))
         {

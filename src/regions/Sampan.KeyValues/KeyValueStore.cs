@@ -49,6 +49,9 @@ public sealed class KeyValueStore
     /// <summary>Called for each write of several keys that a split could make fail.</summary>
     internal Action? OnConfinedWrite { get; init; }
 
+    /// <summary>Refuses unsafe calls, or warns of them.</summary>
+    internal UsageChecks Usage { get; init; } = new(hasDefaults03: false, warn: null);
+
     /// <summary>The revisions of all regions, for backups.</summary>
     internal StoreRevisions Revisions => new(_router);
 
@@ -67,13 +70,16 @@ public sealed class KeyValueStore
     /// <see cref="ReadConsistency.Local"/> needs no other store, but can return an old value.
     /// </param>
     /// <param name="cancellation">Ends the wait.</param>
-    /// <remarks>In the function of a transaction, that transaction protects the read, unless it is local.</remarks>
+    /// <remarks>
+    /// In the function of a transaction, that transaction protects the read, unless it is local. With the defaults of
+    /// release 0.3, a protected read also includes the earlier writes of the transaction.
+    /// </remarks>
     public ValueTask<KeyValue?> GetAsync(
         Bytes key,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
         consistency != ReadConsistency.Local && Running.Value is { } transaction
-            ? transaction.JoinAsync(key, cancellation)
+            ? transaction.GetForStoreAsync(key, cancellation)
             : ReadKeyAsync(key, consistency, cancellation);
 
     /// <summary>Reads a key outside of any transaction.</summary>
@@ -123,7 +129,8 @@ public sealed class KeyValueStore
     /// <remarks>
     /// They are read in pages of up to 1,000 keys or 1 MiB; the first has up to 100 keys. Each page shows the store at
     /// one point in time, the next one at a later one. A page may omit a write across regions that took effect while
-    /// the page was being read, although it includes a later write.
+    /// the page was being read, although it includes a later write. A transaction cannot protect a scan, so in its
+    /// function, a scan that is not local causes a warning, or an exception with the defaults of release 0.3.
     /// </remarks>
     /// <param name="from">The first key; empty for the first one of the store.</param>
     /// <param name="to">The key after the last one; empty for all that follow.</param>
@@ -485,6 +492,11 @@ public sealed class KeyValueStore
         ReadConsistency consistency,
         CancellationToken cancellation)
     {
+        if (consistency != ReadConsistency.Local && Running.Value is { IsRunning: true })
+        {
+            Usage.OnUnprotectedScan(range.Start.Span);
+        }
+
         using var span = StartSpan("kv scan");
         var query = RegionFormat.Scan(kind, range.Start.Span, range.IsUnbounded ? default : range.End.Span, keysMax);
         var result = await _router.SendAsync(

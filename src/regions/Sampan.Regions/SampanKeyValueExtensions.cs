@@ -37,10 +37,19 @@ public static class SampanKeyValueExtensions
     }
 
     /// <summary>
-    /// Returns a client of the key-value store, to share by all callers in the process. Call it once.
+    /// Returns a client of the key-value store, to share by all callers in the process. With the defaults of release
+    /// 0.3, each call returns the same client. Otherwise, call it once.
     /// </summary>
-    public static KeyValueStore KeyValues(this SampanStore store) =>
-        KeyValues(store.Host, store.Options.RequestTimeout);
+    public static KeyValueStore KeyValues(this SampanStore store)
+    {
+        // A transaction protects only the reads through its own client.
+        return store.Options.HasDefaults03
+            && store.Host.Find(RegionNumber.ToGroup(RegionNumber.First))?.Shared is RegionStore regions
+                ? regions.EnsureClient(Create)
+                : Create();
+
+        KeyValueStore Create() => KeyValues(store.Host, store.Options.RequestTimeout, store.Options.HasDefaults03);
+    }
 
     /// <summary>
     /// Saves all keys and rules of the cluster to a file, from one point in time. Writes wait for a second at most. The
@@ -53,8 +62,11 @@ public static class SampanKeyValueExtensions
         store.Files, Path.GetFullPath(path), receive => store.Host.SendBackupAsync(receive, cancellation));
 
     /// <summary>Returns the client of <c>sampan server</c>.</summary>
-    internal static KeyValueStore KeyValues(StoreHost host, TimeSpan requestTimeout) => new(
+    internal static KeyValueStore KeyValues(StoreHost host, TimeSpan requestTimeout, bool hasDefaults03 = false) => new(
         new RegionDirectory(group => RegionChannel.Open(group, host), requestTimeout, host.Time),
         requestTimeout,
-        host.Time);
+        host.Time)
+    {
+        Usage = new UsageChecks(hasDefaults03, warning => host.Events.OnRemark(warning)),
+    };
 }

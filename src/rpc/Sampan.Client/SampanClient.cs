@@ -36,6 +36,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     private readonly TimeSpan _requestTimeout;
     private readonly bool _hasDefaults03;
     private readonly bool _writesAcrossRegions;
+    private readonly bool _hasDefaults03;
     private readonly TimeProvider _time;
     private readonly MemberAddresses? _members;
 
@@ -78,6 +79,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         _requestTimeout = options.RequestTimeout;
         _hasDefaults03 = options.HasDefaults03;
         _writesAcrossRegions = options.WritesAcrossRegions;
+        _hasDefaults03 = options.HasDefaults03;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options with { }, time) : null;
     }
@@ -90,6 +92,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         _requestTimeout = options.RequestTimeout;
         _hasDefaults03 = options.HasDefaults03;
         _writesAcrossRegions = options.WritesAcrossRegions;
+        _hasDefaults03 = options.HasDefaults03;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options, time) : null;
     }
@@ -176,6 +179,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
             Activities = _activities,
             WritesAcrossRegions = _writesAcrossRegions,
             OnConfinedWrite = WarnOnce,
+            Usage = new UsageChecks(_hasDefaults03, warning => Warn(Log.UnsafeCall, warning)),
         };
 
         // Two concurrent writes can both warn.
@@ -205,15 +209,17 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
 
     private GroupChannel NewChannel(ulong group) => new(group, _endpoints, _requestTimeout, _time);
 
-    private void WarnOfLoss(string loss)
+    private void WarnOfLoss(string loss) => Warn(Log.ValueLost, loss);
+
+    private void Warn(Action<ILogger, string> log, string warning)
     {
         if (Logger is { } logger)
         {
-            Log.ValueLost(logger, loss);
+            log(logger, warning);
             return;
         }
 
-        // The stores cannot notice this loss, and a client that the program has created itself has no log.
-        Console.Error.WriteLine($"Sampan: {loss}.");
+        // The stores cannot notice this mistake, and a client that the program has created itself has no log.
+        Console.Error.WriteLine($"Sampan: {warning}.");
     }
 }

@@ -139,4 +139,33 @@ public sealed class KeyValueTests : IDisposable
             return string.Concat(responses.Select(response => new Bytes(response)));
         }
     }
+
+    [Theory]
+    [InlineData(null, 2)]
+    [InlineData("0.3", 0)]
+    public async Task The_defaults_decide_on_a_count_in_a_transaction(string? defaults, int warnings)
+    {
+        using var lines = new LogLines();
+        await using var host = await StoreHost.StartAsync(
+            _folder,
+            options => (options.Defaults, options.RequestTimeout) = (defaults, TimeSpan.FromMinutes(2)),
+            services => services.AddSingleton(lines.Factory()),
+            groups: groups => groups.AddKeyValues());
+        await using var remote = new ServiceCollection().AddSingleton(lines.Factory()).AddSampanClient(options =>
+        {
+            (options.Defaults, options.RequestTimeout) = (defaults, TimeSpan.FromMinutes(2));
+            options.Addresses = [host.Address];
+        }).BuildServiceProvider();
+        var embedded = host.Services.GetRequiredService<KeyValueStore>();
+
+        foreach (var store in (KeyValueStore[])[embedded, remote.GetRequiredService<SampanClient>().KeyValues()])
+        {
+            var failure = await Record.ExceptionAsync(() => store.TransactAsync(_ => store.CountAsync("a").AsTask()));
+            Assert.Equal(defaults is null ? null : typeof(InvalidOperationException), failure?.GetType());
+        }
+
+        Assert.Equal(defaults is not null, embedded == host.Services.GetRequiredService<SampanStore>().KeyValues());
+        await Poll.UntilAsync(
+            () => lines.All.Count(line => line.Contains("scans or counts", StringComparison.Ordinal)) == warnings);
+    }
 }

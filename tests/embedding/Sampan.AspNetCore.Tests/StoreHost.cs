@@ -20,6 +20,9 @@ internal sealed class StoreHost : IAsyncDisposable
     /// <summary>The address for clients.</summary>
     public string Address => _app.Urls.Single();
 
+    /// <summary>The services of the program.</summary>
+    public IServiceProvider Services => _app.Services;
+
     /// <summary>Starts programs whose stores form one cluster. The first ones create the groups.</summary>
     public static async Task<StoreHost[]> StartAsync(string folder, int count, int founders)
     {

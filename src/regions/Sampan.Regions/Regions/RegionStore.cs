@@ -34,6 +34,7 @@ internal sealed class RegionStore : IDisposable
 
     private readonly KeyValueOptions _options;
     private string _dataPath = string.Empty;
+    private KeyValueStore? _client;
 
     /// <summary>Creates it for a store that is not open yet.</summary>
     public RegionStore(KeyValueOptions options)
@@ -105,6 +106,10 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>Returns how many files the database keeps open, in a process that may open this many.</summary>
     public static int OpenFilesOf(long limit) => (int)Math.Clamp(limit / 8, 64, 4096);
+
+    /// <summary>Returns the client that the application shares. Any thread.</summary>
+    public KeyValueStore EnsureClient(Func<KeyValueStore> create) =>
+        LazyInitializer.EnsureInitialized(ref _client, create);
 
     /// <summary>Opens the database in the data directory of the store, if it exists.</summary>
     public void Open(string dataPath, IFileSystem files, TimeProvider time)

@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+using Sampan.Placement;
+
+namespace Sampan;
+
+/// <summary>
+/// Reports calls that can silently give a wrong result. Each warning appears once, and has no key, because keys can
+/// contain personal data. Any thread.
+/// </summary>
+internal sealed class UsageChecks(bool hasDefaults03, Action<string>? warn)
+{
+    private readonly ConcurrentDictionary<string, bool> _warned = new(StringComparer.Ordinal);
+
+    /// <summary>Whether such calls are refused or corrected. Otherwise, they only cause a warning.</summary>
+    public bool HasDefaults03 => hasDefaults03;
+
+    /// <summary>The function of a transaction scans or counts the keys from this one on.</summary>
+    public void OnUnprotectedScan(ReadOnlySpan<byte> start)
+    {
+        const string Advice = "Keep the count or the list in a key that the transaction reads and writes. If the "
+            + "result may be outdated, read it before the transaction, or pass ReadConsistency.Local";
+        if (hasDefaults03)
+        {
+            throw new InvalidOperationException(
+                $"A transaction cannot scan or count the keys from \"{KeyText.Of(start)}\" on, because it would not "
+                + $"notice if another caller changed them. {Advice}.");
+        }
+
+        Warn($"a transaction scans or counts keys, and will not notice if another caller changes them. {Advice}");
+    }
+
+    /// <summary>A get has returned the committed value of a key that its transaction has changed.</summary>
+    public void OnHiddenWrite() => Warn(
+        "a transaction reads a key through the store after changing it, and gets the value without that change. Call "
+        + "GetAsync of that transaction, or set Defaults to 0.3");
+
+    private void Warn(string warning)
+    {
+        if (_warned.TryAdd(warning, value: true))
+        {
+            warn?.Invoke(warning);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using Sampan.KeyValues.Tests.Fixture;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Testing;
+
+namespace Sampan.KeyValues.Tests;
+
+/// <summary>Purpose: a call that looks right is right, is refused, or causes a warning.</summary>
+public sealed class UsageTests
+{
+    private readonly TestRegions _regions = new();
+    private readonly ManualTime _time = new();
+    private readonly List<string> _warnings = [];
+
+    [Theory]
+    [InlineData(true, ReadConsistency.Linearizable, 0, 0)]
+    [InlineData(false, ReadConsistency.Linearizable, 4, 1)]
+    [InlineData(true, ReadConsistency.Local, 4, 0)]
+    [InlineData(false, ReadConsistency.Local, 4, 0)]
+    public async Task Scan_in_a_transaction_is_reported(bool isStrict, ReadConsistency mode, int loans, int warnings)
+    {
+        var store = NewStore(isStrict);
+        Func<Task>[] reads =
+        [
+            () => store.CountAsync("loan/", mode).AsTask(),
+            () => store.ScanAsync("loan/", mode).CountAsync().AsTask(),
+            () => store.ScanBackAsync("loan/", mode).CountAsync().AsTask(),
+            () => store.ScanKeysAsync("loan/", mode).CountAsync().AsTask(),
+        ];
+
+        foreach (var read in reads)
+        {
+            var failure = await Record.ExceptionAsync(() => store.TransactAsync(transaction =>
+            {
+                transaction.Add("loans", 1);
+                return read();
+            }));
+            Assert.Equal(loans == 0, failure is InvalidOperationException);
+        }
+
+        Assert.Equal((loans, warnings), (await store.AddAsync("loans", 0), _warnings.Count));
+    }
+
+    [Fact]
+    public async Task Scan_can_surround_or_outlast_a_transaction()
+    {
+        var (store, later) = (NewStore(isStrict: true), new TaskCompletionSource());
+        await store.WriteAsync([.. Enumerable.Range(0, 101).Select(number => KeyWrite.Put($"{number}", "1"))]);
+        var counting = await store.TransactAsync(_ => Task.FromResult(CountLaterAsync()));
+
+        await foreach (var key in store.ScanKeysAsync(string.Empty))
+        {
+            await store.TransactAsync(transaction => transaction.GetAsync([key]));
+        }
+
+        later.SetResult();
+        Assert.Equal(101, await counting);
+
+        async Task<long> CountLaterAsync()
+        {
+            await later.Task;
+            return await store.CountAsync(string.Empty);
+        }
+    }
+
+    [Theory]
+    [InlineData(true, false, 0, 0)]
+    [InlineData(true, true, 0, 0)]
+    [InlineData(false, false, -200, 1)]
+    [InlineData(false, true, -200, 1)]
+    public async Task Second_debit_sees_the_first_or_warns(bool isStrict, bool isNested, int balance, int warnings)
+    {
+        var store = NewStore(isStrict);
+        await store.PutAsync("a", "100");
+
+        await store.TransactAsync(async transaction =>
+        {
+            transaction.Write(KeyWrite.Check("a").IfPresent());
+            for (var i = 0; i < 3; i++)
+            {
+                var found = await (isNested ? store.TransactAsync(one => one.GetAsync(["a"])) : store.GetAsync(["a"]));
+                Assert.Equal(i == 0 ? 0 : warnings, _warnings.Count);
+                transaction.Add("a", found[0]?.Value.ToString() is "100" ? -100 : 0);
+            }
+        });
+
+        Assert.Equal(balance, await store.AddAsync("a", 0));
+    }
+
+    private KeyValueStore NewStore(bool isStrict)
+    {
+        SynchronizationContext.SetSynchronizationContext(null);
+        return new(_regions, TimeSpan.FromSeconds(5), _time) { Usage = new UsageChecks(isStrict, _warnings.Add) };
+    }
+}
