@@ -45,6 +45,8 @@ public sealed class KeyLock : IAsyncDisposable
         _time = queues.Time;
         FencingToken = taken.Revision;
         Lost = (_lost = new CancellationTokenSource(Left(taken.Begin), _time)).Token;
+        store.HeldLocks[key] = this;
+        Lost.UnsafeRegister(_ => Unregister(), state: null);
         _renewing = RenewAsync(taken);
     }
 
@@ -94,11 +96,12 @@ public sealed class KeyLock : IAsyncDisposable
             return;
         }
 
+        Unregister();
         await _released.CancelAsync().ConfigureAwait(false);
         await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await _store.WriteAsync(KeyWrite.Delete(_key).IfValue(_value)).ConfigureAwait(false);
+            await TryChangeAsync(KeyWrite.Delete(_key), CancellationToken.None).ConfigureAwait(false);
             _queues.OnReleased(_key, _seriesBegin);
         }
         catch (RaftException)
@@ -148,6 +151,7 @@ public sealed class KeyLock : IAsyncDisposable
             if ((current is not { } holder || time.GetElapsedTime(queue.Seen.Since) > LeaseIn(holder) * 1.1)
                 && queues.BeginOfSeries(queue) is { } series)
             {
+                await RefusePermanentAsync(store, current).ConfigureAwait(false);
                 var take = expires ? put.ExpireAfter((lease * 1.1) + _clockMargin) : put;
                 var result = await TryWriteAsync(store, take.IfRevision(current?.Revision ?? 0)).ConfigureAwait(false);
                 if (result is { Succeeded: true })
@@ -179,7 +183,8 @@ public sealed class KeyLock : IAsyncDisposable
         try
         {
             // If this write were canceled, it could take a lock that no caller holds.
-            return await store.WriteAsync([take], CancellationToken.None).ConfigureAwait(false);
+            return await store.ExecuteAsync([take.Operation], mayCross: true, isOfLock: true, CancellationToken.None)
+                .ConfigureAwait(false);
         }
         catch (RaftException refusal) when (take.Operation.LifeMilliseconds > 0)
         {
@@ -192,15 +197,43 @@ public sealed class KeyLock : IAsyncDisposable
         }
     }
 
-    private static TimeSpan LeaseIn(KeyValue holder)
+    // Data can look like a lock. Only clients and clusters of release 0.1 store a lock without a time to live.
+    private static async Task RefusePermanentAsync(KeyValueStore store, KeyValue? abandoned)
     {
-        var text = holder.Value.ToString();
-        var end = text.IndexOf(' ', StringComparison.Ordinal);
-        return end > 0 && Guid.TryParseExact(text.AsSpan(end + 1), "N", out _) && long.TryParse(
-            text.AsSpan(0, end), NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
-            ? TimeSpan.FromMilliseconds(Math.Min(milliseconds, _longestLease.TotalMilliseconds))
-            : throw new CommandException(
-                $"The key \"{holder.Key}\" has a value that is not a lock. Use another key.");
+        if (abandoned is { ExpiresAt: null } && store.Usage.HasDefaults03
+            && await store.IsUpgradedAsync().ConfigureAwait(false))
+        {
+            throw new CommandException(
+                $"The key \"{abandoned.Key}\" never expires, so its value may be data. Use another key. If a client "
+                + "of an earlier release has abandoned this lock, delete the key.");
+        }
+    }
+
+    private static TimeSpan LeaseIn(KeyValue holder) => FindLease(holder)
+        ?? throw new CommandException($"The key \"{holder.Key}\" has a value that is not a lock. Use another key.");
+
+    private static TimeSpan? FindLease(KeyValue holder) =>
+        holder.Value.ToString().Split(' ', 2) is [var number, { Length: 32 } bits]
+        && Guid.TryParseExact(bits, "N", out _)
+        && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
+        && TimeSpan.FromMilliseconds(milliseconds) is var lease && lease >= _shortestLease && lease <= _longestLease
+            ? lease
+            : null;
+
+    private void Unregister() => _store.HeldLocks.TryRemove(KeyValuePair.Create(_key, this));
+
+    // Returns false, and leaves the key as it is, if the key no longer stores this lock.
+    private async Task<bool> TryChangeAsync(KeyWrite change, CancellationToken cancellation)
+    {
+        var result = await _store.ExecuteAsync(
+            [change.IfValue(_value).ReturnPrevious().Operation], mayCross: true, isOfLock: true, cancellation)
+            .ConfigureAwait(false);
+        if (!result.Succeeded && result.Previous[0] is { } found && FindLease(found) is null)
+        {
+            _store.Usage.OnLockOverwritten();
+        }
+
+        return result.Succeeded;
     }
 
     private TimeSpan Left(long begin)
@@ -219,8 +252,7 @@ public sealed class KeyLock : IAsyncDisposable
             try
             {
                 // The value belongs to this holder only, so this also succeeds after a renewal whose answer was lost.
-                var result = await _store.WriteAsync([taken.Put.IfValue(_value)], ended.Token).ConfigureAwait(false);
-                if (!result.Succeeded)
+                if (!await TryChangeAsync(taken.Put, ended.Token).ConfigureAwait(false))
                 {
                     await _lost.CancelAsync().ConfigureAwait(false);
                     return;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Sampan.MultiRaft.Abstractions;
@@ -51,6 +52,9 @@ public sealed class KeyValueStore
 
     /// <summary>Refuses unsafe calls, or warns of them.</summary>
     internal UsageChecks Usage { get; init; } = new(hasDefaults03: false, warn: null);
+
+    /// <summary>The keys of the locks that this client renews.</summary>
+    internal ConcurrentDictionary<Bytes, KeyLock> HeldLocks { get; } = new();
 
     /// <summary>The revisions of all regions, for backups.</summary>
     internal StoreRevisions Revisions => new(_router);
@@ -217,6 +221,7 @@ public sealed class KeyValueStore
         WriteOperation[] writes = [WriteOperation.Put(key.Memory, value.Memory)];
         Limits.Check(writes);
         Running.Value?.RefuseOtherWrite();
+        ProtectLocks(writes);
         using var span = StartSpan("kv put");
         var result = await _router.WriteAsync(writes, cancellation).ConfigureAwait(false);
         span?.SetStatus(ActivityStatusCode.Unset);
@@ -253,6 +258,9 @@ public sealed class KeyValueStore
     public async ValueTask<long> DeleteRangeAsync(Bytes from, Bytes to, CancellationToken cancellation = default)
     {
         Running.Value?.RefuseOtherWrite();
+        var range = to.IsEmpty ? Base.KeyRange.From(from.Memory) : Base.KeyRange.Between(from.Memory, to.Memory);
+        ProtectLocks(
+            [.. HeldLocks.Keys.Where(key => range.Contains(key.Span)).Select(key => KeyWrite.Delete(key).Operation)]);
         using var span = StartSpan("kv delete range");
         var deleted = 0L;
         var isEmpty = !to.IsEmpty && from.Span.SequenceCompareTo(to.Span) >= 0;
@@ -326,8 +334,8 @@ public sealed class KeyValueStore
             writes[i] = operations[i].Operation;
         }
 
-        return ExecuteAsync(
-            writes, WritesAcrossRegions || Array.Exists(writes, static write => write.NeedsStep), cancellation);
+        var mayCross = WritesAcrossRegions || Array.Exists(writes, static write => write.NeedsStep);
+        return ExecuteAsync(writes, mayCross, isOfLock: false, cancellation);
     }
 
     /// <summary>
@@ -371,10 +379,11 @@ public sealed class KeyValueStore
 
     /// <summary>Checks and executes a write.</summary>
     internal async ValueTask<KeyWriteResult> ExecuteAsync(
-        WriteOperation[] writes, bool mayCross, CancellationToken cancellation)
+        WriteOperation[] writes, bool mayCross, bool isOfLock, CancellationToken cancellation)
     {
         Limits.Check(writes);
         Running.Value?.RefuseOtherWrite();
+        ProtectLocks(isOfLock ? [] : writes);
         if (!mayCross && writes.Length > 1)
         {
             OnConfinedWrite?.Invoke();
@@ -384,6 +393,17 @@ public sealed class KeyValueStore
         var result = ResultOf(writes, await _writes.WriteAsync(writes, mayCross, cancellation).ConfigureAwait(false));
         span?.SetStatus(ActivityStatusCode.Unset);
         return result;
+    }
+
+    private void ProtectLocks(ReadOnlySpan<WriteOperation> writes)
+    {
+        foreach (ref readonly var write in writes)
+        {
+            if (write.Kind != OperationKind.Check && HeldLocks.ContainsKey(write.Key))
+            {
+                Usage.OnWriteToLock(write.Key.Span);
+            }
+        }
     }
 
     // The caller clears the status unless it throws. Keys can contain personal data, so spans do not have them.
@@ -416,7 +436,7 @@ public sealed class KeyValueStore
     /// The callers of one <see cref="KeyValueStore"/> get the lock in the order of their calls. After they have had it
     /// for a second in a row, they leave it free for a moment, and any other client that waits can take it.
     /// </remarks>
-    /// <param name="key">The key of the lock, for which nothing else is stored.</param>
+    /// <param name="key">The key of the lock. A key with data causes a <see cref="CommandException"/>.</param>
     /// <param name="lease">How long the lock remains after the last renewal; 10 seconds by default.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<KeyLock> LockAsync(

@@ -34,6 +34,23 @@ internal sealed class UsageChecks(bool hasDefaults03, Action<string>? warn)
         "a transaction reads a key through the store after changing it, and gets the value without that change. Call "
         + "GetAsync of that transaction, or set Defaults to 0.3");
 
+    /// <summary>A caller changes the key of a lock that this client holds.</summary>
+    public void OnWriteToLock(ReadOnlySpan<byte> key)
+    {
+        if (hasDefaults03)
+        {
+            throw new InvalidOperationException(
+                $"The key \"{KeyText.Of(key)}\" stores a lock that this client holds, so a write would end the lock. "
+                + $"Give the lock a key of its own, such as \"lock/{KeyText.Of(key)}\".");
+        }
+
+        OnLockOverwritten();
+    }
+
+    /// <summary>Data replaces a lock of this client.</summary>
+    public void OnLockOverwritten() => Warn(
+        "a write changes the key of a held lock, which ends the lock. Give each lock a key that stores no data");
+
     private void Warn(string warning)
     {
         if (_warned.TryAdd(warning, value: true))

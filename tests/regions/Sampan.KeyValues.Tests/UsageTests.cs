@@ -86,6 +86,68 @@ public sealed class UsageTests
         Assert.Equal(balance, await store.AddAsync("a", 0));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Write_to_the_key_of_a_held_lock_is_reported(bool isStrict)
+    {
+        var store = NewStore(isStrict);
+        Func<Task>[] writes =
+        [
+            () => store.PutAsync("a", "1").AsTask(),
+            () => store.WriteAsync(KeyWrite.Append("a", "1")).AsTask(),
+            () => store.TransactAsync(async keys => keys.Put("a", $"{await keys.GetAsync("b")}")),
+            () => store.DeleteRangeAsync("a", "b").AsTask(),
+        ];
+
+        await using (var held = await store.LockAsync("a"))
+        {
+            _time.Advance(TimeSpan.FromMinutes(1));
+            Assert.Equal((false, 0), (held.Lost.IsCancellationRequested, _warnings.Count));
+            foreach (var write in writes)
+            {
+                Assert.Equal(isStrict, await Record.ExceptionAsync(write) is InvalidOperationException);
+            }
+        }
+
+        await store.PutAsync("a", "1");
+        Assert.Equal(isStrict ? 0 : 1, _warnings.Count);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4)]
+    public async Task Holder_keeps_and_reports_the_data_of_another_client(int seconds)
+    {
+        var store = NewStore(isStrict: true);
+        await using (var held = await store.LockAsync("a"))
+        {
+            await NewStore(isStrict: true).PutAsync("a", "data");
+            _time.Advance(TimeSpan.FromSeconds(seconds));
+            Assert.Equal(seconds > 0, held.Lost.IsCancellationRequested);
+        }
+
+        var found = await store.GetAsync("a");
+        Assert.Equal(("data", null, 1), ($"{found?.Value}", found?.ExpiresAt, _warnings.Count));
+    }
+
+    [Theory]
+    [InlineData(false, "42")]
+    [InlineData(false, "1798894546")]
+    [InlineData(true, "500")]
+    public async Task Lock_does_not_replace_data_that_resembles_a_lock(bool isStrict, string number)
+    {
+        var (store, data) = (NewStore(isStrict), $"{number} {Guid.Empty:N}");
+        await store.PutAsync("a", data);
+        _regions.AcceptsBatches = true;
+
+        var taking = store.LockAsync("a");
+        _time.Advance(TimeSpan.FromMilliseconds(900));
+
+        Assert.IsType<CommandException>(taking.Exception?.InnerException);
+        Assert.Equal(data, (await store.GetAsync("a"))?.Value.ToString());
+    }
+
     private KeyValueStore NewStore(bool isStrict)
     {
         SynchronizationContext.SetSynchronizationContext(null);

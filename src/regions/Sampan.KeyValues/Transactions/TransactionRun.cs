@@ -59,7 +59,7 @@ internal sealed class TransactionRun(
     {
         // A single read is consistent by itself.
         if ((writes, reads) is ([], _) or ([{ Kind: OperationKind.Check }], 1)
-            || await store.ExecuteAsync(writes, mayCross: true, cancellation).ConfigureAwait(false)
+            || await store.ExecuteAsync(writes, mayCross: true, isOfLock: false, cancellation).ConfigureAwait(false)
                 is not { FailedCondition: { } failed } result)
         {
             return true;
