@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Regions;
@@ -28,6 +29,10 @@ internal static class ImportCommand
         {
             Description = "Applies the placement rules of the file even if the store already has keys.",
         };
+        var defaults = new Option<string>("--defaults")
+        {
+            Description = "With 0.3, a second tab or a quoted key is an error instead of a warning.",
+        }.AcceptOnlyFromAmong("0.2", "0.3");
         var command = new ExplainedCommand(
             "import",
             "Imports keys and values from a file.",
@@ -41,13 +46,19 @@ internal static class ImportCommand
               sampan kv import keys.txt
             """)
         {
-            path, rules,
+            path, rules, defaults,
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var console = parsed.InvocationConfiguration;
             using var file = new KeyFile(parsed.GetValue(path) ?? string.Empty);
             file.Check(cancellation);
+            if (file.Doubt is { } doubt)
+            {
+                await console.Error.WriteLineAsync(
+                    DefaultsVersion.Includes03(parsed.GetValue(defaults)) ? throw new IOException(doubt) : doubt);
+            }
+
             if (file.IsComplete)
             {
                 await RestoreAsync(client, file, parsed.GetValue(rules), console.Error, cancellation);

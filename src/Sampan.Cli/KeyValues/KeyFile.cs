@@ -73,6 +73,9 @@ internal sealed class KeyFile : IDisposable
     /// <summary>Whether the file has an expiry time, after <see cref="Check"/>.</summary>
     public bool HasExpiry { get; private set; }
 
+    /// <summary>Names the first line that probably has unwanted characters, after <see cref="Check"/>.</summary>
+    public string? Doubt { get; private set; }
+
     /// <summary>Returns the line that precedes a key that expires.</summary>
     public static string ExpiryLineOf(DateTimeOffset end) =>
         ExpiryStart + end.ToString("O", CultureInfo.InvariantCulture);
@@ -101,6 +104,7 @@ internal sealed class KeyFile : IDisposable
             if (line.Contains(KeyLine.Separator, StringComparison.Ordinal))
             {
                 var (key, value) = ParseKey(line, lines.HasLineBreak);
+                Doubt ??= FindDoubt(line) is { } doubt ? Describe(doubt) : null;
                 (Keys, IsComplete) = (Keys + 1, false);
                 yield return new KeyValue(key, value, Revision: 0) { ExpiresAt = _expiry };
                 _expiry = null;
@@ -146,6 +150,13 @@ internal sealed class KeyFile : IDisposable
             ? throw Refuse("has no line break, so its value may be cut off. If it is complete, add a line break")
             : (key, value);
     }
+
+    // Spreadsheets add such characters. An export escapes tabs, and its quotes belong to the keys.
+    private string? FindDoubt(ReadOnlySpan<char> line) => line.Count(KeyLine.Separator) > 1
+        ? @"has a second tab, which counts as a part of the value. Remove it, or write it as \x09"
+        : !_hasFirstLine && line[..line.IndexOf(KeyLine.Separator)] is ['"', .., '"']
+        ? @"has quotes, which count as a part of the key. Remove them, or write them as \x22"
+        : null;
 
     private void ParseOther(string line)
     {
@@ -197,6 +208,8 @@ internal sealed class KeyFile : IDisposable
         CultureInfo.InvariantCulture,
         $"is neither a key, a tab and a value, nor the number of the {Keys} keys before it. The file is damaged"));
 
-    private IOException Refuse(string reason) =>
-        new(string.Create(CultureInfo.InvariantCulture, $"{_path}: line {_line} {reason}."));
+    private IOException Refuse(string reason) => new(Describe(reason));
+
+    private string Describe(string reason) =>
+        string.Create(CultureInfo.InvariantCulture, $"{_path}: line {_line} {reason}.");
 }

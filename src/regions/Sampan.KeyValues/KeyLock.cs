@@ -1,3 +1,4 @@
+using System.Diagnostics.Contracts;
 using System.Globalization;
 using Sampan.MultiRaft.Abstractions;
 
@@ -52,7 +53,7 @@ public sealed class KeyLock : IAsyncDisposable
 
     /// <summary>
     /// Rises with each holder. A service that gets it with each request refuses requests with a smaller token than the
-    /// largest that it has seen.
+    /// largest that it has seen. For writes to the same key-value store, use <see cref="CheckHeld"/> instead.
     /// </summary>
     public ulong FencingToken { get; }
 
@@ -61,6 +62,13 @@ public sealed class KeyLock : IAsyncDisposable
     /// then stop what the lock protects.
     /// </summary>
     public CancellationToken Lost { get; }
+
+    /// <summary>
+    /// Returns an operation whose condition holds until this lock is released, expires or has another holder. Add it
+    /// to a write or a transaction, so that a former holder changes no keys.
+    /// </summary>
+    [Pure]
+    public KeyWrite CheckHeld() => KeyWrite.Check(_key).IfValue(_value);
 
     /// <summary>Waits for the lock and takes it. A caller that is not patient gets null if a holder works.</summary>
     internal static async Task<KeyLock?> TakeAsync(

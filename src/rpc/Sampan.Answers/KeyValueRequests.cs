@@ -73,12 +73,12 @@ internal sealed class KeyValueRequests(KeyValueStore store)
         {
             var result = await store.WriteAsync([.. request.Operations.Select(WireOperations.Decode)], cancellation)
                 .ConfigureAwait(false);
-            var response = new WriteResponse
+            var response = new WriteResponse { Succeeded = result.Succeeded, Revision = result.Revision };
+            if (result.FailedCondition is { } failed)
             {
-                Succeeded = result.Succeeded,
-                Revision = result.Revision,
-                FailedCondition = (uint)(result.FailedCondition ?? 0),
-            };
+                response.FailedCondition = (uint)failed;
+            }
+
             if (request.Operations.Any(operation => operation.ReturnPrevious))
             {
                 response.Previous.AddRange(result.Previous.Select(

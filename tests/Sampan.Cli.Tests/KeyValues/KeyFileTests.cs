@@ -90,6 +90,19 @@ public sealed class KeyFileTests : IDisposable
         Assert.Equal((4096, 1 << 20), (key.Length, value.Length));
     }
 
+    [Theory]
+    [InlineData("a\t1\nb\t2\t\nc\t3\t\n", "line 2 has a second tab")]
+    [InlineData("\"a\"\t1\n", "line 1 has quotes")]
+    [InlineData("\\x22a\\x22\t\"1\\x09\"\n", null)]
+    [InlineData("# sampan kv export, format 2\n\"a\"\t1\n# 1 key\n", null)]
+    public void The_tabs_and_quotes_of_a_spreadsheet_are_named(string text, string? expected)
+    {
+        File.WriteAllText(_path, text);
+        using var file = new KeyFile(_path);
+        file.Check(CancellationToken.None);
+        Assert.Equal(expected, file.Doubt?[(_path.Length + 2)..].Split(',')[0]);
+    }
+
     private string RefusalOf(string text)
     {
         File.WriteAllText(_path, text, Encoding.Latin1);

@@ -117,13 +117,20 @@ public sealed class KvCommandTests : IDisposable
         Assert.Equal(string.Empty, await RunAsync("ada:pw", "put", "user/1", "ada"));
         Assert.Equal(string.Empty, await RunAsync("ada:pw", "scan", "user/"));
         Assert.Equal(string.Empty, await RunAsync("ada:pw", "delete", "user/1"));
-        Assert.Contains("may not write", await RunAsync("ada:pw", "put", "order/1", "x"), StringComparison.Ordinal);
+        Assert.Contains(
+            "may not write the key \"order/1\"; its role needs the permission for /sampan/kv/order/1",
+            await RunAsync("ada:pw", "put", "order/1", "x"),
+            StringComparison.Ordinal);
+        Assert.Contains("from \"a\" to \"b\"", await RunAsync("ada:pw", "scan", "a"), StringComparison.Ordinal);
         Assert.Contains("may not read", await RunAsync("ada:pw", "scan"), StringComparison.Ordinal);
         Assert.Equal(string.Empty, await RunAsync("root:pw", "scan"));
         Assert.Contains("another password", await RunAsync("ada:x", "scan", "user/"), StringComparison.Ordinal);
         Assert.Contains("give --user", await RunAsync(null, "scan", "user/"), StringComparison.Ordinal);
 
         var file = Path.Combine(_folder, "keys.txt");
+        await File.WriteAllTextAsync(file, "user/2\tbob\t\n");
+        Assert.Contains(
+            "second tab", await RunAsync("ada:pw", "import", file, "--defaults", "0.3"), StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, "user/2\tbob\n# 1 key\n");
         var import = await CommandRun.OfAsync(
             "kv", "import", file, "--user", "ada:pw", "--endpoints", store.Options.ClientEndpoints[0].ToString());

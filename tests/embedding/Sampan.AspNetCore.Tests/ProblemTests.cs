@@ -53,6 +53,13 @@ public sealed class ProblemTests
         }
     }
 
+    [Fact]
+    public async Task A_failed_condition_of_a_transaction_is_a_conflict()
+    {
+        using var answer = await AnswerAsync(new KeyConditionException("The key does not exist."));
+        await AssertProblemAsync(answer, HttpStatusCode.Conflict, "The key does not exist.");
+    }
+
     private static async Task AssertProblemAsync(HttpResponseMessage answer, HttpStatusCode status, string detail)
     {
         Assert.Equal(status, answer.StatusCode);

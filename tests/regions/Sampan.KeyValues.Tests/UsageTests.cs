@@ -148,6 +148,21 @@ public sealed class UsageTests
         Assert.Equal(data, (await store.GetAsync("a"))?.Value.ToString());
     }
 
+    [Fact]
+    public async Task Condition_of_a_lock_outlasts_renewals_but_not_its_holder()
+    {
+        var store = NewStore(isStrict: true);
+        var first = await store.LockAsync("lock");
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.True((await store.WriteAsync(first.CheckHeld(), KeyWrite.Add("a", 1))).Succeeded);
+
+        await NewStore(isStrict: true).DeleteAsync("lock");
+        await using var second = await store.LockAsync("lock");
+
+        Assert.Equal(0, (await store.WriteAsync(first.CheckHeld(), KeyWrite.Add("a", 1))).FailedCondition);
+        Assert.True((await store.WriteAsync(second.CheckHeld(), KeyWrite.Add("a", 1))).Succeeded);
+    }
+
     private KeyValueStore NewStore(bool isStrict)
     {
         SynchronizationContext.SetSynchronizationContext(null);

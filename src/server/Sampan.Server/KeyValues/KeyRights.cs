@@ -3,6 +3,7 @@ using Sampan.Etcd.Machine.Users;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
 using Sampan.Model;
+using Sampan.Placement;
 using Sampan.Regions;
 
 namespace Sampan.Server.KeyValues;
@@ -87,9 +88,18 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
 
     private static string? ObjectionTo(AuthUser user, IEnumerable<RequestedKeys> keys) => keys
         .Where(wanted => !(wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(wanted.Keys)))
-        .Select(wanted => $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} these keys; its "
-            + $"role needs the permission for them behind {Prefix}")
+        .Select(wanted => $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} "
+            + Explain(wanted.Keys))
         .FirstOrDefault();
+
+    private static string Explain(in KeyRange keys)
+    {
+        var start = KeyText.Of(keys.Start.Span);
+        var end = keys.IsUnbounded ? "on" : $"to \"{KeyText.Of(keys.End.Span)}\"";
+        return !keys.IsUnbounded && keys.End.Span is [.. var key, 0] && key.SequenceEqual(keys.Start.Span)
+            ? $"the key \"{start}\"; its role needs the permission for {Prefix}{start}"
+            : $"all keys from \"{start}\" {end}; its role needs the permission for them behind {Prefix}";
+    }
 
     private static KeyRange InEtcd(in KeyRange keys)
     {

@@ -85,11 +85,13 @@ public sealed class KvServiceTests : IDisposable
         Assert.True((await WriteAsync("'update':{'add':50,'ttl_if_new_ms':86400000}", "'add':0")).Succeeded);
         var expiry = Assert.NotNull((await client.KeyValues().GetAsync("a"))?.ExpiresAt);
         await WriteAsync("'update':{'add':-30,'if_at_least':30,'ttl_if_new_ms':1}", "'if_present':{'add':30}");
-        Assert.False((await WriteAsync("'update':{'add':-30,'if_at_least':30}", "'add':30")).Succeeded);
+        var refused = await WriteAsync("'update':{'add':-30,'if_at_least':30}", "'add':30");
+        Assert.True(refused is { Succeeded: false, HasFailedCondition: true, FailedCondition: 0 });
         Assert.Equal(1U, (await WriteAsync("'add':1", "'update':{'check':true,'if_at_most':29}")).FailedCondition);
         var read = await WriteAsync(
             "'update':{'put':'','keep_expiry':true},'return_previous':true", "'check':true,'return_previous':true");
 
+        Assert.False(read.HasFailedCondition);
         Assert.Equal("20 30", string.Join(' ', read.Previous.Select(one => one.Value.ToStringUtf8())));
         Assert.Equal(expiry, (await client.KeyValues().GetAsync("a"))?.ExpiresAt);
         (string Fields, string Reason)[] mistakes =
