@@ -153,10 +153,10 @@ public sealed class WriteTests
         var key = new RegionKeys(_region.Id).State;
         Assert.True(_region.Storage.TryRead(key, out var state));
         var batch = new StorageBatch();
-        batch.Put(key, [5, .. state.Span[1..]]);
+        batch.Put(key, [6, .. state.Span[1..]]);
         _region.Storage.Write(batch);
         var refusal = Assert.Throws<InvalidDataException>(
             () => new RegionMachine(_region.Id, _region.Storage, hasAllKeys: true));
-        Assert.EndsWith("reads format 4: update this store", refusal.Message, StringComparison.Ordinal);
+        Assert.EndsWith("reads format 5: update this store", refusal.Message, StringComparison.Ordinal);
     }
 }
