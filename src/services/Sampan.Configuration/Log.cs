@@ -36,4 +36,7 @@ internal static partial class Log
 
     [LoggerMessage(13009, LogLevel.Warning, "these secrets are omitted because they are for other readers: {Names}")]
     public static partial void SecretsOmitted(ILogger logger, string names);
+
+    [LoggerMessage(13020, LogLevel.Warning, "dotnet ef continues without the cluster's configuration: {Reason}")]
+    public static partial void StartedWithoutValues(ILogger logger, string reason);
 }

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Documents;
 using Sampan.Following;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Configuration.Tests;
 
@@ -17,6 +19,31 @@ public sealed class StartTests(SharedClusters clusters) : IDisposable, IClassFix
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-start-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("tools/ef.dll migrations add First", true)]
+    [InlineData("tools/ef.dll database update", false)]
+    [InlineData("shop.dll migrations add First", false)]
+    public async Task Only_the_commands_of_EF_Core_that_use_no_database_start_without_values(string line, bool starts)
+    {
+        var options = new SampanConfigurationOptions
+        {
+            Cluster = new() { Endpoints = [$"127.0.0.1:{Ports.Take(1)[0]}"] },
+            Documents = ["shop"],
+            LastGoodFile = string.Empty,
+        };
+        var time = new Testing.ManualTime();
+        await using var follower = new ConfigurationFollower(
+            options, Instance.Of(options, "shop", null), _ => null, time, NullLogger.Instance)
+        {
+            CommandLine = line.Split(' '),
+        };
+
+        var failure = Record.ExceptionAsync(() => follower.StartAsync(_ => { }, default));
+        await time.AdvanceUntilAsync(failure, TimeSpan.FromSeconds(5));
+
+        Assert.Equal(starts ? null : typeof(EtcdException), (await failure)?.GetType());
+    }
 
     [Fact]
     public async Task The_start_returns_after_the_log_the_file_and_the_health_are_up_to_date()

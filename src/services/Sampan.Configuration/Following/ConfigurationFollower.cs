@@ -89,6 +89,15 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
     /// <summary>Why the next start needs the cluster, or null.</summary>
     public string? FileFailure => _file.Failure;
 
+    /// <summary>The application that runs in this process, and its arguments.</summary>
+    public string[] CommandLine { get; init; } = Environment.GetCommandLineArgs();
+
+    // These commands of `dotnet ef` build the host only for its model. The other commands connect to a database, and
+    // without the values of the cluster they could change the wrong one.
+    private bool IsOptional => CommandLine is [_, "dbcontext", "script" or "optimize", ..]
+            or [_, "migrations", "add" or "script" or "bundle" or "has-pending-model-changes", ..]
+        && Path.GetFileName(CommandLine[0]) is "ef.dll";
+
     private string[] LayerNames => [.. _layers.Select(layer => layer.Name)];
 
     private string? Refusal => _selection.Rejected
@@ -110,6 +119,12 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
 
         if (await ReadFirstAsync(offers.Reader, cancellation).ConfigureAwait(false) is { } problem)
         {
+            if (IsOptional && !_file.HasValues(LayerNames))
+            {
+                Log.StartedWithoutValues(_logger, PlainText.Line(problem));
+                return;
+            }
+
             Restore(problem);
         }
 
@@ -202,7 +217,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
         ChannelReader<(int Layer, IReadOnlyList<LayerValues> Values)> offers, CancellationToken stop)
     {
         if (!await TryCompleteAsync(offers, _options.StartTimeout, stop).ConfigureAwait(false)
-            && (_file.HasValues(LayerNames) || _layers.Any(layer => layer.Refusal is not null)
+            && (IsOptional || _file.HasValues(LayerNames) || _layers.Any(layer => layer.Refusal is not null)
                 || !await TryCompleteAsync(offers, _slowStartTimeout, stop).ConfigureAwait(false)))
         {
             return Failure ?? "The cluster did not answer in time.";
