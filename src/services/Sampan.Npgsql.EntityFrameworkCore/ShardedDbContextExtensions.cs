@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -19,7 +20,7 @@ public static class ShardedDbContextExtensions
         | DynamicallyAccessedMemberTypes.NonPublicConstructors | DynamicallyAccessedMemberTypes.PublicProperties;
 
     /// <summary>
-    /// Adds a pooled, scoped context that uses the database of the request's tenant, and a
+    /// Adds a scoped context that uses the database of the request's tenant, and a
     /// <see cref="ShardedDbContextFactory{TContext}"/> for work outside requests. It also calls
     /// <c>AddShardedNpgsql</c>, unless the application has done so.
     /// </summary>
@@ -55,33 +56,38 @@ public static class ShardedDbContextExtensions
         services.AddCurrentTenant().AddSingleton(new ShardedContext(typeof(TContext), name))
             .TryAddSingleton(new TenantSource(key, name));
         var interceptor = new ShardInterceptor();
-        services.AddDbContextPool<TContext>(options => Configure(options, interceptor, configure));
+        services.AddDbContext<TContext>(
+            options => Configure(options, interceptor, configure), optionsLifetime: ServiceLifetime.Singleton);
         services.AddSingleton(provider => new ShardedDbContextFactory<TContext>(
             provider, provider.GetRequiredKeyedService<ShardedDataSource>(name), interceptor));
-
-        // 1. EF Core's own registration leases the context until the scope ends, even if the application disposes the
-        //    context earlier. A context from a pooled factory could then already serve another tenant.
-        // 2. The scope creates the binding after the lease, and so disposes it before the context returns to the pool.
-        var pooled = services.Single(service => service.ServiceType == typeof(TContext));
-        var lease = pooled.ImplementationFactory
-            ?? throw new NotSupportedException("AddShardedDbContext does not support this version of EF Core.");
-        services.Remove(pooled);
-        services.AddKeyedScoped(typeof(TContext), (scope, _) =>
+        services.Replace(ServiceDescriptor.Scoped(scope =>
         {
+            // Without a cluster, `dotnet ef` has no map. It needs only the model.
+            if (EF.IsDesignTime && !builder.Configuration.GetSection($"{ShardMap.SectionOf(name)}:Servers").Exists())
+            {
+                return Create<TContext>(scope);
+            }
+
             var shards = scope.GetRequiredKeyedService<ShardedDataSource>(name);
             var (current, map) = (scope.GetRequiredService<CurrentTenant>(), new TenantMap(shards));
-            return interceptor.Bind(
-                new ShardBinding((TContext)lease(scope), shards, () => current.KeyOf(map, () => key(scope))));
-        });
-        services.AddScoped(scope => (TContext)scope.GetRequiredKeyedService<ShardBinding>(typeof(TContext)).Context);
+            var context = Create<TContext>(scope);
+            interceptor.Bind(new ShardBinding(context, shards, () => current.KeyOf(map, () => key(scope))));
+            return context;
+        }));
         return builder;
     }
+
+    /// <summary>Creates a context without a tenant. A pool would keep the services of an earlier scope.</summary>
+    internal static TContext Create<[DynamicallyAccessedMembers(Members)] TContext>(IServiceProvider scope)
+        where TContext : DbContext =>
+        ActivatorUtilities.CreateInstance<TContext>(scope, scope.GetRequiredService<DbContextOptions<TContext>>());
 
     private static void Configure(
         DbContextOptionsBuilder options, ShardInterceptor interceptor, Action<DbContextOptionsBuilder>? configure)
     {
         options.UseNpgsql().AddInterceptors(interceptor)
             .ReplaceService<IRelationalDatabaseCreator, ShardDatabaseCreator>();
+        OwnedScope.AddTo(options);
         configure?.Invoke(options);
 #pragma warning disable EF1001 // No public member shows a data source, which would otherwise be silently ignored.
         if (RelationalOptionsExtension.Extract(options.Options)

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Sampan.Contexts;
@@ -100,12 +101,20 @@ public sealed class ShardedDbContextFactory<[DynamicallyAccessedMembers(ShardedD
         Func<string, TContext, CancellationToken, Task> work, CancellationToken cancellation) =>
         ForEachAsync(work, new ForEachShardOptions(), cancellation);
 
-    // These contexts are not pooled, so their binding ends with them.
     private TContext Create(Func<TContext, ShardBinding> bindingOf)
     {
-        var context = ActivatorUtilities.CreateInstance<TContext>(
-            _services, _services.GetRequiredService<DbContextOptions<TContext>>());
-        _interceptor.Bind(bindingOf(context));
-        return context;
+        var scope = _services.CreateAsyncScope();
+        try
+        {
+            var context = ShardedDbContextExtensions.Create<TContext>(scope.ServiceProvider);
+            context.GetService<OwnedScope>().Scope = scope;
+            _interceptor.Bind(bindingOf(context));
+            return context;
+        }
+        catch
+        {
+            scope.Dispose();
+            throw;
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -14,12 +15,11 @@ namespace Sampan.Npgsql.Tests;
 public sealed class ContextTests(Site site)
 {
     [PostgresFact]
-    public async Task Pooled_contexts_of_concurrent_requests_write_to_the_database_of_their_tenant()
+    public async Task Contexts_of_concurrent_requests_write_to_the_database_of_their_tenant()
     {
         string[] tenants = ["acme", "contoso", "globex"];
         using var service = new TenantService(site, await site.CreateTenantsAsync(tenants));
 
-        // The second round gets the contexts that the first has returned, and has other tenants for them.
         var contexts = new List<Books>();
         foreach (var round in new[] { 0, 1 })
         {
@@ -32,7 +32,7 @@ public sealed class ContextTests(Site site)
             })));
         }
 
-        Assert.InRange(contexts.Distinct().Count(), 1, 300);
+        Assert.Distinct(contexts);
         var counts = await service.Contexts.ForEachAsync(
             (tenant, books, stop) => books.Invoices.CountAsync(invoice => invoice.Tenant == tenant, stop), default);
         Assert.Equal([200, 200, 200], counts.Select(count => count.Value));
@@ -53,7 +53,7 @@ public sealed class ContextTests(Site site)
 
         await using (service.Begin(tenant: null, out var books))
         {
-            Assert.Same(first, books);
+            Assert.NotSame(first, books);
             Assert.Empty(books.Database.GetDbConnection().ConnectionString);
             Assert.Contains("CREATE TABLE", books.Database.GenerateCreateScript());
             await RefusedAsync(books, "has no tenant");
@@ -130,6 +130,58 @@ public sealed class ContextTests(Site site)
         Assert.DoesNotContain("secret", error.Message);
     }
 
+    [Fact]
+    public async Task A_context_with_two_constructors_gets_the_services_of_its_scope()
+    {
+        using var host = BuildOrders(hasMap: true);
+        for (var request = 0; request < 2; request++)
+        {
+            await using var scope = host.Services.CreateAsyncScope();
+            var services = scope.ServiceProvider;
+            Assert.Same(services.GetRequiredService<MemoryStream>(), services.GetRequiredService<Orders>().Audit);
+        }
+
+        var factory = host.Services.GetRequiredService<ShardedDbContextFactory<Orders>>();
+        await using Orders first = factory.CreateDbContext("acme"), second = factory.CreateDbContext("acme");
+        await first.DisposeAsync();
+        Assert.Equal((false, true), (first.Audit?.CanRead, second.Audit?.CanRead));
+    }
+
+    [Fact]
+    public void The_tools_of_EF_Core_get_the_model_without_a_map()
+    {
+        using var host = BuildOrders(hasMap: false);
+        using var scope = host.Services.CreateScope();
+        Assert.Throws<FormatException>(scope.ServiceProvider.GetService<Orders>);
+        EF.IsDesignTime = true;
+        try
+        {
+            var orders = scope.ServiceProvider.GetRequiredService<Orders>();
+            Assert.Contains("CREATE TABLE", orders.Database.GenerateCreateScript());
+        }
+        finally
+        {
+            EF.IsDesignTime = false;
+        }
+    }
+
+    private static IHost BuildOrders(bool hasMap)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        if (hasMap)
+        {
+            builder.Configuration["Shards:crm:Servers:a"] = "Host=127.0.0.1";
+            builder.Configuration["Shards:crm:Places:acme"] = "a";
+        }
+
+        builder.Services.AddScoped(_ => new MemoryStream());
+        builder.AddShardedDbContext<Orders>(
+            "crm",
+            _ => "acme",
+            options => options.ConfigureWarnings(all => all.Log(CoreEventId.ManyServiceProvidersCreatedWarning)));
+        return builder.Build();
+    }
+
     private static int Count(Books books) => books.Invoices.Count();
 
     private static async Task RefusedAsync(Books books, string reason)
@@ -137,5 +189,15 @@ public sealed class ContextTests(Site site)
         Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => Count(books)).Message);
         var error = await Assert.ThrowsAnyAsync<Exception>(() => TenantService.WriteAsync(books));
         Assert.Contains(reason, error.GetBaseException().Message);
+    }
+
+    private sealed class Orders(DbContextOptions<Orders> options) : DbContext(options)
+    {
+        public Orders(DbContextOptions<Orders> options, MemoryStream audit)
+            : this(options) => Audit = audit;
+
+        public MemoryStream? Audit { get; }
+
+        public DbSet<Invoice> Invoices => Set<Invoice>();
     }
 }

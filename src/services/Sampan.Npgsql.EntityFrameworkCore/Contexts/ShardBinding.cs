@@ -7,11 +7,10 @@ using Sampan.Sharding;
 
 namespace Sampan.Contexts;
 
-/// <summary>Ties one use of a context to the database of one tenant. Like the context, it is not thread-safe.</summary>
-internal sealed class ShardBinding(DbContext context, ShardedDataSource shards, Func<string?> key) : IDisposable
+/// <summary>Ties a context to the database of one tenant. Like the context, it is not thread-safe.</summary>
+internal sealed class ShardBinding(DbContext context, ShardedDataSource shards, Func<string?> key)
 {
     private readonly IRelationalConnection _relational = context.GetService<IRelationalConnection>();
-    private Func<string?> _key = key;
     private (string Shard, ReusedConnection Connection)? _first;
     private NpgsqlConnection? _given;
 
@@ -31,7 +30,7 @@ internal sealed class ShardBinding(DbContext context, ShardedDataSource shards, 
 
     /// <summary>Returns a closed connection. Without a tenant, it has no address, which is enough for tools.</summary>
     public NpgsqlConnection CreateConnection() => _given = NewDatabase
-        ?? (!string.IsNullOrWhiteSpace(_key()) && Resolve(isOpening: true) is var (shard, reused)
+        ?? (!string.IsNullOrWhiteSpace(key()) && Resolve(isOpening: true) is var (shard, reused)
             ? shards.Router.CreateConnection(shard, reused)
             : new NpgsqlConnection());
 
@@ -86,13 +85,6 @@ internal sealed class ShardBinding(DbContext context, ShardedDataSource shards, 
         _relational.CommandTimeout = timeout;
     }
 
-    /// <summary>Leaves the context without a tenant and without a connection.</summary>
-    public void Dispose()
-    {
-        (_key, _first) = (static () => null, null);
-        Replace(connection: null);
-    }
-
     private InvalidOperationException ForeignConnection() => new(
         $"The connection of this {context.GetType().Name} was replaced. SetDbConnection accepts only an open "
         + "connection to the database of the same tenant.");
@@ -100,7 +92,7 @@ internal sealed class ShardBinding(DbContext context, ShardedDataSource shards, 
     // A suspension refuses new connections, and lets running transactions finish.
     private (string Shard, ReusedConnection Connection) Resolve(bool isOpening)
     {
-        var current = _key();
+        var current = key();
         var shard = string.IsNullOrWhiteSpace(current) ? throw NoTenant(context)
             : IsKeyShard ? current
             : isOpening ? shards.ActiveShardOf(current) : shards.ShardOf(current);

@@ -14,13 +14,12 @@ internal sealed class ShardInterceptor : DbCommandInterceptor, IDbConnectionInte
 {
     private readonly ConditionalWeakTable<DbContext, ShardBinding> _bindings = [];
 
-    /// <summary>Replaces the binding of a context.</summary>
-    public ShardBinding Bind(ShardBinding binding)
+    /// <summary>Sets the binding of a context.</summary>
+    public void Bind(ShardBinding binding)
     {
         // The context's constructor can have created a connection.
         binding.Replace(connection: null);
         _bindings.AddOrUpdate(binding.Context, binding);
-        return binding;
     }
 
     /// <inheritdoc/>
