@@ -1,5 +1,8 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Sampan.Outbox;
 using Sampan.Tenants;
 
@@ -19,12 +22,15 @@ public static class OutboxContextExtensions
             return services;
         }
 
+        services.TryAddSingleton(provider => new TransactionEvents(provider));
+        services.TryAddEnumerable(
+            ServiceDescriptor.Singleton(typeof(IDbContextOptionsConfiguration<>), typeof(OutboxConfiguration<>)));
         return services
             .AddSingleton(provider => new ContextSource<TContext>(provider))
-            .ConfigureDbContext<TContext>(OutboxTracker.AddTo, ServiceLifetime.Singleton)
+            .AddSingleton(new OutboxContext(typeof(TContext)))
             .AddOutboxSource(provider =>
                 provider.GetServices<ShardedContext>().FirstOrDefault(one => one.Type == typeof(TContext)) is { } shards
-                    ? SampanOutboxExtensions.SourceOf(provider, shards.Map)
+                    ? SourceOf<TContext>(provider, shards.Map)
                     : provider.GetRequiredService<ContextSource<TContext>>());
     }
 
@@ -46,10 +52,23 @@ public static class OutboxContextExtensions
             ArgumentNullException.ThrowIfNull(value);
         }
 
-        var tracker = OutboxTracker.Of(context)
-            ?? throw new InvalidOperationException(
-                $"{context.GetType().Name} has no outbox. Call AddOutbox<{context.GetType().Name}>(), and get the "
-                + "context from dependency injection.");
+        var tracker = OutboxTracker.Of(context) ?? throw OutboxTracker.Missing(context);
         tracker.Add(topic, value, key, options ?? new MessageOptions());
+    }
+
+    // The constructor of a sharded context can need a tenant, so an empty context with its provider is checked.
+    private static IOutboxSource SourceOf<TContext>(IServiceProvider provider, string map)
+        where TContext : DbContext
+    {
+        using var scope = provider.CreateScope();
+        var database = scope.ServiceProvider.GetRequiredService<DbContextOptions<TContext>>().Extensions
+            .Where(extension => extension.Info.IsDatabaseProvider).ToDictionary(extension => extension.GetType());
+        var options = new DbContextOptionsBuilder(new DbContextOptions<DbContext>(database))
+            .EnableServiceProviderCaching(cacheServiceProvider: false)
+            .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning));
+        OutboxTracker.AddTo(options);
+        using var empty = new DbContext(options.Options);
+        (OutboxTracker.Of(empty) ?? throw OutboxTracker.Missing(empty)).Check();
+        return SampanOutboxExtensions.SourceOf(provider, map);
     }
 }

@@ -20,6 +20,9 @@ public sealed class MessageOutbox
     /// <summary>The logger of the package.</summary>
     internal ILogger Logger { get; }
 
+    /// <summary>Whether a doubtful message is refused instead of logged.</summary>
+    internal bool IsStrict => _relay.HasDefaults03;
+
     /// <summary>Creates the messages.</summary>
     internal MessageWriter Writer { get; }
 
@@ -45,8 +48,17 @@ public sealed class MessageOutbox
         DbTransaction transaction, IReadOnlyList<OutgoingMessage> messages, CancellationToken stop)
     {
         var connection = transaction.Connection ?? throw new InvalidOperationException("The transaction has ended.");
-        var (source, name) = _relay.Sources.Select(one => (one, one.Find(connection)))
-            .FirstOrDefault(found => found.Item2 is not null);
+        var (source, name) = Find(connection);
+        if (name is null)
+        {
+            await Detached.RunAsync(() =>
+            {
+                _relay.Sources.ToList().ForEach(one => one.Refresh());
+                return Task.CompletedTask;
+            }).ConfigureAwait(false);
+            (source, name) = Find(connection);
+        }
+
         if (name is null)
         {
             throw new InvalidOperationException(
@@ -55,13 +67,13 @@ public sealed class MessageOutbox
         }
 
         // The calling code can work for another tenant, or for none.
-        if (source.TenantOf(name) is { } owner)
+        if (source.TenantOf(name, connection) is { } owner)
         {
             messages.ToList().ForEach(message => message.SetTenant(owner));
         }
 
         messages.ToList().ForEach(message => message.SetShard(source is ShardedSource ? name : null));
-        var table = new OutboxTable(connection, transaction, stop);
+        var table = new OutboxTable(connection, transaction, stop) { HasKeyRows = _relay.HasDefaults03 };
         var schema = OutboxDialect.Of(connection) == OutboxDialect.Postgres
             ? await _relay.Schemas.FindAsync(source, name, table, stop).ConfigureAwait(false)
             : null;
@@ -79,4 +91,7 @@ public sealed class MessageOutbox
 
         _relay.Expect(source, name, messages.Select(message => message.Id));
     }
+
+    private (IOutboxSource Source, string? Name) Find(DbConnection connection) =>
+        _relay.Sources.Select(one => (one, one.Find(connection))).FirstOrDefault(found => found.Item2 is not null);
 }

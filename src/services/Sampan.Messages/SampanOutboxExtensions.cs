@@ -30,6 +30,10 @@ public static class SampanOutboxExtensions
         provider.GetServices<ITenantMap>().FirstOrDefault(one => string.Equals(one.Name, map, StringComparison.Ordinal))
         ?? throw new InvalidOperationException($"The outbox needs the shard map \"{map}\"; call AddShardedNpgsql."));
 
+    /// <summary>Whether the application has selected the defaults of release 0.3.</summary>
+    internal static bool HasDefaults03(IServiceProvider provider) =>
+        SampanMessageExtensions.ClusterOf(provider).Connection.Options.HasDefaults03;
+
     /// <summary>Adds databases to the outbox.</summary>
     internal static IServiceCollection AddOutboxSource(
         this IServiceCollection services, Func<IServiceProvider, IOutboxSource> source)
@@ -41,7 +45,10 @@ public static class SampanOutboxExtensions
                 [.. provider.GetServices<IOutboxSource>()],
                 (message, stop) => SendAsync(client, message, stop),
                 client.Stalls,
-                client.Logger);
+                client.Logger)
+            {
+                HasDefaults03 = HasDefaults03(provider),
+            };
         });
         services.TryAddSingleton(provider => new MessageOutbox(
             provider.GetRequiredService<OutboxRelay>(),

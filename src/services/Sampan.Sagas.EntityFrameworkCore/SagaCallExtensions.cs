@@ -131,6 +131,12 @@ public static class SagaCallExtensions
             await using (transaction.ConfigureAwait(false))
             {
                 var outcome = await attempts.TryAsync(transaction.GetDbTransaction(), SaveAsync).ConfigureAwait(false);
+                if (outcome.Answer is not { IsDone: true })
+                {
+                    // A refusal is committed without the messages of its work, which the outbox must not report.
+                    context.ChangeTracker.Clear();
+                }
+
                 if (outcome.MustCommit)
                 {
                     await transaction.CommitAsync().ConfigureAwait(false);

@@ -79,6 +79,27 @@ public sealed class BacklogTests
         Assert.Equal(remains, await table.ReadBoundsAsync() is not null);
     }
 
+    [Fact]
+    public async Task A_key_keeps_its_order_when_a_restored_database_uses_IDs_again()
+    {
+        await using var database = new SqliteConnection("Data Source=:memory:");
+        await database.OpenAsync();
+        var table = new OutboxTable(database, transaction: null, default);
+        await table.InsertAsync([Create("orders", "bob", "lost")], schema: null);
+        var backlog = new Backlog(
+            (message, _) => message.Key is "bob" ? Task.FromException(new IOException()) : Task.CompletedTask,
+            _time,
+            default);
+        await new RelayPass(backlog, _time, default).RunAsync(database);
+
+        await table.ExecuteAsync("drop table sampan_outbox");
+        await table.InsertAsync([Create("orders", "ann", "first"), Create("orders", "ann", "second")], schema: null);
+        var pass = new RelayPass(backlog, _time, default);
+        await pass.RunAsync(database);
+
+        Assert.Equal(["first", "second"], pass.Sent);
+    }
+
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, true)]

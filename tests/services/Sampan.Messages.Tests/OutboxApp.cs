@@ -12,12 +12,22 @@ namespace Sampan.Messages.Tests;
 /// <summary>An application with an outbox that is not started, so that its rows stay in the table.</summary>
 internal static class OutboxApp
 {
-    public static ServiceProvider Create(SharedQueue queue, Bank bank) => new ServiceCollection()
+    public static ServiceProvider Create(SharedQueue queue, Bank bank, string? defaults = null) => Add(queue, defaults)
+        .AddDbContextPool<BankContext>(options => Configure(options, bank)).BuildServiceProvider();
+
+    public static IServiceCollection Add(SharedQueue queue, string? defaults = null) => new ServiceCollection()
         .AddSingleton<IConfiguration>(new ConfigurationManager { ["SampanServices:Kafka"] = queue.Server.KafkaAddress })
-        .AddLogging().AddEtcdClient(queue.Server.Endpoint).AddOutbox<BankContext>()
-        .AddDbContextPool<BankContext>(options => bank.Configure(options, retries: false)
-            .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning)))
-        .BuildServiceProvider();
+        .AddLogging().AddEtcdClient(queue.Server.Endpoint, options => options.Defaults = defaults)
+        .AddOutbox<BankContext>();
+
+    public static void Configure(DbContextOptionsBuilder options, Bank bank) => bank.Configure(options, retries: false)
+        .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning));
+
+    public static Task<int> SaveAsync(this BankContext context, string text, string key = "ann")
+    {
+        context.Send(text, key);
+        return context.SaveChangesAsync();
+    }
 
     public static async Task UseAsync(this ServiceProvider app, Func<BankContext, Task> work)
     {
@@ -25,7 +35,7 @@ internal static class OutboxApp
         await work(scope.ServiceProvider.GetRequiredService<BankContext>());
     }
 
-    public static void Send(this BankContext context, string text, string key = "ann") =>
+    public static void Send(this DbContext context, string text, string key = "ann") =>
         context.Send("orders", text, key, new() { IsRaw = true });
 
     /// <summary>Returns the committed messages, and deletes them.</summary>

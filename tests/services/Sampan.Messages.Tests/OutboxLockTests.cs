@@ -66,7 +66,7 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
         await using var transaction = await earlier.Database.BeginTransactionAsync();
         await earlier.Database.ExecuteSqlRawAsync("select pg_advisory_xact_lock(1398893936, 352)"); // orders/ann
 
-        var saving = app.UseAsync(context => SaveAsync(context, "later"));
+        var saving = app.UseAsync(context => context.SaveAsync("later"));
 
         await bank.UntilOneWaitsAsync();
         await transaction.CommitAsync();
@@ -85,7 +85,7 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
             {
                 await context.Database.OpenConnectionAsync();
                 await context.Database.ExecuteSqlAsync($"select set_config('search_path', {path}, false)");
-                await SaveAsync(context, path);
+                await context.SaveAsync(path);
             });
         }
 
@@ -99,12 +99,6 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
     [InlineData(Access.MySqlContext)]
     public Task Another_instance_sends_if_the_relay_freezes_in_MariaDB(Access access) => FreezeAsync(access);
 
-    private static Task<int> SaveAsync(BankContext context, string text)
-    {
-        context.Send(text);
-        return context.SaveChangesAsync();
-    }
-
     private static Task<int> SaveKeysAsync(BankContext context, string topic, int first, int count)
     {
         Enumerable.Range(first, count).ToList().ForEach(number => context.Send(topic, number, key: $"{number}"));
@@ -115,7 +109,7 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
     {
         var bank = await databases.CreateAsync(access);
         await using var writer = OutboxApp.Create(queue, bank);
-        await writer.UseAsync(context => SaveAsync(context, "waiting"));
+        await writer.UseAsync(context => context.SaveAsync("waiting"));
         var frozen = bank.Connect();
         await frozen.OpenAsync();
         var transaction = access == Access.PostgresContext ? await frozen.BeginTransactionAsync() : null;

@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Sampan.Base;
@@ -35,17 +36,93 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
     [InlineData("add debit 1 conflict reload add debit 2 save", "1 2", true)]
     [InlineData("debit 1 conflict debit 2 save", "1 2", true)]
     [InlineData("debit 1 fail add k save", "1 k", true)]
+    [InlineData("1 begin dispose 2 begin save commit", "1 2", true)]
+    [InlineData("join mark add save 1 back save commit", "")]
+    [InlineData("join 1 mark 2 back save commit", "1")]
+    [InlineData("join add save 1 rollback 2 save", "2")]
+    [InlineData("join 1 commit save", "1")]
+    [InlineData("join mark add 1 back save commit", "1", true)]
     public async Task A_message_is_discarded_only_if_its_changes_are(string steps, string expected, bool warns = false)
     {
         var bank = await databases.CreateAsync(Access.SqliteContext);
-        await using var app = OutboxApp.Create(queue, bank);
+        await using var app = Create(bank, defaults: null);
         using var log = new LogLines();
         app.GetRequiredService<ILoggerFactory>().AddProvider(log);
 
-        await app.UseAsync(context => RunAsync(context, steps));
+        await RunAsync(app, steps);
 
         Assert.Equal(expected, string.Join(' ', (await OutboxApp.TakeAsync(bank)).Select(one => one.Text)));
         Assert.Equal(warns, log.All.Any(line => line.Contains("may no longer match", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("debit 1 conflict reload refused refused clear 2 save", "2")]
+    [InlineData("debit 1 add k conflict reload refused", "")]
+    [InlineData("debit 1 conflict reload add refused", "")]
+    [InlineData("debit 1 conflict reload debit refused", "")]
+    [InlineData("1 begin dispose 2 begin refused", "")]
+    [InlineData("1 begin rollback k begin refused", "")]
+    [InlineData("1 error 2 refused", "")]
+    [InlineData("join mark add 1 back refused", "")]
+    [InlineData("join 1 dispose refused", "")]
+    [InlineData("begin 1 uncommitted save commit", "1")]
+    [InlineData("join 1 uncommitted clear commit", "")]
+    [InlineData("1 begin uncommitted", "")]
+    [InlineData("begin add save 1 debit conflict uncommitted", "")]
+    [InlineData("1 begin store dispose begin uncommitted store commit", "1")]
+    [InlineData("1 begin 2 dispose begin 3 save commit", "1 3")]
+    [InlineData("begin dispose 1 2 save", "1 2")]
+    [InlineData("begin mark 1 back commit", "")]
+    [InlineData("debit 1 fail save", "1")]
+    [InlineData("debit 1 conflict reload debit 2 save", "2")]
+    public async Task The_defaults_of_0_3_refuse_what_is_doubtful_and_nothing_else(string steps, string expected)
+    {
+        var bank = await databases.CreateAsync(Access.SqliteContext);
+        await using var app = Create(bank, "0.3");
+
+        await RunAsync(app, steps);
+
+        Assert.Equal(expected, string.Join(' ', (await OutboxApp.TakeAsync(bank)).Select(one => one.Text)));
+    }
+
+    [Fact]
+    public async Task With_the_defaults_of_0_3_a_refusal_is_committed_without_the_message_of_its_work()
+    {
+        var (bank, call) = (await databases.CreateAsync(Access.SqliteContext), Bank.NewCall());
+        await using var app = Create(bank, "0.3");
+
+        await app.UseAsync(context => Record.ExceptionAsync(() => call.RunOnceAsync(context, () =>
+        {
+            context.Send("paid");
+            throw new SagaRefusedException("empty");
+        })));
+
+        Assert.Equal("refused", await bank.ReadStateAsync(call));
+        Assert.Empty(await OutboxApp.TakeAsync(bank));
+    }
+
+    [Theory]
+    [OnDatabases]
+    public async Task With_the_defaults_of_0_3_random_mistakes_store_the_committed_messages_or_throw(Access access)
+    {
+        var bank = await databases.CreateAsync(access);
+        await bank.ExecuteAsync("create table facts (number int)");
+        Assert.Empty(await OutboxApp.TakeAsync(bank));
+        await using var app = Create(bank, "0.3");
+        var (refusals, messages) = (0, 0);
+        for (var seed = 0; seed < FuzzCount.Or(60); seed++)
+        {
+            var steps = Draw(new Prng(((ulong)seed * 6) + (ulong)access), hasMistakes: true);
+            if (await Record.ExceptionAsync(() => RunAsync(app, steps)) is { } refusal)
+            {
+                Assert.Contains("ChangeTracker.Clear()", refusal.GetBaseException().Message, StringComparison.Ordinal);
+                refusals++;
+            }
+
+            messages += await CompareAsync(bank, steps);
+        }
+
+        Assert.True(refusals > 0 && messages > 0);
     }
 
     [Fact]
@@ -82,15 +159,8 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
         for (var seed = 0; seed < FuzzCount.Or(15); seed++)
         {
             var steps = Draw(new Prng(((ulong)seed * 6) + (ulong)access));
-            await app.UseAsync(async context =>
-            {
-                await RunAsync(context, steps);
-                var facts = await context.Database.SqlQueryRaw<int>("select number from facts").ToListAsync();
-                Assert.Equal(
-                    $"{string.Join(' ', facts.Order())} after {steps}",
-                    $"{string.Join(' ', (await OutboxApp.TakeAsync(bank)).Select(one => one.Text))} after {steps}");
-            });
-            await bank.ExecuteAsync("delete from facts");
+            await app.UseAsync(context => RunAsync(context, steps));
+            await CompareAsync(bank, steps);
         }
     }
 
@@ -112,11 +182,28 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
         Assert.Distinct(ids);
     }
 
-    private static string Draw(Prng prng)
+    private static async Task<int> CompareAsync(Bank bank, string steps)
+    {
+        await using var context = bank.CreateContext();
+        var facts = await context.Database.SqlQueryRaw<int>("select number from facts").ToListAsync();
+        var sent = string.Join(' ', (await OutboxApp.TakeAsync(bank)).Select(one => one.Text));
+        Assert.True(string.Join(' ', facts.Order()) == sent, $"[{sent}] for [{string.Join(' ', facts)}] after {steps}");
+        return await bank.ExecuteAsync("delete from facts");
+    }
+
+    private static string Draw(Prng prng, bool hasMistakes = false)
     {
         var number = 0;
-        return string.Join(' ', Enumerable.Range(0, 5).Select(
-            _ => $"begin {Work(canMark: true)} {Pick("save commit", "save commit", "rollback", "dispose")}"));
+        return string.Join(' ', Enumerable.Range(0, 5).Select(_ => (hasMistakes ? prng.NextBelow(12) : -1) switch
+        {
+            0 => $"debit {++number} conflict reload {Pick("save", "add save", "debit save")}",
+            1 => $"begin debit {++number} add +{++number} conflict reload save commit",
+            2 => $"{++number} {Pick("begin", "join")} {Pick("dispose", "rollback")} "
+                + $"{number} begin ={number} save commit",
+            3 => $"{Pick("begin", "join")} {Work(canMark: true)} commit",
+            var kind => $"{(kind > 7 ? "join" : "begin")} {Work(canMark: true)} "
+                + Pick("save commit", "save commit", "rollback", "dispose"),
+        }));
 
         string Pick(params string[] choices) => choices[prng.NextBelow(choices.Length)];
 
@@ -132,6 +219,26 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
             }));
     }
 
+    // After "join", a context without an outbox controls the transaction.
+    private static async Task RunAsync(ServiceProvider app, string steps)
+    {
+        await using var scope = app.CreateAsyncScope();
+        var context = scope.ServiceProvider.GetRequiredService<BankContext>();
+        var other = scope.ServiceProvider.GetRequiredService<OtherContext>();
+        other.Database.SetDbConnection(context.Database.GetDbConnection());
+        var ann = await context.Accounts.SingleAsync(one => one.Owner == "ann");
+        foreach (var step in steps.Split(' '))
+        {
+            var isShared = step is "join" || (other.Database.CurrentTransaction is not null
+                && step is "commit" or "uncommitted" or "rollback" or "dispose" or "mark" or "back");
+            await StepAsync(isShared ? other : context, ann, step);
+            if (isShared)
+            {
+                await context.Database.UseTransactionAsync(other.Database.CurrentTransaction?.GetDbTransaction());
+            }
+        }
+    }
+
     private static async Task RunAsync(BankContext context, string steps)
     {
         var ann = await context.Accounts.SingleAsync(one => one.Owner == "ann");
@@ -141,9 +248,9 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
         }
     }
 
-    private static Task StepAsync(BankContext context, Account ann, string step) => step switch
+    private static Task StepAsync(DbContext context, Account ann, string step) => step switch
     {
-        "begin" => context.Database.BeginTransactionAsync(),
+        "begin" or "join" => context.Database.BeginTransactionAsync(),
         "commit" => context.Database.CommitTransactionAsync(),
         "rollback" => context.Database.RollbackTransactionAsync(),
         "dispose" => Do(() => context.Database.CurrentTransaction?.Dispose()),
@@ -155,6 +262,9 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
         "attach" => Do(() => context.Attach(ann)),
         "clear" => Do(context.ChangeTracker.Clear),
         "save" => context.SaveChangesAsync(),
+        "store" => context.SaveChangesAsync(acceptAllChangesOnSuccess: false),
+        "error" => Assert.ThrowsAnyAsync<Exception>(() => context.Database.ExecuteSqlRawAsync("wrong")),
+        "uncommitted" => Assert.ThrowsAsync<InvalidOperationException>(() => context.Database.CommitTransactionAsync()),
         "refused" => Assert.ThrowsAsync<InvalidOperationException>(() => context.SaveChangesAsync()),
         "conflict" => FailAsync<DbUpdateConcurrencyException>(
             context,
@@ -162,18 +272,20 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
             """update "Accounts" set "Owner" = 'ann' where "Owner" = 'away'"""),
         "fail" => FailAsync<DbUpdateException>(
             context, "alter table Accounts rename to away", "alter table away rename to Accounts"),
-        ['+', .. var number] => Task.WhenAll(
-            Do(() => context.Send(number)),
-            context.Database.ExecuteSqlAsync($"insert into facts values ({int.Parse(number, provider: null)})")),
+        ['+', .. var number] => Task.WhenAll(Do(() => context.Send(number)), StepAsync(context, ann, $"={number}")),
+        ['=', .. var number] =>
+            context.Database.ExecuteSqlAsync($"insert into facts values ({int.Parse(number, provider: null)})"),
         _ => Do(() => context.Send(step, key: step is "k" ? "other" : "ann")),
     };
 
-    private static async Task FailAsync<TException>(BankContext context, string damage, string repair)
+    private static async Task FailAsync<TException>(DbContext context, string damage, string repair)
         where TException : Exception
     {
         await context.Database.ExecuteSqlRawAsync(damage);
-        await Assert.ThrowsAsync<TException>(() => context.SaveChangesAsync());
+        var saving = context.SaveChangesAsync();
+        await Record.ExceptionAsync(() => saving);
         await context.Database.ExecuteSqlRawAsync(repair);
+        await Assert.ThrowsAsync<TException>(() => saving);
     }
 
     private static Task Do(Action action)
@@ -181,4 +293,10 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
         action();
         return Task.CompletedTask;
     }
+
+    private ServiceProvider Create(Bank bank, string? defaults) => OutboxApp.Add(queue, defaults)
+        .AddDbContextPool<BankContext>(options => OutboxApp.Configure(options, bank))
+        .AddDbContext<OtherContext>(options => OutboxApp.Configure(options, bank)).BuildServiceProvider();
+
+    private sealed class OtherContext(DbContextOptions<OtherContext> options) : DbContext(options);
 }

@@ -23,6 +23,9 @@ internal interface ITenantMap
     /// <summary>Returns the shard whose database has this name; null if there is none.</summary>
     string? FindShard(string database);
 
+    /// <summary>Returns the future tenant of a database that this instance is migrating; otherwise null.</summary>
+    Tenant? FindNew(string database) => null;
+
     /// <summary>Opens the database of a shard, even that of a suspended tenant.</summary>
     Task<DbConnection> OpenAsync(string shard, CancellationToken cancellation);
 }

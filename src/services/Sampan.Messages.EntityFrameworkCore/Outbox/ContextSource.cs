@@ -9,23 +9,39 @@ internal sealed class ContextSource<TContext> : IOutboxSource
     where TContext : DbContext
 {
     private readonly IServiceProvider _services;
-    private readonly string _address;
+    private readonly KnownAddresses _addresses = new();
 
-    /// <summary>Reads the address of the database.</summary>
+    /// <summary>Reads the address of the database, and checks the change tracker.</summary>
     public ContextSource(IServiceProvider services)
     {
         using var scope = (_services = services).CreateScope();
-        var connection = scope.ServiceProvider.GetRequiredService<TContext>().Database.GetDbConnection();
+        var context = scope.ServiceProvider.GetRequiredService<TContext>();
+        var connection = context.Database.GetDbConnection();
         _ = OutboxDialect.Of(connection);
-        _address = SingleSource.AddressOf(connection);
+        _addresses.Add(connection);
+        if (OutboxTracker.Of(context) is { } tracker)
+        {
+            tracker.Check();
+        }
+        else if (SampanOutboxExtensions.HasDefaults03(services))
+        {
+            // Otherwise only Send throws, because the application may use nothing but MessageOutbox.
+            throw OutboxTracker.Missing(context);
+        }
     }
 
     /// <inheritdoc/>
     public IReadOnlyList<string> Names { get; } = [typeof(TContext).Name];
 
     /// <inheritdoc/>
-    public string? Find(DbConnection connection) =>
-        string.Equals(SingleSource.AddressOf(connection), _address, StringComparison.Ordinal) ? Names[0] : null;
+    public string? Find(DbConnection connection) => _addresses.Contains(connection) ? Names[0] : null;
+
+    /// <inheritdoc/>
+    public void Refresh()
+    {
+        using var scope = _services.CreateScope();
+        _addresses.Add(scope.ServiceProvider.GetRequiredService<TContext>().Database.GetDbConnection());
+    }
 
     /// <inheritdoc/>
     public async Task UseAsync(string name, Func<DbConnection, Task> work, CancellationToken stop)

@@ -15,6 +15,16 @@ internal sealed class FailedAttempt(DbContext context, bool isConflict)
     private readonly Dictionary<object, Change> _changes = ReadChanges(context);
     private readonly HashSet<object> _reset = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>Whether the application has reloaded or detached a changed entity.</summary>
+    public bool HasReset => _reset.Count > 0;
+
+    /// <summary>Whether a context has changes besides its messages.</summary>
+    public static bool HasChanges(DbContext context) => ReadChanges(context).Count > 0;
+
+    /// <summary>Returns what a message has in common with that of a retry.</summary>
+    public static (string Topic, string? Key, string? Type) KindOf(OutgoingMessage message) =>
+        (message.Topic, message.Key, message.Headers.GetValueOrDefault(MessageHeaders.Type));
+
     /// <summary>Notes that the application has reloaded or detached an entity.</summary>
     public void OnReset(EntityEntry entry) => _ = _changes.ContainsKey(entry.Entity) && _reset.Add(entry.Entity);
 
@@ -60,9 +70,6 @@ internal sealed class FailedAttempt(DbContext context, bool isConflict)
 
     private static bool IsResent(List<OutgoingMessage> messages, List<OutgoingMessage> later) =>
         messages.Select(KindOf).SequenceEqual(later.Select(KindOf));
-
-    private static (string Topic, string? Key, string? Type) KindOf(OutgoingMessage message) =>
-        (message.Topic, message.Key, message.Headers.GetValueOrDefault(MessageHeaders.Type));
 
     private static Dictionary<object, Change> ReadChanges(DbContext context) => context.ChangeTracker.Entries()
         .Where(entry => entry.State is EntityState.Added or EntityState.Modified or EntityState.Deleted)

@@ -7,7 +7,8 @@ using Sampan.Messaging;
 namespace Sampan.Outbox;
 
 // No public interceptor learns of Clear or AcceptAllChanges, so messages would be lost or doubled in a retry. Entities
-// for the messages would change the application's model.
+// for the messages would change the application's model, and appear in its loops over ChangeTracker.Entries(). The
+// package therefore accepts one major version of EF Core, and Check tests this class when the application starts.
 #pragma warning disable EF1001
 
 /// <summary>The change tracker of a context, which saves, accepts and clears messages like added entities.</summary>
@@ -29,8 +30,31 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
     public static OutboxTracker? Of(DbContext context) => context.GetService<IStateManager>() as OutboxTracker;
 
     /// <summary>Makes the contexts with these options use this tracker.</summary>
-    public static void AddTo(DbContextOptionsBuilder options) =>
-        options.ReplaceService<IStateManager, OutboxTracker>().AddInterceptors(new TransactionEvents());
+    public static void AddTo(DbContextOptionsBuilder options) => options.ReplaceService<IStateManager, OutboxTracker>();
+
+    /// <summary>The exception for a context without this tracker.</summary>
+    public static InvalidOperationException Missing(DbContext context) => new(
+        $"{context.GetType().Name} has no outbox. Call AddOutbox<{context.GetType().Name}>(), set its options with "
+        + "AddDbContext, and get the context from dependency injection. No other library may replace IStateManager.");
+
+    /// <summary>Throws unless EF Core counts, clears and accepts messages. It needs an unused context.</summary>
+    public void Check()
+    {
+        var changes = Context.ChangeTracker;
+        foreach (var end in (Action[])[changes.Clear, changes.AcceptAllChanges])
+        {
+            Messages.Add(new() { Topic = "check", Id = "check", Headers = new(StringComparer.Ordinal) });
+            ChangedCount++;
+            var isCounted = changes.HasChanges();
+            end();
+            if (!isCounted || Messages.Count > 0 || changes.HasChanges())
+            {
+                throw new NotSupportedException(
+                    $"The outbox cannot follow the change tracker of EF Core {ProductInfo.GetVersion()}. It needs EF "
+                    + "Core 10 with its own ChangeTracker.");
+            }
+        }
+    }
 
     /// <summary>Adds a message to the changes.</summary>
     public void Add<T>(string topic, T value, string? key, MessageOptions options)
@@ -85,7 +109,7 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
             throw new InvalidOperationException("The outbox cannot use a TransactionScope. Use BeginTransaction.");
         }
 
-        if (Messages.BeginSave(Outbox.Logger) is > 0 and var discarded)
+        if (Messages.BeginSave(Outbox) is > 0 and var discarded)
         {
             ChangedCount -= discarded;
             Messaging.Log.Discarded(Outbox.Logger, discarded);
@@ -101,6 +125,7 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
         }
 
         var count = await saved.ConfigureAwait(false);
+        Messages.OnStored();
         if (accepts)
         {
             AcceptAllChanges();

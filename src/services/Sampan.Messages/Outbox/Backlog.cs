@@ -21,7 +21,7 @@ internal sealed class Backlog(
     // After this time, a chain sends no further row. The process may have been frozen, and have lost the lock.
     private static readonly TimeSpan _chainTime = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<long, (ChainKey Chain, int Characters)> _known = [];
+    private readonly Dictionary<long, (ChainKey Chain, int Characters, string? Id)> _known = [];
     private readonly Dictionary<ChainKey, (Task<Outcome> Task, int Characters)> _sending = [];
     private readonly Dictionary<ChainKey, (long Row, long At, string Reason)> _failed = [];
 
@@ -39,12 +39,13 @@ internal sealed class Backlog(
 
         // Another instance can send a row, and an operator can delete it.
         _known.Keys.Except(ids).ToList().ForEach(id => _known.Remove(id));
+        await ForgetReusedAsync(table).ConfigureAwait(false);
         _failed.Where(one => !_known.ContainsKey(one.Value.Row)).ToList().ForEach(one => _failed.Remove(one.Key));
         var rows = await table.ReadAsync([.. ids.Where(id => !_known.ContainsKey(id)).Take(OutboxTable.RowsMax)])
             .ConfigureAwait(false);
         foreach (var row in rows)
         {
-            _known[row.Id] = ((row.Topic, row.Message?.Key, row.Message?.Key is null ? row.Id : 0), row.Characters);
+            _known[row.Id] = Describe(row);
         }
 
         // A row after an unknown row could overtake it.
@@ -81,6 +82,20 @@ internal sealed class Backlog(
         }
 
         return sent;
+    }
+
+    private static (ChainKey Chain, int Characters, string? Id) Describe(OutboxRow row) =>
+        ((row.Topic, row.Message?.Key, row.Message?.Key is null ? row.Id : 0), row.Characters, row.Message?.Id);
+
+    // After a restore or a failover, the database assigns its last IDs again. So if any known ID belongs to another
+    // message now, the highest one does.
+    private async Task ForgetReusedAsync(OutboxTable table)
+    {
+        if (_known.Count > 0 && (await table.ReadAsync([_known.Keys.Max()]).ConfigureAwait(false) is not [var last]
+            || Describe(last) != _known[last.Id]))
+        {
+            _known.Clear();
+        }
     }
 
     // Each topic has limits of its own, so one that the cluster does not answer for leaves room for the others.

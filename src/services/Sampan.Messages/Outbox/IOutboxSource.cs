@@ -8,11 +8,16 @@ internal interface IOutboxSource
     /// <summary>The names of the databases, which are unique within the source.</summary>
     IReadOnlyList<string> Names { get; }
 
+    /// <summary>Reads the address again, which the configuration can change. The caller has no tenant.</summary>
+    void Refresh()
+    {
+    }
+
     /// <summary>Returns the name of a connection's database; null if it is not one of this source.</summary>
     string? Find(DbConnection connection);
 
     /// <summary>Returns the tenant that owns a database; null if it has no single one.</summary>
-    Tenants.Tenant? TenantOf(string name) => null;
+    Tenants.Tenant? TenantOf(string name, DbConnection connection) => null;
 
     /// <summary>Runs work on a new open connection to a database.</summary>
     Task UseAsync(string name, Func<DbConnection, Task> work, CancellationToken stop);

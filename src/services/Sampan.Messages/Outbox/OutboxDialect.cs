@@ -19,7 +19,6 @@ internal sealed record OutboxDialect
         CreateSql = "create table if not exists sampan_outbox "
             + "(id bigserial primary key, topic text not null, message text not null)",
         IsMissingSql = "select (to_regclass(@name) is null)::int",
-        LockKeySql = $"select pg_advisory_xact_lock({Locks}, @bucket)",
         TryLockRelaySql = $"select pg_try_advisory_xact_lock({Locks}, -1)::int, "
             + $"set_config('idle_in_transaction_session_timeout', '{SilentSeconds}s', true), "
             + "case when current_setting('tcp_user_timeout', true) is not null "
@@ -34,7 +33,6 @@ internal sealed record OutboxDialect
             + "create table if not exists sampan_outbox (id bigint auto_increment primary key, "
             + "topic varchar(249) character set ascii collate ascii_bin not null, "
             + "message longtext character set utf8mb4 not null) engine = InnoDB",
-        LockKeySql = "insert into sampan_outbox_keys values (@bucket) on duplicate key update bucket = bucket",
         TryLockRelaySql = $"select get_lock({MySqlLock}, 0); "
             + $"set session wait_timeout = {SilentSeconds}, net_write_timeout = {SilentSeconds}",
         UnlockRelaySql = $"select release_lock({MySqlLock}); "
@@ -54,9 +52,6 @@ internal sealed record OutboxDialect
 
     /// <summary>Returns 1 if <c>@name</c> is missing; null if creating a table would commit the transaction.</summary>
     public string? IsMissingSql { get; init; }
-
-    /// <summary>Locks the keys in <c>@bucket</c> until the transaction ends; null if that is unnecessary.</summary>
-    public string? LockKeySql { get; init; }
 
     /// <summary>Returns 1 if no other relay works on the database; null if there is no such lock.</summary>
     public string? TryLockRelaySql { get; init; }

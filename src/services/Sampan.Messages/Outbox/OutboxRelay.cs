@@ -44,6 +44,9 @@ internal sealed class OutboxRelay(
     /// <summary>The databases of the application.</summary>
     public IReadOnlyList<IOutboxSource> Sources => sources;
 
+    /// <summary>Whether the application has selected the defaults of release 0.3.</summary>
+    public bool HasDefaults03 { get; init; }
+
     /// <summary>The schemas of the tables, which each sweep reads again.</summary>
     public OutboxSchemas Schemas { get; } = new();
 
@@ -131,6 +134,16 @@ internal sealed class OutboxRelay(
             if (await table.ReadBoundsAsync().ConfigureAwait(false) is not null)
             {
                 Expect(source, name, []);
+            }
+
+            if (HasDefaults03 && OutboxDialect.Of(connection) == OutboxDialect.MySql)
+            {
+                var cleaning = MySqlKeys.CleanAsync(connection, limit.Token);
+                if (await Failures.OfAsync(cleaning).ConfigureAwait(false) is DbException failure
+                    && !OutboxDialect.IsTableMissing(failure))
+                {
+                    Log.KeysNotCleaned(logger, name, PlainText.Line(failure.Message));
+                }
             }
         }
     }

@@ -46,14 +46,8 @@ internal sealed class OutboxSchemas
                 return null;
             }
 
-            // Like the relay, this connection must not have the tenant of the caller.
-            Task learning;
-            using (ExecutionContext.SuppressFlow())
-            {
-                learning = ConnectAsync(source, name, stop);
-            }
-
-            await learning.ConfigureAwait(false);
+            await Detached.RunAsync(() => source.UseAsync(name, other => LearnAsync(source, name, other, stop), stop))
+                .ConfigureAwait(false);
         }
 
         var path = await own.ReadTextAsync(PathSql).ConfigureAwait(false);
@@ -62,12 +56,6 @@ internal sealed class OutboxSchemas
             : place?.Schema ?? throw new InvalidOperationException(
                 $"Without a tenant, the connections of {name} have no schema, so the outbox could not send this "
                 + "message. Give these connections a search path with an existing schema, such as public.");
-    }
-
-    private async Task ConnectAsync(IOutboxSource source, string name, CancellationToken stop)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        await source.UseAsync(name, other => LearnAsync(source, name, other, stop), stop).ConfigureAwait(false);
     }
 
     private sealed record Place(string? Path, string? Schema);

@@ -27,7 +27,7 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
 
     private const string Name = "sampan_outbox";
 
-    // Keys share these locks in MySQL, and in version 0.2.
+    // Keys share these locks in version 0.2, and in MySQL without a row for each key.
     private const int Buckets = 1024;
 
     // By default, PostgreSQL has room for this many locks for each connection. Rows as locks would have no limit, but
@@ -35,6 +35,12 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     private const int KeyLocksMax = 64;
 
     private readonly OutboxDialect _dialect = OutboxDialect.Of(connection);
+
+    /// <summary>
+    /// Whether MySQL locks a row for each key. InnoDB can abort a transaction that waits for a new row, which never
+    /// happens with the shared locks.
+    /// </summary>
+    public bool HasKeyRows { get; init; }
 
     /// <summary>Creates the tables unless they exist.</summary>
     public Task CreateAsync() => ExecuteAsync(_dialect.CreateSql);
@@ -86,9 +92,13 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     }
 
     /// <summary>Reads the IDs of the first rows. It is one query, so it sees no gap in the rows of a key.</summary>
-    public async Task<List<long>> ReadIdsAsync(int count)
+    public Task<List<long>> ReadIdsAsync(int count) =>
+        ReadNumbersAsync($"select id from sampan_outbox order by id limit {ListOf([count])}");
+
+    /// <summary>Executes a query, and returns its first column.</summary>
+    public async Task<List<long>> ReadNumbersAsync(string sql)
     {
-        var command = Create($"select id from sampan_outbox order by id limit {ListOf([count])}");
+        var command = Create(sql);
         await using var closing = command.ConfigureAwait(false);
         var reader = await command.ExecuteReaderAsync(stop).ConfigureAwait(false);
         await using var ending = reader.ConfigureAwait(false);
@@ -183,7 +193,11 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     private async Task CreateInTransactionAsync(string table)
     {
         // Two transactions that create the table at the same time would conflict.
-        await LockAsync(Buckets).ConfigureAwait(false);
+        if (_dialect == OutboxDialect.Postgres)
+        {
+            await ExecuteAsync($"select pg_advisory_xact_lock({OutboxDialect.Locks}, {Buckets})").ConfigureAwait(false);
+        }
+
         var sql = _dialect.CreateSql.Replace(Name, table, StringComparison.Ordinal);
         try
         {
@@ -203,13 +217,14 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     {
         var keys = messages.ConvertAll(one => HashOf($"{one.Topic}/{one.Key}"));
         var buckets = keys.Select(hash => (hash >>> 48) % Buckets).Distinct().Order().ToList();
-        if (_dialect != OutboxDialect.Postgres || keys.Count == 0)
+        if (_dialect == OutboxDialect.Sqlite || keys.Count == 0)
         {
-            foreach (var bucket in buckets)
-            {
-                await LockAsync((int)bucket).ConfigureAwait(false);
-            }
+            return;
+        }
 
+        if (_dialect == OutboxDialect.MySql)
+        {
+            await MySqlKeys.LockAsync(this, keys, buckets).ConfigureAwait(false);
             return;
         }
 
@@ -239,10 +254,6 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
         await ExecuteAsync(string.Join(';', calls.Chunk(1000).Select(part => $"select {string.Join(", ", part)}")))
             .ConfigureAwait(false);
     }
-
-    private Task LockAsync(int bucket) => _dialect.LockKeySql is { } sql
-        ? ExecuteAsync(sql, command => Add(command, "bucket", bucket))
-        : Task.CompletedTask;
 
     private DbCommand Create(string sql)
     {

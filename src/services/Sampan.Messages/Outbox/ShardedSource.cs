@@ -10,15 +10,17 @@ internal sealed class ShardedSource(ITenantMap map) : IOutboxSource
     public IReadOnlyList<string> Names => map.Shards;
 
     /// <inheritdoc/>
-    public string? Find(DbConnection connection) => map.FindShard(connection.Database);
+    public string? Find(DbConnection connection) =>
+        map.FindShard(connection.Database) ?? map.FindNew(connection.Database)?.Name;
 
     /// <inheritdoc/>
-    public Tenant? TenantOf(string name) => map.HasUsers ? null : map.Describe(name);
+    public Tenant? TenantOf(string name, DbConnection connection) =>
+        map.HasUsers ? null : map.FindNew(connection.Database) ?? map.Describe(name);
 
     /// <inheritdoc/>
     public async Task UseAsync(string name, Func<DbConnection, Task> work, CancellationToken stop)
     {
-        // A removed tenant has no outbox anymore.
+        // A removed tenant has no outbox anymore, and the rows of a new tenant wait until it is in the map.
         if (map.HasUsers || map.Describe(name).Identity.Length > 0)
         {
             var connection = await map.OpenAsync(name, stop).ConfigureAwait(false);

@@ -1,0 +1,82 @@
+using System.Data;
+using System.Data.Common;
+
+namespace Sampan.Outbox;
+
+/// <summary>The rows that serve as the locks of keys in MySQL and MariaDB.</summary>
+internal static class MySqlKeys
+{
+    private const string Keys = "sampan_outbox_keys";
+    private const string Isolation = "innodb_snapshot_isolation";
+
+    // A transaction cannot read a table that was created after its first read, such as for its first message.
+    private const int TableIsNewer = 1412;
+    private const int IndexIsNewer = 159;
+
+    // The rows of sampan_outbox_keys below this number are the locks that keys share.
+    private const int FirstKey = 1024;
+    private const int KeyRowsMax = 10_000;
+    private const int BatchRows = 1000;
+
+    /// <summary>Locks keys until the transaction ends.</summary>
+    /// <remarks>
+    /// An instance locks either the bucket of a key exclusively, or the key's own row while it shares the lock of the
+    /// bucket. So both kinds of instance together keep the order of a key.
+    /// </remarks>
+    public static async Task LockAsync(OutboxTable table, IEnumerable<long> hashes, IReadOnlyList<long> buckets)
+    {
+        var (rows, prefix) = (buckets, string.Empty);
+        if (table.HasKeyRows)
+        {
+            rows = [.. hashes.Select(hash => FirstKey + ((hash & long.MaxValue) % (int.MaxValue - FirstKey)))];
+
+            // MariaDB would abort a transaction that locks a row which is newer than its first read.
+            prefix = await table.ReadTextAsync($"show variables like '{Isolation}'").ConfigureAwait(false) is null
+                ? string.Empty
+                : $"set statement {Isolation} = off for ";
+            await table.ExecuteAsync($"{prefix}insert ignore into {Keys} values ({string.Join("),(", buckets)})")
+                .ConfigureAwait(false);
+        }
+
+        foreach (var row in rows.Distinct().Order())
+        {
+            try
+            {
+                await table
+                    .ExecuteAsync($"{prefix}insert into {Keys} values ({row}) on duplicate key update bucket = bucket")
+                    .ConfigureAwait(false);
+            }
+            catch (DbException failure) when (failure.Data["Server Error Code"] is TableIsNewer or IndexIsNewer)
+            {
+                // The statement has locked the duplicate row before it tried to read it, and that lock remains.
+            }
+        }
+    }
+
+    /// <summary>Deletes the rows of all keys that no transaction holds, if there are many.</summary>
+    public static async Task CleanAsync(DbConnection connection, CancellationToken stop)
+    {
+        var keys = $"select bucket from {Keys} where bucket >= {FirstKey}";
+        var hasMore = await new OutboxTable(connection, transaction: null, stop)
+            .ExecuteAsync($"{keys} limit 1 offset {KeyRowsMax}").ConfigureAwait(false) is not null;
+        while (hasMore)
+        {
+            // This level does not lock the gaps into which other transactions insert their keys.
+            var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, stop)
+                .ConfigureAwait(false);
+            await using var ending = transaction.ConfigureAwait(false);
+            var table = new OutboxTable(connection, transaction, stop);
+            var free = await table.ReadNumbersAsync($"{keys} limit {BatchRows} for update skip locked")
+                .ConfigureAwait(false);
+            if (free.Count > 0)
+            {
+                // For a list of keys, the database may scan the table, and would then wait for the locked rows.
+                var deletions = free.Select(key => $"delete from {Keys} where bucket = {key}");
+                await table.ExecuteAsync(string.Join(';', deletions)).ConfigureAwait(false);
+            }
+
+            await transaction.CommitAsync(stop).ConfigureAwait(false);
+            hasMore = free.Count == BatchRows;
+        }
+    }
+}

@@ -1,0 +1,112 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using MySqlConnector;
+using Sampan.Outbox;
+using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.TestSupport;
+
+namespace Sampan.Messages.Tests;
+
+/// <summary>Purpose: in MariaDB, a transaction waits only for its own keys, and finds its tables.</summary>
+[Collection(DatabaseCollection.Name)]
+[Trait("Level", "Slow")]
+public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : IClassFixture<SharedQueue>
+{
+    private const string NoWait = "set session innodb_lock_wait_timeout = 0";
+
+    [MariaDbTheory]
+    [InlineData(300)]
+    public async Task Transactions_with_different_keys_do_not_wait(int keys)
+    {
+        var bank = await databases.CreateAsync(Access.MySqlContext);
+        await OutboxApp.TakeAsync(bank);
+        await using var app = OutboxApp.Create(queue, bank, "0.3");
+
+        // The second round finds the rows of its keys.
+        for (var round = 0; round < 2; round++)
+        {
+            await app.UseAsync(one => app.UseAsync(async other =>
+            {
+                await BeginAsync(one);
+                await BeginAsync(other);
+                for (var key = 0; key < keys; key++)
+                {
+                    await (key % 2 == 0 ? one : other).SaveAsync("paid", $"{key}");
+                }
+
+                await other.Database.CommitTransactionAsync();
+                await one.Database.CommitTransactionAsync();
+            }));
+        }
+
+        Assert.Equal(2 * keys, (await OutboxApp.TakeAsync(bank)).Count);
+    }
+
+    [MariaDbTheory]
+    [InlineData("0.2", "0.3", true)]
+    [InlineData("0.3", "0.2", true)]
+    [InlineData("0.3", "0.3", true)]
+    [InlineData("0.2", "0.2", false)]
+    [InlineData("0.2", "0.3", false)]
+    [InlineData("0.3", "0.3", false)]
+    public async Task A_key_waits_for_either_kind_of_lock_also_in_new_tables(string first, string second, bool exist)
+    {
+        var bank = await databases.CreateAsync(Access.MySqlContext);
+        await (exist ? OutboxApp.TakeAsync(bank) : Task.CompletedTask);
+        await using var holder = OutboxApp.Create(queue, bank, first);
+        await using var waiter = OutboxApp.Create(queue, bank, second);
+
+        await holder.UseAsync(one => waiter.UseAsync(async other =>
+        {
+            await BeginAsync(one);
+            await BeginAsync(other);
+            await one.SaveAsync("first");
+            var failure = await Assert.ThrowsAsync<MySqlException>(() => other.SaveAsync("second"));
+            Assert.Equal(MySqlErrorCode.LockWaitTimeout, failure.ErrorCode);
+            await one.SaveAsync("again");
+            await one.Database.CommitTransactionAsync();
+            await other.SaveChangesAsync();
+            await other.Database.CommitTransactionAsync();
+        }));
+
+        Assert.Equal(["first", "again", "second"], (await OutboxApp.TakeAsync(bank)).Select(one => one.Text));
+    }
+
+    [MariaDbTheory]
+    [InlineData(10_500)]
+    public async Task The_sweep_deletes_the_rows_of_keys_that_no_transaction_holds(int keys)
+    {
+        var bank = await databases.CreateAsync(Access.MySqlContext);
+        await OutboxApp.TakeAsync(bank);
+        await bank.ExecuteAsync($"insert into sampan_outbox_keys select 2000 + seq from seq_1_to_{keys}");
+        await using var app = OutboxApp.Create(queue, bank, "0.3");
+        await using var holder = bank.CreateContext();
+        await BeginAsync(holder);
+        await holder.Database.ExecuteSqlRawAsync("select 1 from sampan_outbox_keys where bucket = 3000 for update");
+
+        await app.GetRequiredService<OutboxRelay>().StartAsync(default);
+
+        await Poll.UntilAsync(async () => await bank.ReadAsync("select count(*) from sampan_outbox_keys") is "1025");
+        await app.GetRequiredService<OutboxRelay>().StopAsync(default);
+    }
+
+    [MariaDbTheory]
+    [InlineData("0.2")]
+    [InlineData("0.3")]
+    public async Task Concurrent_first_messages_create_the_tables(string defaults)
+    {
+        var bank = await databases.CreateAsync(Access.MySqlContext);
+        await using var app = OutboxApp.Create(queue, bank, defaults);
+
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(key => app.UseAsync(one => one.SaveAsync("paid", $"{key}"))));
+
+        Assert.Equal(8, (await OutboxApp.TakeAsync(bank)).Count);
+    }
+
+    private static async Task BeginAsync(BankContext context)
+    {
+        await context.Database.BeginTransactionAsync();
+        await context.Database.ExecuteSqlRawAsync(NoWait);
+        await context.Accounts.LoadAsync();
+    }
+}
