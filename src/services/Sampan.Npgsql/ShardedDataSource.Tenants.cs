@@ -102,7 +102,16 @@ public sealed partial class ShardedDataSource
             await using var ending = source.ConfigureAwait(false);
             var connection = await source.OpenConnectionAsync(stop).ConfigureAwait(false);
             await using var closing = connection.ConfigureAwait(false);
-            await migrate(connection, stop).ConfigureAwait(false);
+            var database = connection.Database;
+            NewTenants[database] = tenant;
+            try
+            {
+                await migrate(connection, stop).ConfigureAwait(false);
+            }
+            finally
+            {
+                NewTenants.TryRemove(database, out _);
+            }
         }
     }
 
@@ -129,6 +138,10 @@ public sealed partial class ShardedDataSource
     /// Ends a tenant's connections, renames its database, and removes the tenant from the map.
     /// <c>sampan shards clean</c> deletes the database later. If the call fails, call it again.
     /// </summary>
+    /// <remarks>
+    /// It waits up to 15 seconds for the tenant's outbox. If messages remain, it logs a warning; with the defaults of
+    /// 0.3, it throws instead, and the tenant stays suspended.
+    /// </remarks>
     /// <inheritdoc cref="SuspendTenantAsync" path="/exception"/>
     public Task RemoveTenantAsync(string tenant, CancellationToken cancellation)
     {

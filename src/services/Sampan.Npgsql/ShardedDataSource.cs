@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
@@ -83,6 +84,9 @@ public sealed partial class ShardedDataSource : IDisposable
 
     /// <summary>The tenant of the calling code; null without dependency injection.</summary>
     internal CurrentTenant? Current { get; init; }
+
+    /// <summary>The tenants that this instance is adding, by the names of their databases in the migration.</summary>
+    internal ConcurrentDictionary<string, string> NewTenants { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Opens shards.</summary>
     internal ShardRouter Router => _router;

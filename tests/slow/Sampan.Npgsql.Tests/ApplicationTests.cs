@@ -93,6 +93,32 @@ public sealed class ApplicationTests(Site site) : IDisposable
         }
     }
 
+    [PostgresFact]
+    public async Task The_messages_of_a_migration_and_of_a_tenant_that_is_being_removed_are_sent()
+    {
+        await using var cluster = await LocalServer.StartAsync();
+        await using var app = await StartAsync(cluster, await PrepareAsync(cluster));
+        var all = app.Services.GetRequiredService<ShardedDbContextFactory<Ledger>>();
+
+        await all.AddTenantAsync("acme", MigrateAsync, default);
+        Assert.Equal("acme 3", await NextAsync());
+
+        // Only a sweep finds this row, as if its instance had crashed.
+        const string Stored = """{"topic":"payments","id":"17","value":"MzA=","headers":{}}""";
+        await using var last = all.CreateDbContext("acme");
+        await last.Database.ExecuteSqlAsync($"insert into sampan_outbox values (9, 'payments', {Stored})");
+        await app.Services.GetRequiredService<ShardedDataSource>().RemoveTenantAsync("acme", default);
+        await SeenAsync(_log.WhenAsync("message 17 "));
+        await app.StopAsync();
+
+        static async Task MigrateAsync(Ledger books, CancellationToken stop)
+        {
+            await books.Database.EnsureCreatedAsync(stop);
+            books.Send("payments", 3, key: null);
+            await books.SaveChangesAsync(stop);
+        }
+    }
+
     public void Dispose() => _log.Dispose();
 
     private static Task<int> SampanAsync(LocalServer cluster, params string[] arguments) => SampanCommand.RunAsync(

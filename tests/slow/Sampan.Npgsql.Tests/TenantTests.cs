@@ -33,6 +33,25 @@ public sealed class TenantTests(Site site)
     }
 
     [PostgresFact]
+    public async Task Unsent_messages_cause_a_warning_or_prevent_the_removal_with_the_defaults_of_0_3()
+    {
+        var map = await site.CreateTenantsAsync("acme");
+        var database = (await map.Run.Document.ReadAsync(default)).DatabaseOf("acme");
+        await site.A.SqlAsync(database, "CREATE TABLE sampan_outbox AS SELECT generate_series(1, 2) AS id");
+        var warnings = new List<string>();
+        var run = map.Run with { OutboxTimeout = TimeSpan.Zero, Warn = warnings.Add };
+        using var strict = new EtcdConnection(new EtcdClientOptions { Endpoints = [site.Endpoint], Defaults = "0.3" });
+
+        var refusal = await Assert.ThrowsAsync<ShardsException>(() => TenantChanges.RemoveAsync(
+            run with { Document = new(new ClusterAccess(strict, "ann", run.Time), map.Name) }, "acme"));
+        Assert.Contains("unsent messages: 2", refusal.Message);
+        Assert.Equal("2", await site.A.SqlAsync(database, "SELECT count(*) FROM sampan_outbox"));
+
+        await TenantChanges.RemoveAsync(run, "acme");
+        Assert.Contains("unsent messages: 2", Assert.Single(warnings));
+    }
+
+    [PostgresFact]
     public async Task A_failed_migration_a_full_map_and_the_loser_of_a_race_leave_nothing()
     {
         var map = await site.CreateTenantsAsync();

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Security.Cryptography;
 using System.Text;
+using Sampan.Sharding.Administration;
 using Sampan.Tenants;
 
 namespace Sampan.Sharding;
@@ -32,6 +33,11 @@ internal sealed class TenantMap(ShardedDataSource shards) : ITenantMap
 
     /// <inheritdoc/>
     public string? FindShard(string database) => shards.Router.Map.FindByDatabase(database);
+
+    /// <inheritdoc/>
+    public Tenant? FindNew(string database) => shards.NewTenants.TryGetValue(database, out var tenant)
+        ? new(tenant, Name, IdentityOf(ShardDatabase.Parse(server: string.Empty, database).OpenName))
+        : null;
 
     /// <inheritdoc/>
     public async Task<DbConnection> OpenAsync(string shard, CancellationToken cancellation) =>

@@ -37,6 +37,9 @@ internal sealed record ShardsRun(
     /// <summary>How long running transactions may continue before the shard is closed.</summary>
     public TimeSpan CloseDelay { get; init; } = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>How long the removal of a tenant waits until its outbox is empty.</summary>
+    public TimeSpan OutboxTimeout { get; init; } = TimeSpan.FromSeconds(15);
+
     /// <summary>How long a move waits for standbys.</summary>
     public TimeSpan StandbyTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

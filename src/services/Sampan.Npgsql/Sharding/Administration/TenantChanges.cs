@@ -50,6 +50,11 @@ internal static class TenantChanges
         var suspension = await ChangeAsync("suspend", values => Mark(run, values, tenant, isSuspended: true))
             .ConfigureAwait(false);
         await ConfirmAsync(run, suspension).ConfigureAwait(false);
+        foreach (var open in databases.Where(database => database.State == DatabaseState.Open))
+        {
+            await UnsentMessages.WaitAsync(run, servers[open.Server], open, tenant).ConfigureAwait(false);
+        }
+
         foreach (var (index, database) in databases.Index())
         {
             var id = MoveId.Create(run.Time.GetUtcNow().AddMilliseconds(index));
@@ -57,6 +62,7 @@ internal static class TenantChanges
                 .RenameAsync(database, database with { State = DatabaseState.Removed, Move = id }, run.CloseDelay)
                 .ConfigureAwait(false);
             await run.SayAsync($"Renamed {database} to {removed.Name}.").ConfigureAwait(false);
+            await UnsentMessages.ReportAsync(run, servers[database.Server], removed).ConfigureAwait(false);
             await run.ReachedAsync(MoveStep.Closed).ConfigureAwait(false);
         }
 
