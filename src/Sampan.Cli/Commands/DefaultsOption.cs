@@ -31,7 +31,10 @@ internal sealed class DefaultsOption : Option<string?>
     /// <summary>Returns the value of a switch that is on with the defaults of 0.3.</summary>
     public bool ValueOf(Option<bool> option, ParseResult parsed) => parsed.GetResult(option) is { Implicit: false }
         ? parsed.GetValue(option)
-        : DefaultsVersion.Includes03(parsed.GetValue(this));
+        : Includes03(parsed);
+
+    /// <summary>Whether the command line selects the defaults of 0.3.</summary>
+    public bool Includes03(ParseResult parsed) => DefaultsVersion.Includes03(parsed.GetValue(this));
 
     // A command on a member's machine follows that member.
     private static string? ReadFile()

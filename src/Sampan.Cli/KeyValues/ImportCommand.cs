@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Regions;
@@ -29,10 +28,7 @@ internal static class ImportCommand
         {
             Description = "Applies the placement rules of the file even if the store already has keys.",
         };
-        var defaults = new Option<string>("--defaults")
-        {
-            Description = "With 0.3, a second tab or a quoted key is an error instead of a warning.",
-        }.AcceptOnlyFromAmong("0.2", "0.3");
+        var defaults = new DefaultsOption("refuses a second tab and quoted keys");
         var command = new ExplainedCommand(
             "import",
             "Imports keys and values from a file.",
@@ -56,7 +52,7 @@ internal static class ImportCommand
             if (file.Doubt is { } doubt)
             {
                 await console.Error.WriteLineAsync(
-                    DefaultsVersion.Includes03(parsed.GetValue(defaults)) ? throw new IOException(doubt) : doubt);
+                    defaults.Includes03(parsed) ? throw new IOException(doubt) : doubt);
             }
 
             if (file.IsComplete)

@@ -314,19 +314,28 @@ internal sealed class ShardsCommand
     private ExplainedCommand Remove() => ForTenant(
         new("remove", "Removes a tenant, and renames its database.", "`sampan shards clean` deletes the data later."),
         "is removed",
-        TenantChanges.RemoveAsync);
+        TenantChanges.RemoveAsync,
+        new DefaultsOption("refuses a tenant with unsent messages"));
 
     private ExplainedCommand ForTenant(
-        ExplainedCommand command, string outcome, Func<ShardsRun, string, Task<int>> change)
+        ExplainedCommand command,
+        string outcome,
+        Func<ShardsRun, string, Task<int>> change,
+        DefaultsOption? defaults = null)
     {
         var name = new Argument<string>("TENANT") { Description = "The name of the tenant." };
         command.Add(_map);
         command.Add(name);
+        if (defaults is not null)
+        {
+            command.Add(defaults);
+        }
+
         return With(command, async (parsed, run) =>
         {
             var map = await run.Document.ReadAsync(run.Cancellation);
             var tenant = ShardsRun.ShardOf(map, parsed.GetRequiredValue(name));
-            var release = await change(run, tenant);
+            var release = await change(run with { IsStrict = defaults?.Includes03(parsed) == true }, tenant);
             var warning = await TenantChanges.ConfirmAsync(run, release);
             await run.SayAsync($"Tenant {tenant} of {map.Name} {outcome}. {warning}".TrimEnd());
         });

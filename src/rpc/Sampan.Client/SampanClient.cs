@@ -34,7 +34,6 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     private readonly StoreEndpoint[] _endpoints;
     private readonly GrpcChannel[] _channels;
     private readonly TimeSpan _requestTimeout;
-    private readonly bool _hasDefaults03;
     private readonly bool _writesAcrossRegions;
     private readonly bool _hasDefaults03;
     private readonly TimeProvider _time;
@@ -77,7 +76,6 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
                     address, new Groups.GroupsClient(channel), options.CreateHeaders())),
         ];
         _requestTimeout = options.RequestTimeout;
-        _hasDefaults03 = options.HasDefaults03;
         _writesAcrossRegions = options.WritesAcrossRegions;
         _hasDefaults03 = options.HasDefaults03;
         _time = time;
@@ -90,7 +88,6 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         _endpoints = [.. endpoints];
         _channels = [];
         _requestTimeout = options.RequestTimeout;
-        _hasDefaults03 = options.HasDefaults03;
         _writesAcrossRegions = options.WritesAcrossRegions;
         _hasDefaults03 = options.HasDefaults03;
         _time = time;

@@ -24,7 +24,7 @@ internal static class ProjectTable
             Friends =
             [
                 "Fuzz.Tests", "KeyValues", "Queue", "Queue.Machine", "Regions", "Regions.Machine", "Regions.Tests",
-                "Server", "Transport", Workloads,
+                "Server", "Transport", Workloads, "Cli", "Client", "Embedding", "EtcdClient",
             ],
         },
         new("Protocol", ProjectKind.Async, []) { Packages = [Protobuf, "Grpc.Tools"] },
@@ -224,7 +224,7 @@ internal static class ProjectTable
             MayInject = true,
             Friends = ["Services", "Cli"],
         },
-        new("EtcdClient", ProjectKind.Async, ["Io", "Protocol"], FirstEventId: 12000)
+        new("EtcdClient", ProjectKind.Async, ["Base", "Io", "Protocol"], FirstEventId: 12000)
         {
             Namespace = Embedded,
             Packages = [Protobuf, "Grpc.Net.Client", Logging],

@@ -113,7 +113,7 @@ public sealed class FormatTests
             var command = Assert.IsAssignableFrom<IStateCommand<CatalogState>>(
                 JsonSerializer.Deserialize(json, type.Json));
             Assert.Equal(Compact(json), Compact(JsonSerializer.Serialize(command, type.Json)));
-            command.Run(state, context, new Json.ResultWriter(commands.Values));
+            command.Run(state, context, new Json.ResultWriter(commands.ValuesFor(losses: null)));
         }
 
         Assert.Equal(Compact(expected), Compact(JsonSerializer.Serialize(state, TestCatalog.StateJson)));

@@ -83,7 +83,7 @@ internal sealed class FeatureTable(StoreHost host)
     /// <summary>Returns the value of a hold that keeps a rollback possible; null if no member is older.</summary>
     public async Task<string?> SuggestHoldAsync(Configuration cluster, CancellationToken cancellation)
     {
-        await PrepareAsync(cluster, cancellation, Feature.All[^1]).ConfigureAwait(false);
+        await PrepareAsync(cluster, cancellation, [Feature.All[^1]]).ConfigureAwait(false);
         if (!IsMissing(Feature.All[^1]))
         {
             return null;

@@ -16,7 +16,7 @@ internal static class UnsentMessages
             await run.PauseAsync(250).ConfigureAwait(false);
         }
 
-        if (rows > 0 && run.Document.HasDefaults03)
+        if (rows > 0 && (run.IsStrict || run.Document.HasDefaults03))
         {
             throw new ShardsException(
                 $"Tenant {tenant} is suspended but not removed, because {database} has unsent messages: {rows}. Retry "
