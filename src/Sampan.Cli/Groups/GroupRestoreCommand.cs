@@ -133,7 +133,7 @@ internal sealed class GroupRestoreCommand
         string[] archives = [.. restore.Paths.Where(path => BackupArchive.IsOne(files, path))];
         if (archives is not [var keys, .. var further])
         {
-            return restore.Run(files);
+            return restore.Run(new() { Files = files });
         }
 
         if (further.Length > 0)
@@ -151,7 +151,8 @@ internal sealed class GroupRestoreCommand
             ? new RestoredGroups(backup, restore.Options.Founders, restore.RaisedBy)
             : throw new SampanException($"{keys} is a backup of {problem}");
         string[] others = [.. restore.Paths.Where(path => !string.Equals(path, keys, StringComparison.Ordinal))];
-        return (restore with { Paths = others, KeyValues = ([.. groups.Plan([])], backup.Hash) }).Run(files);
+        return (restore with { Paths = others, KeyValues = ([.. groups.Plan([])], backup.Hash) })
+            .Run(new() { Files = files });
     }
 
     private static string Describe(IReadOnlyList<GroupId> all)

@@ -31,20 +31,22 @@ public sealed class SampanStore : IAsyncDisposable
     private bool _isStopped;
 
     /// <summary>A store that does not run yet. The options are checked.</summary>
-    internal SampanStore(
-        SampanOptions options, SampanGroups groups, IFileSystem files, TimeProvider time, ILoggerFactory logs)
+    internal SampanStore(SampanOptions options, SampanGroups groups, StoreEnvironment environment, ILoggerFactory logs)
     {
         options.Validate();
         Options = options;
-        Time = time;
-        _files = files;
+        Time = environment.Time;
+        _files = environment.Files;
         _groups = groups;
-        var settings = EmbeddedSettings.Of(options);
+        var settings = EmbeddedSettings.Of(options, environment);
         _log = new Log(logs.CreateLogger("Sampan"), options.Cluster, settings.Watch);
         _events = new StoreEvents(_log, new ProposalStages(_instruments));
-        Meter = new RequestMeter(_instruments, time);
-        var timed = new TimedFileSystem(files, StoreInstruments.AddSyncs(_instruments), time);
-        Host = new StoreHost(settings, groups, _events, timed, new Health.StoreClock(time));
+        Meter = new RequestMeter(_instruments, Time);
+        Host = new StoreHost(settings, groups, _events, environment with
+        {
+            Files = new TimedFileSystem(_files, StoreInstruments.AddSyncs(_instruments), Time),
+            Time = new Health.StoreClock(Time),
+        });
         Guards = groups.Guards = new StateGuards(Host, options, _log);
         StoreInstruments.Add(_instruments, this, _events);
         foreach (var range in groups.Ranges)
@@ -70,8 +72,7 @@ public sealed class SampanStore : IAsyncDisposable
     {
         var declared = new SampanGroups();
         groups(declared);
-        var store = new SampanStore(
-            options, declared, new OsFileSystem(), new BootTimeProvider(), logs ?? NullLoggerFactory.Instance);
+        var store = new SampanStore(options, declared, new StoreEnvironment(), logs ?? NullLoggerFactory.Instance);
         var isStarted = false;
         try
         {
@@ -256,7 +257,7 @@ public sealed class SampanStore : IAsyncDisposable
         _log.Started(
             Options.Store,
             Options.FullDataPath,
-            Host.Transport?.Endpoint.ToString() ?? "no port, because Stores is empty");
+            Host.Transport?.Endpoint ?? "no port, because Stores is empty");
         var excluded = AppContext.GetData(ProjectFolder.Excluded) as string;
         if (ProjectFolder.Describe(_files, Options, excluded) is { } warning)
         {
@@ -295,9 +296,15 @@ public sealed class SampanStore : IAsyncDisposable
 
         _isStopped = true;
         Host.Dispose();
+        EndMetrics();
+        _log.Stopped(Options.Store);
+    }
+
+    /// <summary>Removes the metrics from the process, which would otherwise keep the store in memory.</summary>
+    internal void EndMetrics()
+    {
         _instruments.Dispose();
         Meter.Dispose();
-        _log.Stopped(Options.Store);
     }
 
     /// <summary>Releases the handle of a deleted group.</summary>

@@ -3,8 +3,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Sampan.Composition;
 using Sampan.Hosts;
-using Sampan.Io;
 
 namespace Sampan;
 
@@ -42,11 +42,7 @@ public static class SampanHostExtensions
             options.IsInDevelopment = provider.GetService<IHostEnvironment>()?.IsDevelopment() == true;
             configure?.Invoke(options);
             return new SampanStore(
-                options,
-                groups,
-                new OsFileSystem(),
-                new BootTimeProvider(),
-                provider.GetRequiredService<ILoggerFactory>());
+                options, groups, new StoreEnvironment(), provider.GetRequiredService<ILoggerFactory>());
         });
         services.AddSingleton<IHostedService>(provider => new StoreService(
             provider.GetRequiredService<SampanStore>(),

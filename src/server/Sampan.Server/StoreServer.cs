@@ -19,6 +19,7 @@ using Sampan.Server.Page;
 using Sampan.Server.Parts;
 using Sampan.Server.Stores;
 using Sampan.Store;
+using Sampan.Transport;
 
 namespace Sampan.Server;
 
@@ -104,6 +105,9 @@ public sealed class StoreServer : IAsyncDisposable
     /// <summary>The store.</summary>
     internal StoreHost Host => _host;
 
+    /// <summary>The connections to other members; null before <see cref="Listen"/>.</summary>
+    internal PeerTransport? Sockets => (_host.Transport as SocketNetwork)?.Sockets;
+
     /// <summary>The parts, and what they share.</summary>
     internal ServerMember Member { get; }
 
@@ -123,7 +127,7 @@ public sealed class StoreServer : IAsyncDisposable
     /// </summary>
     public void Listen()
     {
-        if (_host.Transport is not null)
+        if (Sockets is not null)
         {
             return;
         }
@@ -147,9 +151,9 @@ public sealed class StoreServer : IAsyncDisposable
                 ListenFailures.Explain(exception, "peer", _options.PeerEndpoint, "listen-peer-urls"), exception);
         }
 
-        Invariant.Holds(_host.Transport is not null);
-        _roundTrips = new PeerRoundTrips(_host.Transport);
-        _certificates = new CertificateWarnings(Member.Tls?.Certificates, _host.Transport.Certificates, _time, _logger);
+        Invariant.Holds(Sockets is not null);
+        _roundTrips = new PeerRoundTrips(Sockets);
+        _certificates = new CertificateWarnings(Member.Tls?.Certificates, Sockets.Certificates, _time, _logger);
         _clients.Listen(_options.ClientEndpoints, "client", "listen-client-urls");
         _clients.Listen(_options.MetricsEndpoints, "metrics client", "listen-metrics-urls");
         foreach (var part in Member.Parts)
@@ -304,10 +308,10 @@ public sealed class StoreServer : IAsyncDisposable
 
     private void StartJobs(IGroupDirectory directory)
     {
-        Invariant.Holds(_host.Transport is not null && _roundTrips is not null && _certificates is not null);
+        Invariant.Holds(Sockets is not null && _roundTrips is not null && _certificates is not null);
         var publisher = new MemberPublisher(_options, Member.Etcd.CreateClient(), _logger);
         Published = _jobs.Start("publish the member", publisher.PublishAsync);
-        var members = new MemberWatch(directory, _options, _events, Member.Text, _host.Transport, _time);
+        var members = new MemberWatch(directory, _options, _events, Member.Text, Sockets, _time);
         _jobs.StartPeriodic("watch the members", MemberWatch.Interval, members.CheckAsync);
         _jobs.StartPeriodic("measure round trips", PeerRoundTrips.Interval, _roundTrips.SampleAsync);
         _jobs.StartPeriodic("watch certificates", CertificateWarnings.Interval, _certificates.CheckAsync);

@@ -97,7 +97,7 @@ public sealed class BackupTests : IDisposable
         var again = new StoreRestore
         {
             Options = OptionsOf(1, "c", first.Cluster), Paths = [path], RaisedBy = 2 * StoreRestore.DefaultRaise,
-        }.Run(new OsFileSystem()).Cluster;
+        }.Run(new()).Cluster;
         var later = Restore(1, "d", await SaveOneAsync()).Cluster;
         Assert.Equal(3, new[] { first.Cluster, again, later }.Distinct(StringComparer.Ordinal).Count());
         Assert.All([again, later], name => Assert.Equal(first.Cluster.Length, name.Length));
@@ -179,7 +179,7 @@ public sealed class BackupTests : IDisposable
     {
         Options = new SampanOptions { Store = store, DataPath = PathOf($"{folder}-{store}") },
         Paths = paths,
-    }.Run(new OsFileSystem());
+    }.Run(new());
 
     private SampanOptions Alone(string folder) => new()
     {

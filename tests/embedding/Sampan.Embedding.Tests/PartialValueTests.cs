@@ -73,7 +73,7 @@ public sealed class PartialValueTests : IDisposable
         groups.AddGroup(1, commands);
         var options = new SampanOptions { DataPath = _folder, RequestTimeout = TimeSpan.FromMinutes(2) };
         (options.Defaults, options.IsInDevelopment) = (defaults, true);
-        var store = new SampanStore(options, groups, new OsFileSystem(), new BootTimeProvider(), _lines.Factory());
+        var store = new SampanStore(options, groups, new(), _lines.Factory());
         store.Open();
         await store.StartAsync(CancellationToken.None);
         return store;

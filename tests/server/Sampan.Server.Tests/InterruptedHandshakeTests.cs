@@ -18,7 +18,7 @@ public sealed class InterruptedHandshakeTests : IDisposable
         await using var store = await new TestStore(TestStore.OptionsOf(2, _folder)[0]).StartAsync();
         using (var peer = new TcpClient())
         {
-            await peer.ConnectAsync(IPAddress.Loopback, store.Server.Host.Transport!.Endpoint.Port);
+            await peer.ConnectAsync(IPAddress.Loopback, store.Server.Sockets!.Endpoint.Port);
         }
 
         var line = await store.Lines.WhenAsync("the other side closed the connection");

@@ -35,16 +35,14 @@ internal sealed record StoreRestore
     /// <summary>By how much terms and positions are raised.</summary>
     public uint RaisedBy { get; init; } = DefaultRaise;
 
-    /// <summary>The clock at which terms continue.</summary>
-    public TimeProvider Time { get; init; } = new BootTimeProvider();
-
     /// <summary>
     /// Writes the directory. Throws <see cref="StoreRefusedException"/> if it is not empty,
     /// <see cref="StorageDamagedException"/> for a damaged backup, <see cref="SampanException"/> if the backups do not
     /// fit the store or each other, and <see cref="ArgumentException"/> for a wrong setting. Then nothing is changed.
     /// </summary>
-    public RestoredStore Run(IFileSystem files)
+    public RestoredStore Run(StoreEnvironment environment)
     {
+        var files = environment.Files;
         Options.Validate();
         FirstState.RequireEmpty(files, Options.FullDataPath);
         var backups = Open(files, Paths);
@@ -56,7 +54,7 @@ internal sealed record StoreRestore
         }
 
         var groups = backups
-            .Select(backup => Continue(backup, StoreHost.VotersOn(FoundersOf(backup)), RaisedBy, Time))
+            .Select(backup => Continue(backup, StoreHost.VotersOn(FoundersOf(backup)), RaisedBy, environment.Time))
             .Concat(KeyValues.Groups)
             .ToArray();
         if (groups.CountBy(group => group.Group).Any(count => count.Value > 1))
@@ -74,10 +72,8 @@ internal sealed record StoreRestore
         }
 
         var cluster = RestoredCluster.NameOf(Options.Cluster.Trim(), Describe(backups, groups));
-        var host = EmbeddedSettings.Of(Options with
-        {
-            Cluster = cluster, GroupsMax = Math.Max(Options.GroupsMax, own.Length),
-        });
+        var settings = Options with { Cluster = cluster, GroupsMax = Math.Max(Options.GroupsMax, own.Length) };
+        var host = environment.Fit(EmbeddedSettings.Of(settings, environment));
         DataParents.Create(files, host.DataPath);
         new FirstState(files, host.DataPath)
         {

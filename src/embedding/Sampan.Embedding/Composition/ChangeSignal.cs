@@ -1,7 +1,10 @@
+using Sampan.MultiRaft.Abstractions;
+
 namespace Sampan.Composition;
 
 /// <summary>Ends the wait of jobs and requests when something that they read has changed. Any thread.</summary>
-internal sealed class ChangeSignal
+/// <param name="clock">The clock of a store that can be simulated.</param>
+internal sealed class ChangeSignal(TimeProvider? clock = null)
 {
     // Guards the task, which exists only after a caller has asked for it.
     private readonly Lock _gate = new();
@@ -14,7 +17,7 @@ internal sealed class ChangeSignal
         {
             lock (_gate)
             {
-                return (_next ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                return (_next ??= clock.CreateSignal()).Task;
             }
         }
     }
@@ -31,8 +34,11 @@ internal sealed class ChangeSignal
     {
         lock (_gate)
         {
-            _next?.SetResult();
-            _next = null;
+            if (_next is not null)
+            {
+                clock.Complete(_next);
+                _next = null;
+            }
         }
     }
 }

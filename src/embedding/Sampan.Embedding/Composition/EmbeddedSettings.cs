@@ -13,7 +13,7 @@ internal static class EmbeddedSettings
     private const int SegmentBytes = 16 * 1024 * 1024;
 
     /// <summary>The settings of the host.</summary>
-    public static HostOptions Of(SampanOptions options)
+    public static HostOptions Of(SampanOptions options, StoreEnvironment environment)
     {
         var interval = options.ElectionTimeout / 10;
         return new HostOptions
@@ -22,8 +22,8 @@ internal static class EmbeddedSettings
             {
                 Store = new StoreId(options.Store),
                 ClusterId = RandomBits.Of(options.Cluster.Trim()),
-                Incarnation = new Incarnation(RandomBits.Next(), RandomBits.Next()),
-                Boot = new BootId(RandomBits.Next()),
+                Incarnation = new Incarnation(environment.NextRandom(), environment.NextRandom()),
+                Boot = new BootId(environment.NextRandom()),
                 ElectionTimeout = options.ElectionTimeout,
                 HeartbeatInterval = interval,
                 ElectionRoundTrip = interval / 10,

@@ -2,13 +2,11 @@ using Sampan.Backups;
 using Sampan.Base;
 using Sampan.GroupAccess;
 using Sampan.Health;
-using Sampan.Io;
 using Sampan.Members;
 using Sampan.Model;
 using Sampan.MultiRaft;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Store;
-using Sampan.Transport;
 
 namespace Sampan.Composition;
 
@@ -25,21 +23,20 @@ internal sealed class StoreHost : IDisposable
     private readonly HostOptions _options;
     private readonly SampanGroups _declared;
     private readonly StoreEvents _events;
-    private readonly IFileSystem _files;
+    private readonly StoreEnvironment _environment;
     private readonly TimeProvider _time;
     private readonly ClockComparison? _clocks;
 
     /// <summary>Creates a host for these groups. Opens nothing.</summary>
-    public StoreHost(
-        HostOptions options, SampanGroups declared, StoreEvents events, IFileSystem files, TimeProvider time)
+    public StoreHost(HostOptions options, SampanGroups declared, StoreEvents events, StoreEnvironment environment)
     {
-        _options = options;
+        _options = environment.Fit(options);
         _declared = declared;
         _events = events;
-        _files = files;
-        _time = time;
-        Backups = new BackupSender(time);
-        Jobs = new StoreJobs(events, time);
+        _environment = environment;
+        _time = environment.Time;
+        Backups = new BackupSender(_time);
+        Jobs = new StoreJobs(events, _time);
         Disk = new DiskHealth(this, options.Store.ElectionTimeout);
         Questions = new StoreQuestions(this);
         Questions.Answer(Question.Disk, Disk.Answer);
@@ -47,7 +44,7 @@ internal sealed class StoreHost : IDisposable
         Features = new FeatureTable(this);
         Questions.Answer(Question.Features, _ => FeatureTable.Answer());
         Questions.Answer(Question.FeaturesOfAnother, reader => Features.AnswerFor(new StoreId(reader.ReadUInt64())));
-        if (time is StoreClock clock)
+        if (_time is StoreClock clock)
         {
             _clocks = new ClockComparison(this, clock);
             Questions.Answer(Question.Clock, _ => _clocks.Answer());
@@ -82,7 +79,7 @@ internal sealed class StoreHost : IDisposable
     public ulong SnapshotEntries => _options.Store.SnapshotEntries;
 
     /// <summary>The connections; null before <see cref="Listen"/>, or if the store is alone.</summary>
-    public PeerTransport? Transport { get; private set; }
+    public IPeerNetwork? Transport { get; private set; }
 
     /// <summary>The store; null before <see cref="Open"/>.</summary>
     public BuiltStore? Store { get; private set; }
@@ -118,9 +115,7 @@ internal sealed class StoreHost : IDisposable
     /// Opens the port for other stores, so that no other process can use it. Throws <see cref="ArgumentException"/> for
     /// unusable certificates and <see cref="System.Net.Sockets.SocketException"/> for an unusable port.
     /// </summary>
-    public void Listen() => Transport = _options.Port is { } port
-        ? new PeerTransport(port, _time, new Prng(RandomBits.Next()), _events)
-        : null;
+    public void Listen() => Transport = _options.Port is { } port ? _environment.Listen(port, _time, _events) : null;
 
     /// <summary>
     /// Opens the data directory and builds a store that does not run yet. Throws what
@@ -131,23 +126,23 @@ internal sealed class StoreHost : IDisposable
     {
         foreach (var range in _declared.Ranges)
         {
-            range.Open(_options.DataPath, _files, _time);
+            range.Open(_options.DataPath, _environment.Files, _time);
         }
 
-        var transport = Transport ?? (ITransport)new UnconnectedTransport();
+        var transport = Transport?.Messages ?? new UnconnectedTransport();
         Store = StoreBuilder.Build(new StoreParts
         {
             Options = _options.Store with { Peers = [.. (_options.Port?.Peers ?? []).Select(peer => peer.Store)] },
-            Threads = new StoreThreads { IsFused = Environment.ProcessorCount <= FusedProcessorsMax },
-            Files = _files,
+            Threads = new StoreThreads { IsFused = _environment.Processors <= FusedProcessorsMax },
+            Files = _environment.Files,
             DataPath = _options.DataPath,
             SegmentBytes = _options.SegmentBytes,
             Transport = intercept?.Invoke(transport) ?? transport,
             Machines = new StateMachines(_declared),
-            Runner = new WorkerThreadRunner(_time, _options.Watch, _events),
-            Completions = new ThreadPoolCompletionQueue(),
+            Runner = _environment.CreateRunner(_time, _options.Watch, _events),
+            Completions = _environment.CreateCompletions(),
             Time = _time,
-            Prng = new Prng(RandomBits.Next()),
+            Prng = new Prng(_environment.NextRandom()),
             Events = _events,
         });
         _events.Groups = Store.Groups;

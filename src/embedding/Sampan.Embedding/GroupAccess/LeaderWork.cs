@@ -76,7 +76,7 @@ internal static class LeaderWork
         }
         finally
         {
-            await ended.CancelAsync().ConfigureAwait(false);
+            await retries.Time.CancelAsync(ended).ConfigureAwait(false);
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

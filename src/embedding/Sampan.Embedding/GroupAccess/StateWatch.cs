@@ -44,7 +44,7 @@ internal sealed class StateWatch<TState, TValue>(
         }
         finally
         {
-            await ended.CancelAsync().ConfigureAwait(false);
+            await retries.Time.CancelAsync(ended).ConfigureAwait(false);
         }
     }
 

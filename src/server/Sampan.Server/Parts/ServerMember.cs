@@ -53,11 +53,15 @@ internal sealed class ServerMember
 
         var settings = StoreSettings.Of(options, time);
         Host = new StoreHost(
-            settings with { Store = Memory.Fit(settings.Store) },
+            settings,
             Declare(Groups),
             new StoreEvents(new Log(Logger, settings.Watch, Text, time)),
-            new TimedFileSystem(files, Syncs.Add, time) { OnFullSync = DataSyncs.Add },
-            time)
+            new StoreEnvironment
+            {
+                Files = new TimedFileSystem(files, Syncs.Add, time) { OnFullSync = DataSyncs.Add },
+                Time = time,
+                Fit = wanted => wanted with { Store = Memory.Fit(wanted.Store) },
+            })
         {
             EnsureGroupAsync = DemandAsync,
         };

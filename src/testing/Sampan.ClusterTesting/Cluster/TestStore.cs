@@ -41,7 +41,7 @@ internal sealed class TestStore
         var declared = new SampanGroups();
         _groups(declared);
         var files = new KillableFiles(new OsFileSystem());
-        var store = new SampanStore(_options, declared, files, new BootTimeProvider(), _logs)
+        var store = new SampanStore(_options, declared, new() { Files = files }, _logs)
         {
             Intercept = transport => new CutTransport(new StoreId(Id), transport, _cuts),
         };

@@ -1,0 +1,35 @@
+using Sampan.Base;
+using Sampan.Io;
+using Sampan.Transport;
+
+namespace Sampan.Composition;
+
+/// <summary>Everything that a store gets from its machine. The defaults are real; a simulation replaces all.</summary>
+internal sealed record StoreEnvironment
+{
+    /// <summary>The disk.</summary>
+    public IFileSystem Files { get; init; } = new OsFileSystem();
+
+    /// <summary>The clocks and timers.</summary>
+    public TimeProvider Time { get; init; } = new BootTimeProvider();
+
+    /// <summary>The number of processors.</summary>
+    public int Processors { get; init; } = Environment.ProcessorCount;
+
+    /// <summary>Returns random bits for identities and seeds.</summary>
+    public Func<ulong> NextRandom { get; init; } = RandomBits.Next;
+
+    /// <summary>Adapts the sizes of logs, snapshots and caches to the machine.</summary>
+    public Func<HostOptions, HostOptions> Fit { get; init; } = static options => options;
+
+    /// <summary>Opens the port for other stores.</summary>
+    public Func<PeerTransportOptions, TimeProvider, IPeerEvents, IPeerNetwork> Listen { get; init; } =
+        static (options, time, events) => new SocketNetwork(options, time, events);
+
+    /// <summary>Creates the threads of the engine.</summary>
+    public Func<TimeProvider, WorkerThreadOptions, IWorkerAlarm, IWorkerRunner> CreateRunner { get; init; } =
+        static (time, watch, alarm) => new WorkerThreadRunner(time, watch, alarm);
+
+    /// <summary>Creates the queue that continues the callers of requests.</summary>
+    public Func<ICompletionQueue> CreateCompletions { get; init; } = static () => new ThreadPoolCompletionQueue();
+}
