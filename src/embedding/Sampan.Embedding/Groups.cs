@@ -1,4 +1,3 @@
-using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -36,14 +35,15 @@ public sealed class Groups<TState>
 
     /// <summary>
     /// Creates a group on this store. Every store in <paramref name="voters"/> calls this with the same stores. Returns
-    /// when this store has recorded the group, and does nothing if it exists.
+    /// when this store has recorded the group, and does nothing if it exists. Throws a <see cref="RaftException"/> if
+    /// this could create a second group with that number, for example after the only voter has lost its disk.
     /// </summary>
     public async Task<Group<TState>> CreateAsync(
         ulong group, IEnumerable<ulong> voters, CancellationToken cancellation = default)
     {
         Check(group);
-        await _store.Raft.CreateAsync(new GroupId(group), StoreHost.VotersOn(voters), cancellation)
-            .ConfigureAwait(false);
+        _ = _store.Raft; // It throws before the start.
+        await _store.Creation.CreateAsync(new GroupId(group), [.. voters], cancellation).ConfigureAwait(false);
         return _store.Group<TState>(group);
     }
 

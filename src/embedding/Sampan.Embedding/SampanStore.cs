@@ -48,6 +48,7 @@ public sealed class SampanStore : IAsyncDisposable
             Time = new Health.StoreClock(Time),
         });
         Guards = groups.Guards = new StateGuards(Host, options, _log);
+        Creation = new GroupCreation(Host, options);
         StoreInstruments.Add(_instruments, this, _events);
         foreach (var range in groups.Ranges)
         {
@@ -102,7 +103,7 @@ public sealed class SampanStore : IAsyncDisposable
     /// Why this store may not work: the stores that it waits for, or the last refused connection. Null if no reason is
     /// known.
     /// </summary>
-    public string? Obstacle => _events.Obstacle;
+    public string? Obstacle => Creation.Obstacle ?? _events.Obstacle;
 
     /// <summary>The lower-level API of all groups on this store.</summary>
     public IGroupDirectory Raft =>
@@ -116,6 +117,9 @@ public sealed class SampanStore : IAsyncDisposable
 
     /// <summary>The parts of the store.</summary>
     internal StoreHost Host { get; }
+
+    /// <summary>Creates groups.</summary>
+    internal GroupCreation Creation { get; }
 
     /// <summary>Checks and compares the states of the application.</summary>
     internal StateGuards Guards { get; }
@@ -188,7 +192,9 @@ public sealed class SampanStore : IAsyncDisposable
     {
         var changed = Options with { Stores = stores };
         OptionRules.CheckStores(changed);
-        Host.Transport?.SetPeers(EmbeddedSettings.PeersOf(changed));
+        var peers = EmbeddedSettings.PeersOf(changed);
+        Host.Transport?.SetPeers(peers);
+        Creation.Listed = peers;
     }
 
     /// <summary>
@@ -247,7 +253,7 @@ public sealed class SampanStore : IAsyncDisposable
         Host.Store.Start();
         try
         {
-            await CreateGroupsAsync(cancellation).ConfigureAwait(false);
+            await Creation.StartAsync(cancellation).ConfigureAwait(false);
         }
         catch (RaftException exception) when (Explain(exception) is { } reason)
         {
@@ -312,29 +318,6 @@ public sealed class SampanStore : IAsyncDisposable
 
     /// <summary>Finds how the program declared a group; null if it did not.</summary>
     internal GroupRange? Find(GroupId group) => _groups.Find(group);
-
-    private async Task CreateGroupsAsync(CancellationToken cancellation)
-    {
-        var founders = OptionRules.FoundersOf(Options);
-        if (!founders.Contains(Options.Store))
-        {
-            return;
-        }
-
-        if (founders.FirstOrDefault(store => store != Options.Store && !Options.Stores.ContainsKey(store)) is > 0 and
-            var unknown)
-        {
-            foreach (var group in Host.FindMissing())
-            {
-                _events.OnRemark($"group {group} is not created on this store: Founders names store {unknown}, which "
-                    + "is not in Stores");
-            }
-        }
-        else
-        {
-            await Host.CreateGroupsAsync(founders, cancellation).ConfigureAwait(false);
-        }
-    }
 
     private string? Explain(Exception exception) =>
         FailureTexts.OfStart(exception, Log.AfterDamageAtStart, static text => text) is { } reason

@@ -84,6 +84,9 @@ public sealed class MultiRaftStore : IGroupDirectory
     /// <summary>Requests to other stores.</summary>
     internal RemoteRequests Remote => _remote;
 
+    /// <summary>The recovery generation, which each new group must have. Any thread.</summary>
+    internal ulong RecoveryGeneration => _workers.Membership.View.RecoveryGeneration;
+
     /// <summary>The round of the log writer that runs now, or 0; and what lacks space. Any thread.</summary>
     internal (int OpenRound, bool IsLogFull, bool IsOutOfSpace) Disk =>
         (_workers.LogWriter.OpenRound, _workers.LogWriter.MustSaveSpace, _workers.IsOutOfSpace);

@@ -42,6 +42,9 @@ public sealed class BuiltStore : IDisposable
     /// <summary>Whether the log had entries before the start. A restore writes none.</summary>
     internal bool HadEntries { get; }
 
+    /// <inheritdoc cref="MultiRaftStore.RecoveryGeneration"/>
+    internal ulong RecoveryGeneration => _store.RecoveryGeneration;
+
     /// <inheritdoc cref="MultiRaftStore.Disk"/>
     internal (int OpenRound, bool IsLogFull, bool IsOutOfSpace) Disk => _store.Disk;
 

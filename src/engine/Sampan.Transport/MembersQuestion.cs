@@ -20,10 +20,16 @@ internal sealed class MembersQuestion
     /// Reads the certificates of the options. Throws <see cref="ArgumentException"/> if they cannot be used.
     /// </summary>
     public MembersQuestion(PeerTransportOptions options, TimeProvider time, IPeerEvents events)
+        : this(options, time, CertificateSource.Open(options, ownHost: null, time, events))
+    {
+    }
+
+    /// <summary>Uses the certificates of a transport.</summary>
+    public MembersQuestion(PeerTransportOptions options, TimeProvider time, CertificateSource? certificates)
     {
         _options = options;
         _time = time;
-        _certificates = CertificateSource.Open(options, ownHost: null, time, events);
+        _certificates = certificates;
     }
 
     /// <summary>

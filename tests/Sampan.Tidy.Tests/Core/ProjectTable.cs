@@ -42,7 +42,7 @@ internal static class ProjectTable
         new("Mvcc", ProjectKind.Pure, ["Base", "Engine"]),
         new("MultiRaft.Abstractions", ProjectKind.Worker, ["Base", "Model"])
         {
-            Friends = ["Commands", "Embedding", "KeyValues", "Queue"],
+            Friends = ["Commands", "Embedding", "KeyValues", "Lives.Tests", "Queue"],
         },
         new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000)
         {
@@ -54,7 +54,7 @@ internal static class ProjectTable
         },
         new("Transport", ProjectKind.Async, ["Base", "Model", "MultiRaft.Abstractions"], FirstEventId: 5000)
         {
-            MayLock = true, Friends = ["Fuzz.Tests", "Server"],
+            MayLock = true, Friends = ["Embedding", "Fuzz.Tests", "Server"],
         },
         new(
             "Etcd.Machine",
@@ -131,7 +131,7 @@ internal static class ProjectTable
             Friends =
             [
                 "Answers", "AspNetCore", "Cli", "ClusterTesting", "Hosting", "Regions", "Regions.Tests", "Server",
-                "Server.Tests", "Queue", "Queue.Tests",
+                "Server.Tests", "Queue", "Queue.Tests", "Lives.Tests",
             ],
         },
         new(
@@ -179,6 +179,7 @@ internal static class ProjectTable
             ["Base", "Embedding", "Commands", "MultiRaft.Abstractions", "Model", "Io"],
             FirstEventId: 11000)
         {
+            Friends = ["Lives.Tests"],
             Namespace = Embedded,
             Packages =
             [
@@ -395,7 +396,7 @@ internal static class ProjectTable
             [
                 "Store", "Testing", "Linearizability", "Base", "Model", "Io", "Raft", "Commands",
                 "MultiRaft.Abstractions", "MultiRaft", "Storage",
-            ]) { Friends = ["ClusterTesting", Workloads] },
+            ]) { Friends = ["ClusterTesting", "Lives.Tests", Workloads] },
         new(
             Workloads,
             ProjectKind.Worker,

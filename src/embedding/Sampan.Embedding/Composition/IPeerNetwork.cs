@@ -21,4 +21,7 @@ internal interface IPeerNetwork : IDisposable
 
     /// <inheritdoc cref="PeerTransport.GetTraffic"/>
     IReadOnlyList<PeerTraffic> GetTraffic();
+
+    /// <summary>Sends the <see cref="Handshake.MembersQuestion"/>. Returns null if the store does not answer.</summary>
+    Task<Handshake?> AskMembersAsync(PeerAddress peer);
 }

@@ -27,5 +27,15 @@ internal sealed class SocketNetwork(PeerTransportOptions options, TimeProvider t
     public IReadOnlyList<PeerTraffic> GetTraffic() => Sockets.GetTraffic();
 
     /// <inheritdoc/>
+    public async Task<Handshake?> AskMembersAsync(PeerAddress peer)
+    {
+        // The question blocks its thread.
+        await time.YieldAsync();
+        _ = new MembersQuestion(options, time, Sockets.Certificates)
+            .Ask(new StoreAddress(peer.Host.Trim('[', ']'), peer.Port), out var members);
+        return members;
+    }
+
+    /// <inheritdoc/>
     public void Dispose() => Sockets.Dispose();
 }

@@ -149,29 +149,6 @@ internal sealed class StoreHost : IDisposable
         Store.AnswerWith(Questions.AnswerAsync);
     }
 
-    /// <summary>
-    /// Creates the declared groups that this store does not have yet, with a voter on each founder. All founders do
-    /// this, with the same founders. Throws a <see cref="RaftException"/> if the first group is impossible.
-    /// </summary>
-    public async Task CreateGroupsAsync(IEnumerable<ulong> founders, CancellationToken cancellation)
-    {
-        Invariant.Holds(Groups is not null);
-        var initial = VotersOn(founders);
-        foreach (var group in FindMissing())
-        {
-            try
-            {
-                await Groups.CreateAsync(group, initial, cancellation).ConfigureAwait(false);
-            }
-            catch (RaftException exception) when (exception.Code == RaftErrorCode.InvalidChange
-                && (Groups.List().Count > 0 || WasRemoved(group)))
-            {
-                // The store was removed from the group, for example. Then it waits until a change adds it again.
-                _events.OnRemark($"group {group} is not created on this store: {exception.Message}");
-            }
-        }
-    }
-
     /// <summary>Sends the file of <c>sampan backup</c> in parts, or throws a <see cref="RaftException"/>.</summary>
     public Task SendBackupAsync(Func<ReadOnlyMemory<byte>, Task> receive, CancellationToken cancellation) =>
         SendBackupAsync(hasMessages: false, receive, cancellation);
@@ -198,8 +175,12 @@ internal sealed class StoreHost : IDisposable
         .Where(group => Groups?.TryGet(group, out _) != true);
 
     /// <summary>The first configuration of a group whose voters are on these stores.</summary>
-    public static Configuration VotersOn(IEnumerable<ulong> stores) => Configuration.Of(
-        stores.Order().Select(store => new Member(new ReplicaId(store), new StoreId(store))), []);
+    public static Configuration VotersOn(IEnumerable<ulong> stores, ulong recoveryGeneration = 0)
+    {
+        var first = Configuration.Of(
+            stores.Order().Select(store => new Member(new ReplicaId(store), new StoreId(store))), []);
+        return new(first.Voters.ToArray(), [], [], [], autoLeave: false, first.Members.ToArray(), recoveryGeneration);
+    }
 
     /// <summary>Runs work in each term in which this store leads a group; see <see cref="LeaderWork"/>.</summary>
     public Task LeadAsync(GroupId group, Func<LeaderTerm, Task> work, CancellationToken stopping) =>

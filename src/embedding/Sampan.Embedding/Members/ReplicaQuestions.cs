@@ -57,6 +57,19 @@ internal sealed class ReplicaQuestions
         return status with { Members = [.. members] };
     }
 
+    /// <summary>
+    /// Returns the voters of a group according to each store that answers; null for a store without a replica.
+    /// </summary>
+    public async Task<Dictionary<ulong, IReadOnlyList<ulong>?>> FindVotersAsync(
+        ulong[] stores, GroupId group, CancellationToken cancellation)
+    {
+        var replicas = await ReadAsync(stores, group, cancellation).ConfigureAwait(false);
+
+        // Release 0.1 cannot tell. It must not block an upgrade, but it never allowed a new group after a recovery.
+        return replicas.Where(one => one.Value is not null || _host.Store?.RecoveryGeneration == 0)
+            .ToDictionary(one => one.Key, one => one.Value is { Stores.Count: > 0 } found ? found.Voters : null);
+    }
+
     /// <summary>Deletes all replicas of a group. It begins only when all members have answered.</summary>
     public async Task DeleteAsync(GroupId group, RequestRetries retries, CancellationToken cancellation)
     {
@@ -83,6 +96,9 @@ internal sealed class ReplicaQuestions
 
     private static ulong[] StoresOf(GroupStatus? status) =>
         [.. (status?.Configuration.Members.ToArray() ?? []).Select(member => member.Store.Value).Distinct()];
+
+    private static ulong[] ReadStores(BinaryReader reader) =>
+        [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => reader.ReadUInt64())];
 
     private static RaftException Retry(string reason) =>
         new(RaftErrorCode.Unavailable, RequestOutcome.NotApplied, reason);
@@ -135,6 +151,10 @@ internal sealed class ReplicaQuestions
         writer.Write(status?.AppliedIndex ?? 0);
         writer.Write((byte)stores.Length);
         Array.ForEach(stores, writer.Write);
+        var members = status?.Configuration;
+        var voters = Array.FindAll(members?.Members.ToArray() ?? [], one => members?.IsVoter(one.Replica) == true);
+        writer.Write((byte)voters.Length);
+        Array.ForEach(voters, voter => writer.Write(voter.Store.Value));
     });
 
     // The value is null for a store of an earlier release.
@@ -146,12 +166,18 @@ internal sealed class ReplicaQuestions
             reader.ReadBoolean(),
             reader.ReadUInt64(),
             reader.ReadUInt64(),
-            [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => reader.ReadUInt64())])));
+            ReadStores(reader),
+            reader.BaseStream.Position < reader.BaseStream.Length ? ReadStores(reader) : []))); // Not in release 0.2
     }
 
     private Task<Dictionary<ulong, byte[]>> AskAsync(
         ulong[] stores, Question question, GroupId group, CancellationToken cancellation) => _host.Questions.AskAsync(
             stores, question, StoreQuestions.Encode(writer => writer.Write(group.Value)), _timeLimit, cancellation);
 
-    private sealed record Replica(bool IsRunning, ulong CommitIndex, ulong AppliedIndex, IReadOnlyList<ulong> Stores);
+    private sealed record Replica(
+        bool IsRunning,
+        ulong CommitIndex,
+        ulong AppliedIndex,
+        IReadOnlyList<ulong> Stores,
+        IReadOnlyList<ulong> Voters);
 }

@@ -579,6 +579,11 @@ internal sealed partial class PeerTable
                 _live.Remove(store);
                 _disconnections.Enqueue(new Disconnection(store, peer.Boot, refusal));
             }
+            else if (_records.ContainsKey(store) && IsNamed(store))
+            {
+                // The last group may have readmitted the store. New groups need the record of its new incarnation.
+                Record(store, peer.Incarnation);
+            }
         }
 
         foreach (var (group, replica) in _activation.IsWaiting ? _activation.TakeMet(RecordedBy()) : [])

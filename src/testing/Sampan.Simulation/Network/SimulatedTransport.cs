@@ -26,11 +26,14 @@ internal sealed class SimulatedTransport : ITransport
 
     /// <inheritdoc/>
     public string? AdvertisedAddress =>
-        _network.Listed is { HaveAddresses: true } ? ListedStores.AddressOf(Store) : null;
+        Lists is not null || _network.Listed is { HaveAddresses: true } ? ListedStores.AddressOf(Store) : null;
 
     /// <summary>The handler of its process run.</summary>
     public ITransportHandler Handler =>
         _handler ?? throw new InvalidOperationException("the transport was not started");
+
+    /// <summary>Whether its own settings have a store; null if the network decides that.</summary>
+    public Func<StoreId, bool>? Lists { get; init; }
 
     /// <summary>Called for each message when it is sent.</summary>
     public Action<StoreMessage>? Leaving { get; init; }
@@ -80,7 +83,7 @@ internal sealed class SimulatedTransport : ITransport
     }
 
     /// <summary>Whether it can connect to another store.</summary>
-    public bool Knows(SimulatedTransport other) => _network.IsListed(Store, other.Store)
+    public bool Knows(SimulatedTransport other) => (Lists?.Invoke(other.Store) ?? _network.IsListed(Store, other.Store))
         || (_addresses.TryGetValue(other.Store, out var addresses)
             && addresses.Contains(ListedStores.AddressOf(other.Store), StringComparer.Ordinal));
 

@@ -35,6 +35,10 @@ internal sealed class StorePair
     /// <summary>Whether the connection works.</summary>
     public bool IsOpen => _openEpoch != 0;
 
+    /// <summary>Returns the other store, if a process believes that it has this connection.</summary>
+    public StoreId? PeerOf(SimulatedTransport transport) =>
+        Array.Find(_ends, end => end.Transport == transport)?.Connection?.Store;
+
     /// <summary>Sends from one store to the other.</summary>
     public void Send(SimulatedTransport from, StoreMessage message)
     {

@@ -1,0 +1,59 @@
+using Sampan.Model;
+
+namespace Sampan.Lives.Tests.Embedded;
+
+/// <summary>A store creates a group whenever it is new, and never a second time.</summary>
+public sealed class CreationTests
+{
+    [Theory]
+    [InlineData("0.2")]
+    [InlineData("0.3")]
+    public void The_only_founder_is_readmitted_and_joins_new_groups(string defaults) => Life.Run(1, (world, cluster) =>
+    {
+        cluster.Settings.Defaults = defaults;
+        var life = new Life(world, cluster);
+        life.Found(members: 1);
+        life.Grow();
+        life.Grow();
+
+        life.Readmit(cluster.Members[0], restartsAll: false);
+
+        cluster.AssertLikeNew();
+    });
+
+    [Theory]
+    [InlineData("0.2", 1)]
+    [InlineData("0.3", 0)]
+    public void An_empty_founder_waits_for_a_silent_store_only_with_the_new_defaults(string defaults, int groups) =>
+        Life.Run(1, (world, cluster) =>
+        {
+            cluster.Settings.Defaults = defaults;
+            var founder = cluster.Add();
+            cluster.Release();
+            var other = cluster.Add();
+
+            cluster.Start(founder);
+            Assert.True(world.RunUntil(() => founder.Running is not null, TimeSpan.FromSeconds(1)));
+            Assert.Equal(groups, founder.Running!.Raft.List().Count);
+
+            cluster.Start(other);
+            world.Repeat("become healthy", founder.FindProblem);
+            Assert.Null(founder.Running.Obstacle);
+        });
+
+    [Fact]
+    public void A_recovered_cluster_creates_new_groups_but_no_old_one() => Life.Run(1, (world, cluster) =>
+    {
+        var life = new Life(world, cluster);
+        life.Found(members: 3);
+        life.Recover();
+        cluster.AssertLikeNew();
+        var added = cluster.Add();
+        cluster.Start(added);
+        cluster.Change(1, MembershipChange.AddVoter(new StoreId(added.Id)), members => members.Voters.Length == 2);
+
+        var refusal = added.Call(store => store.Groups<Journal>().CreateAsync(Instance.FirstTenant, cluster.Ids));
+
+        Assert.Contains("already has group 100", refusal, StringComparison.Ordinal);
+    });
+}

@@ -1,0 +1,114 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Sampan.Hosts;
+using Sampan.Lives.Tests.Machines;
+using Sampan.MultiRaft.Abstractions;
+
+namespace Sampan.Lives.Tests.Embedded;
+
+/// <summary>An instance of an application with a real <see cref="SampanStore"/>, on a simulated computer.</summary>
+internal sealed class Instance(World world, ulong id)
+{
+    public const ulong FirstTenant = 100;
+
+    private static readonly TimeSpan _callLimit = TimeSpan.FromMinutes(2);
+
+    private SampanStore? _store;
+
+    public ulong Id => id;
+
+    public Computer Computer { get; } = new(world, $"store {id}");
+
+    /// <summary>The manual asks for this while a store of a recovered cluster is readmitted.</summary>
+    public bool IsExcludedFromFounders { get; set; }
+
+    /// <summary>The store, after its start has returned.</summary>
+    public SampanStore? Running { get; private set; }
+
+    /// <summary>Begins the start of a version that declares the groups from 1 to <paramref name="version"/>.</summary>
+    public void Start(SampanOptions options, ulong version)
+    {
+        world.Note($"  start {id}, with founders [{string.Join(' ', options.Founders)}]");
+        var groups = new SampanGroups();
+        groups.AddGroups<Journal>(FirstTenant, 999).Command<Journal.Append>("append");
+        for (var group = 1UL; group <= version; group++)
+        {
+            groups.AddGroup<Journal>(group).Command<Journal.Append>("append");
+        }
+
+        var store = _store = new SampanStore(options, groups, Computer.Launch(), Computer);
+        var process = Computer.Process!;
+        process.Run("start", () =>
+        {
+            store.Open();
+            process.Runner.RunAfter("log-spares", "log-writer");
+            process.Post(() => _ = StartAsync(store));
+        });
+    }
+
+    /// <summary>Stops the process in an orderly way, kills it, or cuts its power.</summary>
+    public void Stop()
+    {
+        if (Running is { } store && Computer.Process is { } process && world.Random.Chance(1, 3))
+        {
+            Assert.Null(Call(_ => store.HandOverAsync()) ?? Call(_ => store.Host.Jobs.DisposeAsync().AsTask()));
+            process.Run("stop", () =>
+            {
+                // A real stop joins the threads before it marks the log as complete.
+                process.WaitUntil(process.BusyUntil);
+                store.Stop();
+            });
+            world.Pass(process.BusyUntil.Since(world.Timeline.Now));
+        }
+
+        Kill();
+    }
+
+    public void Kill()
+    {
+        if (_store is not null)
+        {
+            world.Note($"  stop {id}");
+            Computer.Kill(losesPower: world.Random.Chance(1, 2));
+            _store.EndMetrics();
+            _store = Running = null;
+        }
+    }
+
+    /// <summary>Runs a call of the application until it ends or its process dies. Returns why it has failed.</summary>
+    public string? Call(Func<SampanStore, Task> call)
+    {
+        if (Running is not { } store)
+        {
+            return $"store {id} does not run";
+        }
+
+        var task = Record.ExceptionAsync(() => call(store));
+        Assert.True(world.RunUntil(() => task.IsCompleted || Running != store, _callLimit), $"Store {id} hangs.");
+        return !task.IsCompleted ? $"store {id} has died" : task.Result switch
+        {
+            null => null,
+            RaftException refusal => $"store {id} answers: {refusal.Message}",
+            var other => throw new InvalidOperationException($"A call of store {id} has thrown.", other),
+        };
+    }
+
+    /// <summary>Returns what the health check or the comparison of replicas reports; null if all is well.</summary>
+    public string? FindProblem()
+    {
+        HealthCheckResult health = default;
+        return Call(async store => health = await new StoreHealth(store).CheckHealthAsync(new()))
+            ?? (health.Status == HealthStatus.Healthy
+                ? Running?.Guards.Problems.FirstOrDefault().Text
+                : $"store {id} is {health.Status}: {health.Description}");
+    }
+
+    private async Task StartAsync(SampanStore store)
+    {
+        if (await Record.ExceptionAsync(() => store.StartAsync(CancellationToken.None)) is { } failure)
+        {
+            world.Fail($"Store {id} cannot start: {failure.Message}");
+        }
+
+        Running = store;
+    }
+}

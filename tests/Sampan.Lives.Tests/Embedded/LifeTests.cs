@@ -1,0 +1,37 @@
+using System.Globalization;
+using Xunit.Abstractions;
+
+namespace Sampan.Lives.Tests.Embedded;
+
+/// <summary>Real embedded stores in the simulator.</summary>
+public sealed class LifeTests(ITestOutputHelper output)
+{
+    [Fact]
+    [Trait("Level", "Slow")]
+    public void A_seed_repeats_exactly()
+    {
+        var (first, second) = (Life.Run(1), Life.Run(1));
+
+        Assert.Equal(first.Trace, second.Trace);
+        Assert.Equal(first.Timeline.Hash, second.Timeline.Hash);
+        output.WriteLine($"{first.Timeline.EventCount} events, with the hash {first.Timeline.Hash}");
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    [Trait("Part", "seeds")]
+    public void A_cluster_is_like_a_new_one_after_each_event()
+    {
+        var (first, count) = (Read("SAMPAN_SEED") ?? 1, Read("SAMPAN_LIVES") ?? 20);
+
+        var failures = Enumerable.Range(first, count)
+            .Select(seed => Record.Exception(() => Life.Run((ulong)seed))).OfType<Exception>().ToArray();
+
+        var causes = string.Join('\n', failures.Select(failure => failure.Message.Split('\n')[0]));
+        Assert.True(failures is [], $"{failures.Length} of {count} failed:\n{causes}\n\n{failures.FirstOrDefault()}");
+    }
+
+    private static int? Read(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
+        ? int.Parse(text, CultureInfo.InvariantCulture)
+        : null;
+}
