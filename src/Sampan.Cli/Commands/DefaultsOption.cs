@@ -9,6 +9,8 @@ internal sealed class DefaultsOption : Option<string?>
 {
     private const string Variable = $"{Settings.Prefix}DEFAULTS";
 
+    private string? _fileProblem;
+
     /// <summary>Creates it for a command.</summary>
     /// <param name="effect">What the command does with the defaults of 0.3.</param>
     public DefaultsOption(string effect)
@@ -34,19 +36,31 @@ internal sealed class DefaultsOption : Option<string?>
         : Includes03(parsed);
 
     /// <summary>Whether the command line selects the defaults of 0.3.</summary>
-    public bool Includes03(ParseResult parsed) => DefaultsVersion.Includes03(parsed.GetValue(this));
+    public bool Includes03(ParseResult parsed)
+    {
+        var release = parsed.GetValue(this);
+        if (_fileProblem is not null)
+        {
+            parsed.InvocationConfiguration.Error.WriteLine($"Warning: the defaults of 0.2 apply. {_fileProblem}");
+            _fileProblem = null;
+        }
+
+        return DefaultsVersion.Includes03(release);
+    }
 
     // A command on a member's machine follows that member.
-    private static string? ReadFile()
+    private string? ReadFile()
     {
+        var path = Environment.GetEnvironmentVariable(Settings.FileVariable);
         var none = new Dictionary<string, string>(StringComparer.Ordinal);
         try
         {
-            return Settings.Gather(none, none, Environment.GetEnvironmentVariable(Settings.FileVariable))["defaults"];
+            return Settings.Gather(none, none, path)["defaults"];
         }
-        catch (SettingException)
+        catch (SettingException exception)
         {
             // The backup timer also runs on machines that have no member.
+            _fileProblem = File.Exists(path) ? exception.Message : null;
             return null;
         }
     }

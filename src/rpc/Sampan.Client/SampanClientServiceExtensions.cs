@@ -69,7 +69,11 @@ public static class SampanClientServiceExtensions
             return new SampanClient(
                 options.Addresses.Select(address => new StoreEndpoint(
                     address, factory.CreateClient<Groups.GroupsClient>(NameOf(address)), options.CreateHeaders())),
-                options with { LearnsMembers = options.LearnsMembers && grpc is null },
+                options with
+                {
+                    LearnsMembers = options.LearnsMembers && grpc is null,
+                    Defaults = options.Defaults ?? provider.GetService<ServiceDefaults>()?.Release,
+                },
                 provider.GetService<TimeProvider>() ?? SampanClient.RealTime)
             {
                 Logger = provider.GetService<ILogger<SampanClient>>(),
@@ -96,8 +100,9 @@ public static class SampanClientServiceExtensions
 
     /// <summary>Adds a client unless the application has one. A later <c>AddSampanClient</c> replaces it.</summary>
     internal static IServiceCollection AddDefaultSampanClient(
-        this IServiceCollection services, Func<SampanClientOptions> options)
+        this IServiceCollection services, Func<SampanClientOptions> options, string? defaults)
     {
+        services.TryAddSingleton(new ServiceDefaults(defaults));
         services.TryAddSingleton<SampanClient>(new DefaultClient(options).Create);
         return services;
     }
@@ -109,4 +114,6 @@ public static class SampanClientServiceExtensions
         public SampanClient Create(IServiceProvider provider) =>
             new(options(), provider.GetService<TimeProvider>() ?? SampanClient.RealTime);
     }
+
+    private sealed record ServiceDefaults(string? Release);
 }

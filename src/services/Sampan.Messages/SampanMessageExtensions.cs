@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -70,7 +71,13 @@ public static class SampanMessageExtensions
             var (client, settings) = (ClientOf(provider), Complete(builder, provider));
             if (client.Json.TryGetTypeInfo(typeof(T), out var json))
             {
-                LossWarnings.ReportUnread(client.Logger, $"a message of {settings.Topic}", json);
+                LossWarnings.ReportUnread(provider, client.Logger, $"a message of {settings.Topic}", json);
+                if (typeof(T).IsAbstract
+                    && json is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, CreateObject: null })
+                {
+                    Mistakes.Report(
+                        provider, $"JSON cannot create {typeof(T).Name} for its handler. Add [JsonDerivedType].");
+                }
             }
 
             var scopes = provider.GetRequiredService<IServiceScopeFactory>();

@@ -37,7 +37,7 @@ public static class SagaCallExtensions
             call,
             isUndo: false,
             context,
-            async () => answer = SagaAnswer.DoneWith(await work().ConfigureAwait(false)),
+            async () => answer = WorkResult.AnswerOf(call, await work().ConfigureAwait(false)),
             () => answer);
     }
 
@@ -62,7 +62,9 @@ public static class SagaCallExtensions
         InboxCall.RequireNoTransaction(context.Database.CurrentTransaction is not null);
         RequireNoEntities(context);
         var strategy = context.Database.CreateExecutionStrategy();
-        return await strategy.ExecuteAsync(() => RepeatAsync(call, context, work, result)).ConfigureAwait(false);
+        return await strategy.ExecuteAsync(() => RepeatAsync(call, context, WorkAsync, result)).ConfigureAwait(false);
+
+        Task WorkAsync() => WorkResult.AwaitAsync(call, work());
     }
 
     // Earlier entities can be outdated, and their changes would be lost when the work is repeated.

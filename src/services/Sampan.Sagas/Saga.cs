@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Sampan.Inbox;
 using Sampan.Records;
 using Sampan.Running;
 using Sampan.Steps;
@@ -12,6 +14,7 @@ namespace Sampan;
 public sealed class Saga<T>
 {
     private readonly SagaContext _context;
+    private readonly IServiceProvider _services;
     private readonly SagaStarter _starter;
     private readonly SagaDefinition _definition;
     private readonly SagaInput<T> _input;
@@ -23,10 +26,11 @@ public sealed class Saga<T>
         SagaDefinition definition,
         SagaInput<T> input,
         Func<T, IReadOnlyList<SagaStepRecord>> select,
-        CurrentTenant tenants)
+        IServiceProvider services)
     {
         (_context, Host, _definition, _input, _select) = (context, host, definition, input, select);
-        _starter = new SagaStarter(context, host) { Tenants = tenants };
+        _services = services;
+        _starter = new SagaStarter(context, host) { Tenants = services.GetRequiredService<CurrentTenant>() };
     }
 
     /// <summary>Executes the sagas in this process.</summary>
@@ -40,7 +44,7 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> RunAsync(T input, CancellationToken cancellation = default) =>
-        _starter.RunAsync(StepsOf(input), _input.Write(input), id: null, cancellation);
+        _starter.RunAsync(StepsOf(input), _input.Write(input), NoId(), cancellation);
 
     /// <summary>
     /// The same with an ID of the caller, such as the number of an order. If the ID is known, no other saga starts, and
@@ -59,7 +63,7 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> StartAsync(T input, CancellationToken cancellation = default) =>
-        _starter.StartAsync(StepsOf(input), _input.Write(input), id: null, cancellation);
+        _starter.StartAsync(StepsOf(input), _input.Write(input), NoId(), cancellation);
 
     /// <summary>The same with an ID of the caller, such as the number of an order.</summary>
     /// <exception cref="ArgumentException">The ID is not allowed.</exception>
@@ -99,6 +103,19 @@ public sealed class Saga<T>
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
         return SendAsync(id, step, PlainText.Line(reason), cancellation);
+    }
+
+    private string? NoId()
+    {
+        if (_services.GetRequiredService<InboxAttempts>().IsRunning)
+        {
+            Mistakes.Report(
+                _services,
+                $"The work of an inbox starts the saga {_definition.Name} without an ID, so each retry starts another "
+                + "one. Start it after the inbox call, with an ID such as the number of the order.");
+        }
+
+        return null;
     }
 
     private IReadOnlyList<SagaStepRecord> StepsOf(T input) =>

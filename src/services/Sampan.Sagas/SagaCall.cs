@@ -134,7 +134,7 @@ public sealed class SagaCall
             this,
             isUndo: false,
             connection,
-            async transaction => answer = SagaAnswer.DoneWith(await work(transaction).ConfigureAwait(false)),
+            async transaction => answer = WorkResult.AnswerOf(this, await work(transaction).ConfigureAwait(false)),
             () => answer);
     }
 
@@ -152,7 +152,7 @@ public sealed class SagaCall
     /// one run take effect.
     /// </summary>
     public Task<SagaAnswer> RunOnceAsync(KeyValueStore store, Func<KeyTransaction, Task> work) =>
-        new KeyInbox(this, store, KeyInbox.WithoutResult(work)).ExecuteAsync(isUndo: false);
+        new KeyInbox(this, store, KeyInbox.WithoutResult(this, work)).ExecuteAsync(isUndo: false);
 
     /// <summary>
     /// Like <see cref="RunOnceAsync(KeyValueStore, Func{KeyTransaction, Task})"/>, for a step with a result. A repeated
@@ -162,7 +162,8 @@ public sealed class SagaCall
         KeyValueStore store, Func<KeyTransaction, Task<TResult>> work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return new KeyInbox(this, store, async keys => SagaAnswer.DoneWith(await work(keys).ConfigureAwait(false)))
+        return new KeyInbox(
+            this, store, async keys => WorkResult.AnswerOf(this, await work(keys).ConfigureAwait(false)))
             .ExecuteAsync(isUndo: false);
     }
 
@@ -171,7 +172,7 @@ public sealed class SagaCall
     /// late call of the step will not run.
     /// </summary>
     public Task<SagaAnswer> UndoOnceAsync(KeyValueStore store, Func<KeyTransaction, Task> work) =>
-        new KeyInbox(this, store, KeyInbox.WithoutResult(work)).ExecuteAsync(isUndo: true);
+        new KeyInbox(this, store, KeyInbox.WithoutResult(this, work)).ExecuteAsync(isUndo: true);
 
     /// <summary>Returns this call with other settings for the inbox in the key-value store.</summary>
     /// <param name="prefix">

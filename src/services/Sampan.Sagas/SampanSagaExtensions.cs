@@ -226,9 +226,9 @@ public static class SampanSagaExtensions
             builder.ChosenKeepResults is null && HasDefaults03(provider) ? TimeSpan.FromDays(1) : null);
         if (definition.HasCode)
         {
-            LossWarnings.ReportUnread(context.Logger, $"the input of the saga {definition.Name}", json);
+            LossWarnings.ReportUnread(provider, context.Logger, $"the input of the saga {definition.Name}", json);
         }
 
-        return new Saga<T>(context, host, definition, input, builder.CreateSelection(provider), tenants);
+        return new Saga<T>(context, host, definition, input, builder.CreateSelection(provider), provider);
     }
 }

@@ -61,7 +61,7 @@ public static class SampanServicesExtensions
         // Before the registration, so that the first requests of callers have spans.
         builder.Services.AddEtcdClient(session)
             .AddSingleton(new ServiceName(service))
-            .AddDefaultSampanClient(() => ClientOptionsOf(session.Connection))
+            .AddDefaultSampanClient(() => ClientOptionsOf(session.Connection), session.Connection.Options.Defaults)
             .AddTelemetry(service)
             .AddSampanLocks()
             // The last filter is the innermost one: the registry observes the addresses that this one has found.

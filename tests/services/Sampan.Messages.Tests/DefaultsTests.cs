@@ -57,6 +57,17 @@ public sealed class DefaultsTests(SharedQueue queue) : IClassFixture<SharedQueue
     }
 
     [Fact]
+    public async Task A_handler_whose_type_JSON_cannot_read_does_not_start()
+    {
+        Assert.Contains("loses the value of Money.Amount", await RefusalAsync<Money>());
+        Assert.Contains("cannot create IComparable", await RefusalAsync<IComparable>());
+
+        async Task<string> RefusalAsync<T>() => (await Assert.ThrowsAsync<InvalidOperationException>(
+            () => StartAsync(queue, one => one.AddMessageHandler<T, IMessageHandler<T>>(_name), defaults: "0.3")))
+            .Message;
+    }
+
+    [Fact]
     public async Task A_dead_letter_that_does_not_fit_waits_with_its_body()
     {
         await using var app = await StartAsync(
@@ -126,4 +137,9 @@ public sealed class DefaultsTests(SharedQueue queue) : IClassFixture<SharedQueue
     private sealed record Refund(string Customer, int Number) : Change(Customer);
 
     private sealed record Lease(long GrantedTtl);
+
+    private readonly struct Money(long amount)
+    {
+        public long Amount { get; } = amount;
+    }
 }

@@ -75,6 +75,14 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
     [InlineData("begin mark 1 back commit", "")]
     [InlineData("debit 1 fail save", "1")]
     [InlineData("debit 1 conflict reload debit 2 save", "2")]
+    [InlineData("debit 1 conflict yield add refused", "")]
+    [InlineData("debit 1 conflict yield debit save", "1")]
+    [InlineData("1 begin rollback add refused", "")]
+    [InlineData("begin debit 1 save dispose begin 2 refused", "")]
+    [InlineData("begin debit save rollback begin debit save 2 refused", "")]
+    [InlineData("begin debit 1 save dispose begin reload debit 2 save commit", "2")]
+    [InlineData("begin debit 1 save rollback 2 save", "2")]
+    [InlineData("begin debit 1 save commit begin debit 2 save commit", "1 2")]
     public async Task The_defaults_of_0_3_refuse_what_is_doubtful_and_nothing_else(string steps, string expected)
     {
         var bank = await databases.CreateAsync(Access.SqliteContext);
@@ -83,6 +91,35 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
         await RunAsync(app, steps);
 
         Assert.Equal(expected, string.Join(' ', (await OutboxApp.TakeAsync(bank)).Select(one => one.Text)));
+    }
+
+    [Theory]
+    [InlineData("begin 1 store dispose begin store uncommitted", "")]
+    [InlineData("1 begin save dispose begin dispose begin save uncommitted", "")]
+    [InlineData("begin 1 save dispose begin 2 save commit", "2")]
+    [InlineData("begin 1 save dispose clear begin commit", "")]
+    public async Task The_retry_of_an_execution_strategy_cannot_forget_its_message(string steps, string expected)
+    {
+        var bank = await databases.CreateAsync(Access.SqliteContext);
+        await using var app = Create(bank, "0.3");
+
+        await app.UseAsync(context => new Strategy(context).ExecuteAsync(() => RunAsync(context, steps)));
+
+        Assert.Equal(expected, string.Join(' ', (await OutboxApp.TakeAsync(bank)).Select(one => one.Text)));
+    }
+
+    [Theory]
+    [InlineData("debit save 1", true)]
+    [InlineData("1 save 2 clear begin 3 dispose", false)]
+    public async Task A_message_that_is_never_saved_is_reported(string steps, bool warns)
+    {
+        await using var app = Create(await databases.CreateAsync(Access.SqliteContext), defaults: null);
+        using var log = new LogLines();
+        app.GetRequiredService<ILoggerFactory>().AddProvider(log);
+
+        await RunAsync(app, steps);
+
+        Assert.Equal(warns, log.All.Any(line => line.Contains("ended before SaveChanges", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -259,6 +296,7 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
         "add" => Do(() => context.Add(new Account { Owner = $"{Guid.NewGuid()}" })),
         "debit" => Do(() => ann.Balance--),
         "reload" => context.Entry(ann).ReloadAsync(),
+        "yield" => Do(() => context.Entry(ann).CurrentValues.SetValues(context.Entry(ann).OriginalValues)),
         "attach" => Do(() => context.Attach(ann)),
         "clear" => Do(context.ChangeTracker.Clear),
         "save" => context.SaveChangesAsync(),
@@ -297,6 +335,11 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
     private ServiceProvider Create(Bank bank, string? defaults) => OutboxApp.Add(queue, defaults)
         .AddDbContextPool<BankContext>(options => OutboxApp.Configure(options, bank))
         .AddDbContext<OtherContext>(options => OutboxApp.Configure(options, bank)).BuildServiceProvider();
+
+    private sealed class Strategy(DbContext context) : ExecutionStrategy(context, maxRetryCount: 1, TimeSpan.Zero)
+    {
+        protected override bool ShouldRetryOn(Exception exception) => false;
+    }
 
     private sealed class OtherContext(DbContextOptions<OtherContext> options) : DbContext(options);
 }

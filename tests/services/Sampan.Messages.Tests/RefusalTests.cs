@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 using Sampan.Sagas.Tests.Fixture;
@@ -126,6 +127,74 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
         Assert.Equal(SagaState.Running, result.State);
     }
 
+    [Theory]
+    [InlineData("late", "recorded as done")]
+    [InlineData("code", "recorded as done")]
+    [InlineData("wrapped", "lacks the properties of Quote")]
+    public async Task A_step_that_contradicts_its_inbox_raises_the_alarm(string endpoint, string reason)
+    {
+        var bank = await databases.CreateAsync(Access.SqliteConnection);
+        await using var service = await StartServiceAsync(call => bank.CallAsync(call), isGrpc: false, defaults: "0.3");
+        await using var shop = await MessageApp.StartAsync(
+            queue,
+            services => services
+                .AddSingleton(new Step(async call =>
+                {
+                    await bank.CallAsync(call);
+                    throw new SagaRefusedException(Reason);
+                }))
+                .AddSaga<int>($"pay-{Guid.NewGuid():N}", saga => _ = endpoint is "code"
+                    ? saga.Step<Step>("debit")
+                    : saga.Post<Quote>("debit", $"{service.Address}/{endpoint}")),
+            defaults: "0.3");
+
+        var result = await shop.Services.GetRequiredService<Saga<int>>().RunAsync(30).WaitAsync(MessageApp.Limit);
+
+        Assert.Equal(SagaState.Running, result.State);
+        await shop.Log.WhenAsync(reason).WaitAsync(MessageApp.Limit);
+    }
+
+    [Theory]
+    [InlineData("connection")]
+    [InlineData("context")]
+    [InlineData("keys")]
+    public async Task Work_that_returns_a_failure_or_starts_an_unnamed_saga_is_not_done(string inbox)
+    {
+        await using var client = new SampanClient(
+            new SampanClientOptions { Addresses = [queue.Server.Endpoint], RequestTimeout = MessageApp.Limit });
+        await using var context = (await databases.CreateAsync(Access.SqliteContext)).CreateContext();
+        await using var shop = await MessageApp.StartAsync(
+            queue, one => one.AddSaga<int>($"pay-{Guid.NewGuid():N}", saga => saga.Step<Step>("a")), defaults: "0.3");
+        var refusal = Task.FromResult(SagaAnswer.Refused(Reason));
+
+        Assert.Equal(Reason, (await RunAsync(() => refusal)).Reason);
+        Assert.Equal(Reason, (await Bank.NewCall().RunOnceWithResultAsync(context, () => refusal)).Reason);
+        Assert.Equal(200, (await RunAsync(() => Task.FromResult(new { IsSuccess = true }))).Status);
+        await Assert.AllAsync(
+            (Func<Task>[])
+            [
+                () => Task.FromResult(false),
+                () => Task.FromResult(new { IsSuccess = false }),
+                () => Task.FromResult(Results.BadRequest()),
+                () => shop.Services.GetRequiredService<Saga<int>>().StartAsync(30),
+            ],
+            async work => Assert.StartsWith(
+                "The work of", (await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(work))).Message));
+
+        async Task<SagaAnswer> RunAsync(Func<Task> work)
+        {
+            var request = new DefaultHttpContext { RequestServices = shop.Services };
+            request.Request.Headers[SagaCall.HeaderName] = Bank.NewCall().Key;
+            var call = await SagaCall.BindAsync(request);
+            return await (inbox switch
+            {
+                "connection" => call.RunOnceAsync(context.Database.GetDbConnection(), _ => work()),
+                "context" => call.RunOnceAsync(context, work),
+                _ => call.RunOnceAsync(client.KeyValues(), _ => work()),
+            });
+        }
+    }
+
     private static Task<WebProgram> StartServiceAsync(
         Func<SagaCall, Task<SagaAnswer>> debit, bool isGrpc, string? defaults = null) => WebProgram.StartAsync(
         builder =>
@@ -152,6 +221,8 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
 
                 return kind switch
                 {
+                    "late" => Results.UnprocessableEntity(),
+                    "wrapped" => Results.Ok(answer),
                     "empty" => Results.NoContent(),
                     "conflict" when answer.Status != 200 => Results.Conflict(),
                     "fallback" when answer.Status != 200 => Results.Ok("paid by card"),
@@ -159,6 +230,8 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
                 };
             });
         });
+
+    private sealed record Quote(int Amount);
 
     private sealed class Step(Func<SagaCall, Task> debit) : ISagaStep<int>
     {

@@ -25,6 +25,10 @@ internal sealed class FailedAttempt(DbContext context, bool isConflict)
     public static (string Topic, string? Key, string? Type) KindOf(OutgoingMessage message) =>
         (message.Topic, message.Key, message.Headers.GetValueOrDefault(MessageHeaders.Type));
 
+    /// <summary>Copies the current or the original values of an entity.</summary>
+    public static object?[] Read(EntityEntry entry, PropertyValues values) =>
+        [.. entry.Metadata.GetFlattenedProperties().Select(property => values[property])];
+
     /// <summary>Notes that the application has reloaded or detached an entity.</summary>
     public void OnReset(EntityEntry entry) => _ = _changes.ContainsKey(entry.Entity) && _reset.Add(entry.Entity);
 
@@ -37,7 +41,7 @@ internal sealed class FailedAttempt(DbContext context, bool isConflict)
         var remains = CountRemaining(now) == _changes.Count;
         if (later.Count == 0)
         {
-            return remains ? true : null;
+            return remains && !now.Any(one => one.Value.HasGivenUp(_changes.GetValueOrDefault(one.Key))) ? true : null;
         }
 
         var isReloaded = isConflict && remains && _reset.Count == _changes.Count;
@@ -78,7 +82,8 @@ internal sealed class FailedAttempt(DbContext context, bool isConflict)
             entry => entry.Entity,
             entry => new Change(
                 $"{entry.Metadata.Name} {string.Join(' ', Read(entry, entry.Metadata.FindPrimaryKey()?.Properties))}",
-                Read(entry, entry.Metadata.GetFlattenedProperties())),
+                Read(entry, entry.CurrentValues),
+                Read(entry, entry.State == EntityState.Modified ? entry.OriginalValues : entry.CurrentValues)),
             (IEqualityComparer<object>)ReferenceEqualityComparer.Instance);
 
     private static object?[] Read(EntityEntry entry, IEnumerable<IProperty>? properties) =>
@@ -97,5 +102,10 @@ internal sealed class FailedAttempt(DbContext context, bool isConflict)
             ? messages.Zip(later).All(pair => pair.First.Value.AsSpan().SequenceEqual(pair.Second.Value))
             : now.All(one => _changes.GetValueOrDefault(one.Key)?.Values.SequenceEqual(one.Value.Values) == true));
 
-    private sealed record Change(string Row, IReadOnlyList<object?> Values);
+    private sealed record Change(string Row, IReadOnlyList<object?> Values, IReadOnlyList<object?> Originals)
+    {
+        // An entity stays modified after the application has copied the values of the database into it.
+        public bool HasGivenUp(Change? earlier) => earlier is not null && Enumerable.Range(0, Values.Count)
+            .Any(i => !Equals(earlier.Values[i], earlier.Originals[i]) && Equals(Values[i], Originals[i]));
+    }
 }

@@ -12,11 +12,14 @@ namespace Sampan.Outbox;
 #pragma warning disable EF1001
 
 /// <summary>The change tracker of a context, which saves, accepts and clears messages like added entities.</summary>
-internal sealed class OutboxTracker(StateManagerDependencies dependencies) : StateManager(dependencies)
+internal sealed class OutboxTracker(StateManagerDependencies dependencies) : StateManager(dependencies), IDisposable
 {
     private const string Savepoint = "sampan_outbox";
 
     private bool _isStoring;
+
+    // A disposed context returns no services.
+    private MessageOutbox? _outbox;
 
     /// <summary>The messages that are not accepted yet.</summary>
     public UnsavedMessages Messages { get; } = new(dependencies.CurrentContext.Context);
@@ -24,7 +27,7 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
     /// <summary>Whether a save is running.</summary>
     public bool IsSaving => SavingChanges || _isStoring;
 
-    private MessageOutbox Outbox => Context.GetService<MessageOutbox>();
+    private MessageOutbox Outbox => _outbox ??= Context.GetService<MessageOutbox>();
 
     /// <summary>Returns the tracker of a context; null if the context has no outbox.</summary>
     public static OutboxTracker? Of(DbContext context) => context.GetService<IStateManager>() as OutboxTracker;
@@ -64,16 +67,14 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
     }
 
     /// <inheritdoc/>
-    public override int SaveChanges(bool acceptAllChangesOnSuccess) => Messages.Count == 0
-        ? base.SaveChanges(NoteAccepted(acceptAllChangesOnSuccess))
-        : SaveAsync(_ => Task.FromResult(base.SaveChanges(false)), acceptAllChangesOnSuccess, CancellationToken.None)
-            .GetAwaiter().GetResult();
+    public override int SaveChanges(bool acceptAllChangesOnSuccess) => SaveAsync(
+        (accepts, _) => Task.FromResult(base.SaveChanges(accepts)), acceptAllChangesOnSuccess, CancellationToken.None)
+        .GetAwaiter().GetResult();
 
     /// <inheritdoc/>
     public override Task<int> SaveChangesAsync(
-        bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default) => Messages.Count == 0
-        ? base.SaveChangesAsync(NoteAccepted(acceptAllChangesOnSuccess), cancellationToken)
-        : SaveAsync(stop => base.SaveChangesAsync(false, stop), acceptAllChangesOnSuccess, cancellationToken);
+        bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default) =>
+        SaveAsync(base.SaveChangesAsync, acceptAllChangesOnSuccess, cancellationToken);
 
     /// <inheritdoc/>
     public override void AcceptAllChanges()
@@ -87,8 +88,25 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
     /// <inheritdoc/>
     public override void Clear(bool resetting)
     {
+        if (resetting)
+        {
+            ReportUnsaved();
+        }
+
         Messages.Clear();
+        Messages.RolledBack.Clear();
         base.Clear(resetting);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => ReportUnsaved();
+
+    private void ReportUnsaved()
+    {
+        if (_outbox is not null && Messages.Unstored is { WasInSave: false, Transaction: null } left)
+        {
+            Messaging.Log.NeverSaved(_outbox.Logger, left.Message.Topic);
+        }
     }
 
     // The base class accepts the changes of a save without calling AcceptAllChanges.
@@ -102,7 +120,23 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
         return accepts;
     }
 
-    private async Task<int> SaveAsync(Func<CancellationToken, Task<int>> save, bool accepts, CancellationToken stop)
+    private async Task<int> SaveAsync(
+        Func<bool, CancellationToken, Task<int>> save, bool accepts, CancellationToken stop)
+    {
+        var onAccepted = Messages.IsInOwnTransaction ? Messages.RolledBack.OnSaving() : null;
+        var count = await (Messages.Count == 0
+            ? save(NoteAccepted(accepts), stop)
+            : SaveWithMessagesAsync(end => save(false, end), accepts, stop)).ConfigureAwait(false);
+        if (accepts)
+        {
+            onAccepted?.Invoke();
+        }
+
+        return count;
+    }
+
+    private async Task<int> SaveWithMessagesAsync(
+        Func<CancellationToken, Task<int>> save, bool accepts, CancellationToken stop)
     {
         if (System.Transactions.Transaction.Current is not null)
         {

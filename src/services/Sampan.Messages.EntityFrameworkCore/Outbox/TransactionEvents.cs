@@ -55,6 +55,13 @@ internal sealed class TransactionEvents(IServiceProvider services)
     public override InterceptionResult TransactionCommitting(
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result)
     {
+        if (MessagesOf(eventData) is { Unstored: null, RolledBack.MissingTopic: { } topic })
+        {
+            Messaging.Log.NotSaved(Outbox.Logger, !Outbox.IsStrict ? topic : throw new InvalidOperationException(
+                $"A message for {topic} was rolled back, and the retry has sent none, so it was not committed. Begin "
+                + "the retried code with ChangeTracker.Clear(), and make all changes and calls of Send inside it."));
+        }
+
         var left = MessagesOf(eventData)?.Unstored ?? OpenOf(eventData)?.Messages.FirstOrDefault(one => one.NeedsSave);
         return left is null || !Outbox.IsStrict ? result : throw new InvalidOperationException(
             $"A message for {left.Message.Topic} is not saved, so the transaction was not committed. Call SaveChanges "

@@ -31,6 +31,9 @@ internal sealed class UnsavedMessage(OutgoingMessage message)
     /// <summary>Whether it was outside of a transaction when something failed, which may cause a retry.</summary>
     public bool IsInterrupted { get; set; }
 
+    /// <summary>Whether its context has begun a transaction since it was sent.</summary>
+    public bool PrecedesTransaction { get; set; }
+
     /// <summary>Whether it may have been rolled back or sent again.</summary>
     public bool IsUnclear { get; set; }
 

@@ -33,6 +33,12 @@ internal sealed class UnsavedMessages(DbContext context)
     /// <summary>A message that a commit would leave behind.</summary>
     public UnsavedMessage? Unstored => _entries.Find(entry => entry.NeedsSave);
 
+    /// <summary>The saves of transactions that did not commit.</summary>
+    public RolledBackSaves RolledBack { get; } = new(context);
+
+    /// <summary>Whether the context is in a transaction that it has begun.</summary>
+    public bool IsInOwnTransaction => _own is not null && _own == Current;
+
     private Guid? Current => context.Database.CurrentTransaction?.TransactionId is { } id && id != _committed
         ? id
         : null;
@@ -98,7 +104,10 @@ internal sealed class UnsavedMessages(DbContext context)
             };
 
             // An entity that was reloaded and changed again can have another change than the message describes.
-            var isDoubtful = keeps is null || (outbox.IsStrict && group.Key.Attempt is { HasReset: true });
+            // A strict commit saves all messages, so one that has outlasted a transaction was rolled back with it.
+            var isDoubtful = keeps is null || (RolledBack.IsStale && IsInOwnTransaction) || (outbox.IsStrict
+                && (group.Key.Attempt is { HasReset: true }
+                    || (Current is null && group.Any(entry => entry.PrecedesTransaction))));
             if (keeps == false)
             {
                 ended.UnionWith(group);
@@ -114,6 +123,11 @@ internal sealed class UnsavedMessages(DbContext context)
         ended.ToList().ForEach(entry => entry.Leave());
         _entries.RemoveAll(ended.Contains);
         _entries.ForEach(EnterSave);
+        if (IsInOwnTransaction && _entries is [var first, ..])
+        {
+            RolledBack.OnMessage(first.Message.Topic);
+        }
+
         return ended.Count;
     }
 
@@ -128,7 +142,11 @@ internal sealed class UnsavedMessages(DbContext context)
     }
 
     /// <summary>Notes a commit.</summary>
-    public void OnCommitted(Guid transaction) => (_own, _committed) = (null, transaction);
+    public void OnCommitted(Guid transaction)
+    {
+        (_own, _committed) = (null, transaction);
+        RolledBack.Clear();
+    }
 
     /// <summary>Notes a failure after which the application may run its code again.</summary>
     public void OnInterrupted()
@@ -149,6 +167,11 @@ internal sealed class UnsavedMessages(DbContext context)
 
         RollBack(_ => true, losesChanges: _acceptedAt is not null);
         (_own, _savepoints, _acceptedAt) = (next, 0, null);
+        if (next is not null)
+        {
+            RolledBack.OnBegun();
+            _entries.ForEach(entry => entry.PrecedesTransaction = true);
+        }
     }
 
     /// <summary>Notes a new savepoint.</summary>

@@ -72,4 +72,8 @@ internal static partial class Log
         "this save includes a message for {Topic} from a failed attempt, which may no longer match the changes. To "
         + "discard such messages, call ChangeTracker.Clear() after a failure")]
     public static partial void Doubtful(ILogger logger, string topic);
+
+    [LoggerMessage(
+        24017, LogLevel.Warning, "a message for {Topic} is not sent, because its context has ended before SaveChanges")]
+    public static partial void NeverSaved(ILogger logger, string topic);
 }

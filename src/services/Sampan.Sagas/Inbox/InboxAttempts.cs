@@ -15,6 +15,9 @@ internal sealed class InboxAttempts
     /// <summary>Separates the IDs of a call that works for several tenants; null to keep the IDs of 0.2.</summary>
     public CurrentTenant? Tenants { get; init; }
 
+    /// <summary>Whether the calling code is the work of an inbox.</summary>
+    public bool IsRunning => _current.Value is not null;
+
     /// <summary>Begins an attempt, which lasts until the calling asynchronous method returns.</summary>
     public void Begin(SagaCall call) => _current.Value = new Attempt(
         Tenants?.Entered is { } tenant && !string.Equals(tenant.Name, call.Tenant?.Name, StringComparison.Ordinal)

@@ -174,7 +174,8 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
         var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted).ConfigureAwait(false);
         await using (transaction.ConfigureAwait(false))
         {
-            var outcome = await TryAsync(transaction, () => work(transaction)).ConfigureAwait(false);
+            var outcome = await TryAsync(transaction, () => WorkResult.AwaitAsync(call, work(transaction)))
+                .ConfigureAwait(false);
             if (outcome.MustCommit)
             {
                 await transaction.CommitAsync().ConfigureAwait(false);

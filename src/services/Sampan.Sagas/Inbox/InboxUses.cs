@@ -1,6 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-
 namespace Sampan.Inbox;
 
 /// <summary>
@@ -12,6 +9,9 @@ internal sealed class InboxUses(IServiceProvider services)
     // Guards the set.
     private readonly Lock _gate = new();
     private readonly HashSet<(string Place, string? Record)> _done = [];
+
+    /// <summary>The services of the application.</summary>
+    public IServiceProvider Services => services;
 
     /// <summary>Adds a use that the inbox has answered as done. Throws or logs if it is a second one.</summary>
     /// <param name="call">The call.</param>
@@ -31,16 +31,9 @@ internal sealed class InboxUses(IServiceProvider services)
             }
         }
 
-        var mistake = $"The inbox was called twice for {PlainText.Line(call.Key)}, and has skipped the second delegate "
-            + "as a duplicate. Do all work for a database in one call.";
-        if (SampanSagaExtensions.HasDefaults03(services))
-        {
-            throw new InvalidOperationException(mistake);
-        }
-
-        if (services.GetService<ILoggerFactory>() is { } logs)
-        {
-            Running.Log.WorkSkipped(logs.CreateLogger("Sampan.Sagas"), mistake);
-        }
+        Mistakes.Report(
+            services,
+            $"The inbox was called twice for {PlainText.Line(call.Key)}, and has skipped the second delegate as a "
+            + "duplicate. Do all work for a database in one call.");
     }
 }

@@ -24,12 +24,12 @@ internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTrans
     private string? _duplicateOf;
 
     /// <summary>Adapts work that has no result.</summary>
-    public static Func<KeyTransaction, Task<SagaAnswer>> WithoutResult(Func<KeyTransaction, Task> work)
+    public static Func<KeyTransaction, Task<SagaAnswer>> WithoutResult(SagaCall call, Func<KeyTransaction, Task> work)
     {
         ArgumentNullException.ThrowIfNull(work);
         return async keys =>
         {
-            await work(keys).ConfigureAwait(false);
+            await WorkResult.AwaitAsync(call, work(keys)).ConfigureAwait(false);
             return SagaAnswer.Done;
         };
     }

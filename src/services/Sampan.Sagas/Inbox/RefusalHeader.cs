@@ -15,10 +15,18 @@ internal sealed class RefusalHeader(HttpContext request)
     /// <summary>Marks a response that began before the inbox had answered. Only its end shows the success.</summary>
     public const string EarlyName = "sampan-early";
 
+    /// <summary>Marks a response that refuses a call which the inbox has as done.</summary>
+    public const string DisputedName = "sampan-disputed";
+
+    /// <summary>Explains such a response.</summary>
+    public const string Dispute = "the step refuses a call that its inbox has recorded as done, so its effect is "
+        + "unknown. To refuse, throw a SagaRefusedException in the work of the inbox";
+
     private const int ReasonLengthMax = 200;
     private const string InvalidArgument = "3", Aborted = "10", Internal = "13";
 
     private SagaAnswer? _last;
+    private bool _hasEffect;
 
     /// <summary>Returns the object that all calls of a request share.</summary>
     public static RefusalHeader Of(HttpContext request)
@@ -56,6 +64,7 @@ internal sealed class RefusalHeader(HttpContext request)
         }
 
         _last = answer.After(_last);
+        _hasEffect |= answer.IsDone;
     }
 
     // An error that the endpoint has chosen keeps its status, because a step in code can expect that status.
@@ -65,6 +74,10 @@ internal sealed class RefusalHeader(HttpContext request)
         if (_last is null)
         {
             response.Headers[EarlyName] = "true";
+        }
+        else if (_last.IsDone && response.StatusCode == 422 && Mistakes.IsRefused(request.RequestServices, Dispute))
+        {
+            response.Headers[DisputedName] = "true";
         }
 
         // An endpoint that checks for a wrong header can also serve callers that are not sagas. With the defaults of
@@ -80,8 +93,9 @@ internal sealed class RefusalHeader(HttpContext request)
         var line = PlainText.Line(answer.Reason.ReplaceLineEndings(" ").Trim(), ReasonLengthMax);
         var reason = Uri.EscapeDataString(line.Length > 0 ? line : "refused");
 
-        // With status 422, the endpoint refuses by itself, and the reason is in the body.
-        if (isRefusal && response.StatusCode != answer.Code)
+        // With status 422, the endpoint refuses by itself, and the reason is in the body. The work of another inbox
+        // must still be undone.
+        if (isRefusal && (response.StatusCode != answer.Code || _hasEffect))
         {
             response.Headers[Name] = reason;
         }

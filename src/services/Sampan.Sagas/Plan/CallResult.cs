@@ -23,4 +23,7 @@ internal enum CallResult
 
     /// <summary>It is too early for the call.</summary>
     NotDue = 6,
+
+    /// <summary>The service refuses it, but its inbox has it as done. A retry or an undo could be wrong.</summary>
+    Disputed = 7,
 }

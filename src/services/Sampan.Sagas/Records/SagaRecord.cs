@@ -61,6 +61,9 @@ internal sealed record SagaRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Unverified { get; init; }
 
+    /// <summary>The <see cref="Call"/> that waits for an operator, because its effect is disputed.</summary>
+    public string? Disputed { get; init; }
+
     /// <summary>What an operator last requested.</summary>
     public SagaRequest? Operator { get; init; }
 

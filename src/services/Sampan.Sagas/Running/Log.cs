@@ -47,7 +47,7 @@ internal static partial class Log
     public static partial void StepsSkipped(ILogger logger, string saga, string id, string steps);
 
     [LoggerMessage(20013, LogLevel.Error, "{Mistake}")]
-    public static partial void WorkSkipped(ILogger logger, string mistake);
+    public static partial void Mistake(ILogger logger, string mistake);
 
     [LoggerMessage(20007, LogLevel.Warning, "the instances of the saga {Saga} are not known: {Reason}")]
     public static partial void TakeoverFailed(ILogger logger, string saga, string reason);

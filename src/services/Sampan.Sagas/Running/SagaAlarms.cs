@@ -39,6 +39,11 @@ internal static class SagaAlarms
             + $"After a repair: `sampan sagas retry {name}`. {last}";
     }
 
+    /// <summary>The text for a call whose answer contradicts its inbox. A retry would only find the record.</summary>
+    public static string DisputeText(SagaKeys keys, OpenSaga saga, string reason) =>
+        $"{PlainText.Line(reason, ReasonLengthMax)} {Label(saga)}. If it has no effect: `sampan sagas refuse "
+        + $"{ArgumentsOf(keys, saga)} --reason TEXT`. Otherwise use `undo` or `resolve`";
+
     /// <summary>The text for a restored saga that would be undone, although its later steps may have run.</summary>
     public static string BehindText(SagaKeys keys, OpenSaga saga, string reason) =>
         $"{PlainText.Line(reason, ReasonLengthMax)} {Label(saga)}. The saga is from a backup, so its later steps may "

@@ -238,7 +238,7 @@ internal sealed class SagaOwner
 
     private async Task<SagaProgress> CallAsync(CancellationToken ending, CancellationToken lost)
     {
-        if (_isRestored)
+        if (_isRestored || string.Equals(Saga.Record.Disputed, Saga.Record.Call, StringComparison.Ordinal))
         {
             await _requested.WaitAsync(ending).ConfigureAwait(false);
             return SagaProgress.Continues;
@@ -259,7 +259,14 @@ internal sealed class SagaOwner
             return SagaProgress.Continues;
         }
 
-        _mayHaveRun |= result is CallResult.Unknown or CallResult.Busy;
+        _mayHaveRun |= result is CallResult.Unknown or CallResult.Busy or CallResult.Disputed;
+        if (result == CallResult.Disputed)
+        {
+            return await BeginAlarmAsync(record with { Disputed = record.Call }, reason, lost).ConfigureAwait(false)
+                ? SagaProgress.Continues
+                : SagaProgress.Lost;
+        }
+
         var isLate = HasTimeLimit(record) && Elapsed >= _timeLimit;
         var isRefused = result is CallResult.Refused or CallResult.RefusedInPart;
         var next = isRefused && record.Behind && record.Steps[at.Step].Check
@@ -344,6 +351,7 @@ internal sealed class SagaOwner
         var alarm = SagaAlarms.Of(_context.Keys, record);
         var text = record switch
         {
+            { Disputed: not null } => SagaAlarms.DisputeText(_context.Keys, Saga, reason),
             _ when FindDoubt(record) is not null => SagaAlarms.DoubtText(_context.Keys, Saga, reason),
             { Behind: true } when record.Steps[record.Position].Check =>
                 SagaAlarms.BehindText(_context.Keys, Saga, reason),
@@ -456,6 +464,7 @@ internal sealed class SagaOwner
             Reason = record.Reason ?? reason,
             Error = hasMoved || _isRestored ? null : record.Error,
             Restored = _restored,
+            Disputed = null,
         };
         if (next.State == SagaState.Undoing && record.State == SagaState.Running)
         {

@@ -20,7 +20,8 @@ internal sealed class CodeStep<
     public async Task<CallOutcome> CallAsync(JsonElement input, SagaCall call, CancellationToken stop)
     {
         SagaAnswer? inbox = null;
-        call.Answered = answer => inbox = answer.After(inbox);
+        var hasEffect = false;
+        call.Answered = answer => (inbox, hasEffect) = (answer.After(inbox), hasEffect || answer.IsDone);
         var running = RunAsync(input, call, stop);
         await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
@@ -28,9 +29,16 @@ internal sealed class CodeStep<
             ? await running.ConfigureAwait(false)
             : OutcomeOf(running.Exception?.GetBaseException());
 
+        if (outcome.Result == CallResult.Refused && inbox is { IsDone: true } && call.Uses is { } uses
+            && Mistakes.IsRefused(uses.Services, RefusalHeader.Dispute))
+        {
+            return new CallOutcome(CallResult.Disputed, RefusalHeader.Dispute);
+        }
+
         // The step can ignore the answer of its inbox.
-        return inbox is not { IsDone: false } || outcome.Result == CallResult.Refused ? outcome
-            : inbox.Code == 422 ? RefusalHeader.OutcomeOf(inbox.Reason, inbox.WasChecked && !HasUndo)
+        return inbox is not { IsDone: false } || (outcome.Result == CallResult.Refused && !hasEffect) ? outcome
+            : inbox.Code == 422 ? RefusalHeader.OutcomeOf(
+                inbox.Reason, inbox.WasChecked && !HasUndo && outcome.Result != CallResult.Refused)
             : OutcomeOf(inbox, call);
     }
 

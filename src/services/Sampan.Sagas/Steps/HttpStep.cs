@@ -126,6 +126,8 @@ internal sealed class HttpStep(
         var answer = $"{url} answered {status}{(reason.Length > 0 ? $": {reason}" : string.Empty)}";
         return status switch
         {
+            422 when response.Headers.Contains(RefusalHeader.DisputedName) =>
+                new CallOutcome(CallResult.Disputed, RefusalHeader.Dispute),
             422 => new CallOutcome(CallResult.Refused, reason.Length > 0 ? reason : $"{url} refused"),
             409 or 425 => new CallOutcome(
                 CallResult.Busy, $"{answer}; {status} means that an earlier call still runs, and 422 refuses a step"),

@@ -14,11 +14,16 @@ internal static class LossWarnings
     // A service can answer sagas without registering anything, so its JSON options identify the application.
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> _watched = [];
 
-    /// <summary>Logs each value that a type does not read back.</summary>
-    public static void ReportUnread(ILogger logger, string subject, JsonTypeInfo type)
+    /// <summary>Logs each value that a type does not read back. With the defaults of 0.3, it throws.</summary>
+    public static void ReportUnread(IServiceProvider provider, ILogger logger, string subject, JsonTypeInfo type)
     {
         foreach (var loss in UnreadValues.Find(type))
         {
+            if (SampanSagaExtensions.HasDefaults03(provider))
+            {
+                throw new InvalidOperationException($"In {subject}, JSON loses {loss}");
+            }
+
             Running.Log.UnreadValue(logger, subject, loss);
         }
     }

@@ -23,13 +23,34 @@ internal sealed record ResultType(Func<JsonElement, JsonElement> Read, Func<Json
         var json = SampanSagaExtensions.TypeOf<TResult>(provider);
         SagaInput<TResult>.RequireNoFields($"The result of the step \"{step}\"", json);
         var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
-        LossWarnings.ReportUnread(logger, $"the result of the step {step}", json);
+        LossWarnings.ReportUnread(provider, logger, $"the result of the step {step}", json);
         return new ResultType(
             answer => JsonElement.Parse(
                 JsonSerializer.SerializeToUtf8Bytes(
-                    answer.Deserialize(json) ?? throw new JsonException("it is null"), json),
+                    Checked(answer).Deserialize(json) ?? throw new JsonException("it is null"), json),
                 new JsonDocumentOptions { MaxDepth = SagaJson.ResultDepthMax }),
             SagaInput<TResult>.ForResult(step, json).FindLoss);
+
+        // The serializer reads any object as a result with default values, such as an envelope or a SagaAnswer.
+        JsonElement Checked(JsonElement answer)
+        {
+            string[] names = answer.ValueKind == JsonValueKind.Object
+                ? [.. answer.EnumerateObject().Select(member => member.Name.ToUpperInvariant())]
+                : [];
+            var known = json.Properties
+                .Count(one => one.IsExtensionData
+                    || names.Contains(one.Name.ToUpperInvariant(), StringComparer.Ordinal));
+            if (names.Length > 0 && json is { Properties.Count: > 0, PolymorphismOptions: null }
+                && known < (names is ["STATUS", "REASON"] ? Math.Min(2, json.Properties.Count) : 1))
+            {
+                Inbox.Mistakes.Report(
+                    provider,
+                    $"The answer of {step} lacks the properties of {typeof(TResult).Name}. Return the answer of the "
+                    + "inbox itself, without Ok(...) or an envelope.");
+            }
+
+            return answer;
+        }
     }
 
     /// <summary>Returns the JSON options of an application's endpoints.</summary>

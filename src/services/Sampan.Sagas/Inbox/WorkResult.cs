@@ -1,0 +1,62 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Infrastructure;
+
+namespace Sampan.Inbox;
+
+/// <summary>
+/// Finds a failure that the work of an inbox returns instead of throwing. C# converts each task with a result to a
+/// plain task, so the inbox would record such work as done.
+/// </summary>
+internal static class WorkResult
+{
+    /// <summary>Awaits work that should have no result. Throws if it returns a refusal.</summary>
+    public static async Task AwaitAsync(SagaCall call, Task work)
+    {
+        await work.ConfigureAwait(false);
+        var value = Read(work, "Result");
+        Check(call, value, isFailure: value is false);
+    }
+
+    /// <summary>Returns the answer for the result of work. Throws if that is a refusal.</summary>
+    public static SagaAnswer AnswerOf<TResult>(SagaCall call, TResult result)
+    {
+        Check(call, result, isFailure: false);
+        return result as SagaAnswer ?? SagaAnswer.DoneWith(result);
+    }
+
+    private static void Check<TValue>(SagaCall call, TValue value, bool isFailure)
+    {
+        if (value is SagaAnswer { Code: StatusCodes.Status422UnprocessableEntity } refusal)
+        {
+            throw new SagaRefusedException(refusal.Reason);
+        }
+
+        if (call.Uses is { } uses && (isFailure || IsFailure(value)))
+        {
+            Mistakes.Report(
+                uses.Services,
+                $"The work of {PlainText.Line(call.Key)} returns a failure as a {value?.GetType().Name}, but the inbox "
+                + "records all work that returns as done. To refuse the call, throw a SagaRefusedException.");
+        }
+    }
+
+    // The properties are those of the common libraries for result types.
+    private static bool IsFailure<TValue>(TValue value) => value switch
+    {
+        INestedHttpResult nested => nested.Result is IStatusCodeHttpResult { StatusCode: >= 400 },
+        IConvertToActionResult action => action.Convert() is IStatusCodeActionResult { StatusCode: >= 400 },
+        IStatusCodeHttpResult { StatusCode: >= 400 } or IStatusCodeActionResult { StatusCode: >= 400 } => true,
+        _ => (Read(value, "IsSuccess") ?? Read(value, "Succeeded")) is false
+            || (Read(value, "IsFailure") ?? Read(value, "IsError")) is true,
+    };
+
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A trimmed property is only not checked.")]
+    private static object? Read<TValue>(TValue value, string name) => (value, name) switch
+    {
+        (Task<SagaAnswer> answer, "Result") => answer.Result,
+        (Task<bool> flag, "Result") => flag.Result,
+        _ => Array.Find(value?.GetType().GetProperties() ?? [], one => one.CanRead
+            && string.Equals(one.Name, name, StringComparison.Ordinal))?.GetValue(value),
+    };
+}
