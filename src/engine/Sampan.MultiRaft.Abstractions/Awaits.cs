@@ -21,7 +21,7 @@ internal static class Awaits
         return signal.Task.ConfigureAwait(false);
     }
 
-    /// <summary>Waits for a time. After a cancellation, the caller does not continue inside the canceling call.</summary>
+    /// <summary>Waits for a time. The caller never continues inside a call that cancels the wait.</summary>
     public static Task DelayAsync(this TimeProvider time, TimeSpan delay, CancellationToken cancellation) =>
         IsSimulated(time) ? SimulateDelayAsync(time, delay, cancellation) : Task.Delay(delay, time, cancellation);
 

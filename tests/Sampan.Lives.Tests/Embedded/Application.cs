@@ -5,7 +5,7 @@ using Sampan.Simulation.Network;
 
 namespace Sampan.Lives.Tests.Embedded;
 
-/// <summary>The instances of an application, their shared settings, and the clients that keep writing to them.</summary>
+/// <summary>The instances of an application, their shared settings, and the clients that keep writing.</summary>
 internal sealed class Application(World world) : IDisposable
 {
     public const string DataPath = "/store";

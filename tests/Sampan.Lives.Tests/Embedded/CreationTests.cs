@@ -8,15 +8,15 @@ public sealed class CreationTests
     [Theory]
     [InlineData("0.2")]
     [InlineData("0.3")]
-    public void The_only_founder_is_readmitted_and_joins_new_groups(string defaults) => Life.Run(1, (world, cluster) =>
+    public void The_only_founder_is_readmitted_and_joins_new_groups(string defaults) => Operator.Run(1, (world, cluster) =>
     {
         cluster.Settings.Defaults = defaults;
-        var life = new Life(world, cluster);
-        life.Found(members: 1);
-        life.Grow();
-        life.Grow();
+        var admin = new Operator(world, cluster);
+        admin.Found(members: 1);
+        admin.Grow();
+        admin.Grow();
 
-        life.Readmit(cluster.Members[0], restartsAll: false);
+        admin.Readmit(cluster.Members[0], restartsAll: false);
 
         cluster.AssertLikeNew();
     });
@@ -25,7 +25,7 @@ public sealed class CreationTests
     [InlineData("0.2", 1)]
     [InlineData("0.3", 0)]
     public void An_empty_founder_waits_for_a_silent_store_only_with_the_new_defaults(string defaults, int groups) =>
-        Life.Run(1, (world, cluster) =>
+        Operator.Run(1, (world, cluster) =>
         {
             cluster.Settings.Defaults = defaults;
             var founder = cluster.Add();
@@ -42,11 +42,11 @@ public sealed class CreationTests
         });
 
     [Fact]
-    public void A_recovered_cluster_creates_new_groups_but_no_old_one() => Life.Run(1, (world, cluster) =>
+    public void A_recovered_cluster_creates_new_groups_but_no_old_one() => Operator.Run(1, (world, cluster) =>
     {
-        var life = new Life(world, cluster);
-        life.Found(members: 3);
-        life.Recover();
+        var admin = new Operator(world, cluster);
+        admin.Found(members: 3);
+        admin.Recover();
         cluster.AssertLikeNew();
         var added = cluster.Add();
         cluster.Start(added);

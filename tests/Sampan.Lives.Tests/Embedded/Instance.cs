@@ -12,7 +12,8 @@ internal sealed class Instance(World world, ulong id)
 
     private static readonly TimeSpan _callLimit = TimeSpan.FromMinutes(2);
 
-    private SampanStore? _store;
+    // A killed store is never disposed.
+    private Action? _endMetrics;
 
     public ulong Id => id;
 
@@ -35,7 +36,8 @@ internal sealed class Instance(World world, ulong id)
             groups.AddGroup<Journal>(group).Command<Journal.Append>("append");
         }
 
-        var store = _store = new SampanStore(options, groups, Computer.Launch(), Computer);
+        var store = new SampanStore(options, groups, Computer.Launch(), Computer);
+        _endMetrics = store.EndMetrics;
         var process = Computer.Process!;
         process.Run("start", () =>
         {
@@ -65,12 +67,13 @@ internal sealed class Instance(World world, ulong id)
 
     public void Kill()
     {
-        if (_store is not null)
+        if (_endMetrics is not null)
         {
             world.Note($"  stop {id}");
             Computer.Kill(losesPower: world.Random.Chance(1, 2));
-            _store.EndMetrics();
-            _store = Running = null;
+            _endMetrics();
+            _endMetrics = null;
+            Running = null;
         }
     }
 
@@ -82,14 +85,16 @@ internal sealed class Instance(World world, ulong id)
             return $"store {id} does not run";
         }
 
-        var task = Record.ExceptionAsync(() => call(store));
+        var task = CallAsync();
         Assert.True(world.RunUntil(() => task.IsCompleted || Running != store, _callLimit), $"Store {id} hangs.");
-        return !task.IsCompleted ? $"store {id} has died" : task.Result switch
+        return !task.IsCompleted ? $"store {id} has died" : task.Exception?.InnerException switch
         {
-            null => null,
+            null when !task.IsCanceled => null,
             RaftException refusal => $"store {id} answers: {refusal.Message}",
             var other => throw new InvalidOperationException($"A call of store {id} has thrown.", other),
         };
+
+        async Task CallAsync() => await call(store);
     }
 
     /// <summary>Returns what the health check or the comparison of replicas reports; null if all is well.</summary>

@@ -8,7 +8,7 @@ using Sampan.Testing.Workers;
 
 namespace Sampan.Lives.Tests.Machines;
 
-/// <summary>The time and the network of simulated machines. Everything runs on the thread that has created it.</summary>
+/// <summary>The time and the network of simulated machines. Everything runs on the thread that created it.</summary>
 internal sealed class World
 {
     private const int StoresMax = 24;

@@ -141,6 +141,9 @@ internal sealed partial class PeerTable
         return known;
     }
 
+    private bool HasCommonProtocol(Handshake other) =>
+        other.Protocol >= _self.ProtocolMin && other.ProtocolMin <= _self.Protocol;
+
     private HashSet<StoreId> RecordedBy() =>
         [.. _live.Where(pair => pair.Value.HasRecordedUs).Select(pair => pair.Key)];
 

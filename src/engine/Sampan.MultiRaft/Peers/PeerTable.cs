@@ -399,9 +399,6 @@ internal sealed partial class PeerTable
     /// </summary>
     public bool TryTakeDisconnection(out Disconnection disconnection) => _disconnections.TryDequeue(out disconnection);
 
-    private bool HasCommonProtocol(Handshake other) =>
-        other.Protocol >= _self.ProtocolMin && other.ProtocolMin <= _self.Protocol;
-
     private string? RefusalOf(Handshake other)
     {
         var self = _self;

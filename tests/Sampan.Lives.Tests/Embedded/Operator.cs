@@ -8,10 +8,10 @@ using Sampan.Storage.Recovery;
 namespace Sampan.Lives.Tests.Embedded;
 
 /// <summary>
-/// The events that a seed chooses for an application. Its operator follows the manual, and takes each step as early as
+/// Takes an application through the events that a seed chooses. It follows the manual, and takes each step as early as
 /// possible.
 /// </summary>
-internal sealed class Life(World world, Application application)
+internal sealed class Operator(World world, Application application)
 {
     private const int Events = 10;
     private const int MembersMax = 5;
@@ -19,7 +19,7 @@ internal sealed class Life(World world, Application application)
     private List<Instance> Members => application.Members;
 
     /// <summary>Runs a life, and throws with its trace if it fails.</summary>
-    public static World Run(ulong seed) => Run(seed, (world, application) => new Life(world, application).Live());
+    public static World Run(ulong seed) => Run(seed, (world, application) => new Operator(world, application).Live());
 
     /// <summary>The same for fixed steps.</summary>
     public static World Run(ulong seed, Action<World, Application> steps)

@@ -4,13 +4,13 @@ using Xunit.Abstractions;
 namespace Sampan.Lives.Tests.Embedded;
 
 /// <summary>Real embedded stores in the simulator.</summary>
-public sealed class LifeTests(ITestOutputHelper output)
+public sealed class LivesTests(ITestOutputHelper output)
 {
     [Fact]
     [Trait("Level", "Slow")]
     public void A_seed_repeats_exactly()
     {
-        var (first, second) = (Life.Run(1), Life.Run(1));
+        var (first, second) = (Operator.Run(1), Operator.Run(1));
 
         Assert.Equal(first.Trace, second.Trace);
         Assert.Equal(first.Timeline.Hash, second.Timeline.Hash);
@@ -25,7 +25,7 @@ public sealed class LifeTests(ITestOutputHelper output)
         var (first, count) = (Read("SAMPAN_SEED") ?? 1, Read("SAMPAN_LIVES") ?? 20);
 
         var failures = Enumerable.Range(first, count)
-            .Select(seed => Record.Exception(() => Life.Run((ulong)seed))).OfType<Exception>().ToArray();
+            .Select(seed => Record.Exception(() => Operator.Run((ulong)seed))).OfType<Exception>().ToArray();
 
         var causes = string.Join('\n', failures.Select(failure => failure.Message.Split('\n')[0]));
         Assert.True(failures is [], $"{failures.Length} of {count} failed:\n{causes}\n\n{failures.FirstOrDefault()}");
