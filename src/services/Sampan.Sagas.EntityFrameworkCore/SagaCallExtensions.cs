@@ -54,7 +54,7 @@ public static class SagaCallExtensions
         ArgumentNullException.ThrowIfNull(call);
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(work);
-        if (call.FindMistake(isUndo) is { } mistake)
+        if (call.Begin(isUndo) is { } mistake)
         {
             return call.Report(SagaAnswer.Wrong(mistake));
         }

@@ -204,8 +204,16 @@ public sealed class SagaCall
     /// <summary>Returns an answer of the inbox, and reports it too, because the application may ignore it.</summary>
     internal SagaAnswer Report(SagaAnswer answer)
     {
+        Uses?.IsOpen = false;
         Answered?.Invoke(answer);
         return answer;
+    }
+
+    /// <summary>Notes that the inbox is used, and returns <see cref="FindMistake"/>.</summary>
+    internal string? Begin(bool isUndo)
+    {
+        Uses?.IsOpen = true;
+        return FindMistake(isUndo);
     }
 
     /// <summary>Why an endpoint for steps, or one for undos, does not accept the call; null if it does.</summary>

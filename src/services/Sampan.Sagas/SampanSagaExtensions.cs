@@ -218,6 +218,7 @@ public static class SampanSagaExtensions
                 FindLoss = input.FindLoss,
                 FindAdded = record => builder.FindAddedSteps(record, json),
                 Tenants = tenants,
+                DoubtsRefusedRetries = HasDefaults03(provider),
                 Attempts = provider.GetRequiredService<InboxAttempts>(),
             },
             definition.TimeLimit,

@@ -172,7 +172,7 @@ public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
             RequestTimeout = TimeSpan.FromMinutes(2),
         };
         var groups = new SampanGroups().AddGroup<Jobs>(1).Command<Put>("put").Command<Take>("take").Groups;
-        var store = _stores[id] = new(options, groups, new OsFileSystem(), new BootTimeProvider(), _lines.Factory());
+        var store = _stores[id] = new(options, groups, new(), _lines.Factory());
         if (isEarlier)
         {
             store.Host.Questions.Answer(Question.State, _ => []);

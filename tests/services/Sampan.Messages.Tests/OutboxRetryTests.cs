@@ -1,4 +1,6 @@
+using System.ComponentModel;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -98,6 +100,10 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
     [InlineData("1 begin save dispose begin dispose begin save uncommitted", "")]
     [InlineData("begin 1 save dispose begin 2 save commit", "2")]
     [InlineData("begin 1 save dispose clear begin commit", "")]
+    [InlineData("begin add 1 save dispose begin commit", "")]
+    [InlineData("begin add 1 save dispose clear begin add save commit", "")]
+    [InlineData("add begin 1 save dispose begin 2 save uncommitted", "")]
+    [InlineData("begin debit 1 save dispose clear begin attach debit save uncommitted", "")]
     public async Task The_retry_of_an_execution_strategy_cannot_forget_its_message(string steps, string expected)
     {
         var bank = await databases.CreateAsync(Access.SqliteContext);
@@ -160,6 +166,16 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
         }
 
         Assert.True(refusals > 0 && messages > 0);
+    }
+
+    [Fact]
+    public void An_entity_without_original_values_can_be_read()
+    {
+        using var context = new NotifyingContext();
+        var entry = context.Attach(new Notifying { Id = 1, Balance = 5 });
+        entry.State = EntityState.Modified;
+
+        Assert.Equal([1, 5], Outbox.FailedAttempt.ReadOriginals(entry));
     }
 
     [Fact]
@@ -335,6 +351,26 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
     private ServiceProvider Create(Bank bank, string? defaults) => OutboxApp.Add(queue, defaults)
         .AddDbContextPool<BankContext>(options => OutboxApp.Configure(options, bank))
         .AddDbContext<OtherContext>(options => OutboxApp.Configure(options, bank)).BuildServiceProvider();
+
+    private sealed class NotifyingContext : DbContext
+    {
+        protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseSqlite()
+            .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning));
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder
+            .HasChangeTrackingStrategy(ChangeTrackingStrategy.ChangingAndChangedNotifications).Entity<Notifying>();
+    }
+
+    private sealed class Notifying : INotifyPropertyChanging, INotifyPropertyChanged
+    {
+        public event PropertyChangingEventHandler? PropertyChanging { add { } remove { } }
+
+        public event PropertyChangedEventHandler? PropertyChanged { add { } remove { } }
+
+        public int Id { get; set; }
+
+        public int Balance { get; set; }
+    }
 
     private sealed class Strategy(DbContext context) : ExecutionStrategy(context, maxRetryCount: 1, TimeSpan.Zero)
     {

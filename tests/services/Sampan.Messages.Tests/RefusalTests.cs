@@ -131,6 +131,9 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
     [InlineData("late", "recorded as done")]
     [InlineData("code", "recorded as done")]
     [InlineData("wrapped", "lacks the properties of Quote")]
+    [InlineData("envelope", "lacks the properties of Quote")]
+    [InlineData("swallowed", "answered 500")]
+    [InlineData("precheck", "without asking the inbox")]
     public async Task A_step_that_contradicts_its_inbox_raises_the_alarm(string endpoint, string reason)
     {
         var bank = await databases.CreateAsync(Access.SqliteConnection);
@@ -152,6 +155,29 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
 
         Assert.Equal(SagaState.Running, result.State);
         await shop.Log.WhenAsync(reason).WaitAsync(MessageApp.Limit);
+    }
+
+    [Fact]
+    public async Task A_step_that_refuses_only_its_retry_is_undone()
+    {
+        var (bank, calls) = (await databases.CreateAsync(Access.SqliteConnection), new ConcurrentQueue<bool>());
+        await using var service = await StartServiceAsync(
+            call =>
+            {
+                calls.Enqueue(call.IsUndo);
+                return bank.CallAsync(call);
+            },
+            isGrpc: false);
+        await using var shop = await MessageApp.StartAsync(
+            queue,
+            services => services.AddSaga<int>($"pay-{Guid.NewGuid():N}", saga =>
+                saga.Post("debit", $"{service.Address}/precheck", undo: $"{service.Address}/refund")),
+            defaults: "0.3");
+
+        var result = await shop.Services.GetRequiredService<Saga<int>>().RunAsync(30).WaitAsync(MessageApp.Limit);
+
+        Assert.Equal(SagaState.Undone, result.State);
+        Assert.Equal([false, true], calls);
     }
 
     [Theory]
@@ -209,6 +235,19 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
         {
             app.MapControllers();
             app.MapGrpcService<Service>();
+            app.MapPost("/swallowed", async (SagaCall call) =>
+            {
+                await using var other = new SqliteConnection("Data Source=:memory:");
+                await Record.ExceptionAsync(() => call.RunOnceAsync(other, _ => throw new IOException()));
+                return new Quote("1", 30);
+            });
+
+            // The first call spends the money, and its answer is lost.
+            SagaAnswer? spent = null;
+            app.MapPost("/precheck", async (SagaCall call) =>
+                spent is null && (spent = await debit(call)).Status == 200
+                    ? Results.Problem()
+                    : Results.StatusCode(422));
             app.MapPost("/{kind}", async (SagaCall call, string kind, HttpResponse response) =>
             {
                 await (kind is "streamed" ? response.WriteAsync("working") : Task.CompletedTask);
@@ -221,6 +260,7 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
 
                 return kind switch
                 {
+                    "envelope" => Results.Ok(new { Id = "1", Data = new Quote("2", 30) }),
                     "late" => Results.UnprocessableEntity(),
                     "wrapped" => Results.Ok(answer),
                     "empty" => Results.NoContent(),
@@ -231,7 +271,7 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
             });
         });
 
-    private sealed record Quote(int Amount);
+    private sealed record Quote(string Id, int Amount);
 
     private sealed class Step(Func<SagaCall, Task> debit) : ISagaStep<int>
     {

@@ -25,9 +25,14 @@ internal sealed class FailedAttempt(DbContext context, bool isConflict)
     public static (string Topic, string? Key, string? Type) KindOf(OutgoingMessage message) =>
         (message.Topic, message.Key, message.Headers.GetValueOrDefault(MessageHeaders.Type));
 
-    /// <summary>Copies the current or the original values of an entity.</summary>
-    public static object?[] Read(EntityEntry entry, PropertyValues values) =>
-        [.. entry.Metadata.GetFlattenedProperties().Select(property => values[property])];
+    /// <summary>Copies the original values of an entity, or the current ones if EF Core keeps no others.</summary>
+    public static object?[] ReadOriginals(EntityEntry entry)
+    {
+        var hasOriginals = entry.State == EntityState.Modified
+            && entry.Metadata.GetChangeTrackingStrategy() != ChangeTrackingStrategy.ChangingAndChangedNotifications;
+        var values = hasOriginals ? entry.OriginalValues : entry.CurrentValues;
+        return [.. entry.Metadata.GetFlattenedProperties().Select(property => values[property])];
+    }
 
     /// <summary>Notes that the application has reloaded or detached an entity.</summary>
     public void OnReset(EntityEntry entry) => _ = _changes.ContainsKey(entry.Entity) && _reset.Add(entry.Entity);
@@ -82,8 +87,8 @@ internal sealed class FailedAttempt(DbContext context, bool isConflict)
             entry => entry.Entity,
             entry => new Change(
                 $"{entry.Metadata.Name} {string.Join(' ', Read(entry, entry.Metadata.FindPrimaryKey()?.Properties))}",
-                Read(entry, entry.CurrentValues),
-                Read(entry, entry.State == EntityState.Modified ? entry.OriginalValues : entry.CurrentValues)),
+                Read(entry, entry.Metadata.GetFlattenedProperties()),
+                ReadOriginals(entry)),
             (IEqualityComparer<object>)ReferenceEqualityComparer.Instance);
 
     private static object?[] Read(EntityEntry entry, IEnumerable<IProperty>? properties) =>

@@ -91,10 +91,11 @@ internal sealed class OutboxTracker(StateManagerDependencies dependencies) : Sta
         if (resetting)
         {
             ReportUnsaved();
+            Messages.RolledBack.Reset();
         }
 
         Messages.Clear();
-        Messages.RolledBack.Clear();
+        Messages.RolledBack.OnCleared();
         base.Clear(resetting);
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -12,21 +13,26 @@ internal sealed class RolledBackSaves(DbContext context)
     private readonly Dictionary<object, object?[]> _saved = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<object, object?[]> _lost = new(ReferenceEqualityComparer.Instance);
     private ExecutionStrategy? _strategy;
-    private string? _savedTopic;
+    private Attempt? _current;
+    private Attempt? _failed;
+    private bool _isCleared;
 
     /// <summary>Whether a transaction was used with an entity whose values a rollback has made wrong.</summary>
     public bool IsStale { get; private set; }
 
-    /// <summary>A topic for which a failed attempt has saved a message, while its retry has saved none.</summary>
-    public string? MissingTopic { get; private set; }
+    /// <summary>Describes what a failed attempt of an execution strategy has saved, and its retry has not.</summary>
+    public string? FindMissing() => _failed is null || _current is null || _isCleared ? null
+        : _failed.Topics.Except(_current.Topics, StringComparer.Ordinal).FirstOrDefault() is { } topic
+            ? $"a message for {topic}"
+        : _current.Topics.Count > 0 ? _failed.Changes.Except(_current.Changes, StringComparer.Ordinal).FirstOrDefault()
+        : null;
 
     /// <summary>Notes the start of a transaction. The last one was rolled back, unless its commit was noted.</summary>
     public void OnBegun()
     {
-        var isRetry = _strategy is not null && _strategy == ExecutionStrategy.Current;
-        MissingTopic = isRetry ? _savedTopic ?? MissingTopic : null;
+        _failed = _strategy is not null && _strategy == ExecutionStrategy.Current ? _failed ?? _current : null;
         _strategy = ExecutionStrategy.Current;
-        _savedTopic = null;
+        _current = null;
         foreach (var (entity, values) in _saved)
         {
             _lost[entity] = values;
@@ -40,27 +46,56 @@ internal sealed class RolledBackSaves(DbContext context)
     {
         // A reload changes no state, so only the values show it.
         IsStale |= _lost.Any(one => context.Entry(one.Key) is { State: not EntityState.Detached } entry
-            && one.Value.SequenceEqual(FailedAttempt.Read(entry, entry.OriginalValues)));
+            && one.Value.SequenceEqual(FailedAttempt.ReadOriginals(entry)));
         _lost.Clear();
 
         // The save has just detected the changes.
-        var changes = context.ChangeTracker;
-        var detects = changes.AutoDetectChangesEnabled;
-        changes.AutoDetectChangesEnabled = false;
-        var modified = changes.Entries().Where(entry => entry.State == EntityState.Modified).ToList();
-        changes.AutoDetectChangesEnabled = detects;
-        return () => modified.ForEach(entry => _saved[entry.Entity] = FailedAttempt.Read(entry, entry.OriginalValues));
+        var tracker = context.ChangeTracker;
+        var detects = tracker.AutoDetectChangesEnabled;
+        tracker.AutoDetectChangesEnabled = false;
+        var changed = tracker.Entries().Where(entry => entry.State != EntityState.Unchanged).ToList();
+        tracker.AutoDetectChangesEnabled = detects;
+
+        _current ??= new Attempt();
+        foreach (var entry in _strategy is null ? [] : changed)
+        {
+            // Clear does not restore the events of an entity that the retry uses again.
+            _isCleared &= _failed?.Entities.TryGetValue(entry.Entity, out _) == false;
+            _current.Entities.TryAdd(entry.Entity, value: null);
+            _current.Changes.Add($"a change of {entry.Metadata.DisplayName()}");
+        }
+
+        _isCleared &= _failed is not null;
+        var modified = changed.FindAll(entry => entry.State == EntityState.Modified);
+        return () => modified.ForEach(entry => _saved[entry.Entity] = FailedAttempt.ReadOriginals(entry));
     }
 
-    /// <summary>Notes that a save in that transaction has a message.</summary>
-    public void OnMessage(string topic) => (_savedTopic, MissingTopic) = (topic, null);
+    /// <summary>Notes that this save has a message.</summary>
+    public void OnMessage(string topic) => _current?.Topics.Add(topic);
 
-    /// <summary>Forgets everything, after a commit or when the context is cleared.</summary>
-    public void Clear()
+    /// <summary>Notes that the context tracks nothing anymore.</summary>
+    public void OnCleared()
     {
         _saved.Clear();
         _lost.Clear();
         IsStale = false;
-        _savedTopic = MissingTopic = null;
+        _isCleared = true;
+    }
+
+    /// <summary>Forgets everything, after a commit or when the context returns to its pool.</summary>
+    public void Reset()
+    {
+        OnCleared();
+        _current = _failed = null;
+    }
+
+    private sealed class Attempt
+    {
+        public HashSet<string> Topics { get; } = new(StringComparer.Ordinal);
+
+        public HashSet<string> Changes { get; } = new(StringComparer.Ordinal);
+
+        // An import clears its context to release the entities.
+        public ConditionalWeakTable<object, string?> Entities { get; } = [];
     }
 }

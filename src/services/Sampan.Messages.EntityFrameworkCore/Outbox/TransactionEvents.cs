@@ -55,11 +55,12 @@ internal sealed class TransactionEvents(IServiceProvider services)
     public override InterceptionResult TransactionCommitting(
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result)
     {
-        if (MessagesOf(eventData) is { Unstored: null, RolledBack.MissingTopic: { } topic })
+        if (MessagesOf(eventData) is { Unstored: null } own && own.RolledBack.FindMissing() is { } missing)
         {
-            Messaging.Log.NotSaved(Outbox.Logger, !Outbox.IsStrict ? topic : throw new InvalidOperationException(
-                $"A message for {topic} was rolled back, and the retry has sent none, so it was not committed. Begin "
-                + "the retried code with ChangeTracker.Clear(), and make all changes and calls of Send inside it."));
+            var mistake = $"An earlier attempt, which may not have committed, has saved {missing}, but its retry has "
+                + "not. Begin the retried code with ChangeTracker.Clear(), and create all entities and messages in it.";
+            Messaging.Log.Incomplete(
+                Outbox.Logger, Outbox.IsStrict ? throw new InvalidOperationException(mistake) : mistake);
         }
 
         var left = MessagesOf(eventData)?.Unstored ?? OpenOf(eventData)?.Messages.FirstOrDefault(one => one.NeedsSave);

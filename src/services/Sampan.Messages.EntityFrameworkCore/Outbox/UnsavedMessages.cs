@@ -123,9 +123,9 @@ internal sealed class UnsavedMessages(DbContext context)
         ended.ToList().ForEach(entry => entry.Leave());
         _entries.RemoveAll(ended.Contains);
         _entries.ForEach(EnterSave);
-        if (IsInOwnTransaction && _entries is [var first, ..])
+        if (IsInOwnTransaction)
         {
-            RolledBack.OnMessage(first.Message.Topic);
+            _entries.ForEach(entry => RolledBack.OnMessage(entry.Message.Topic));
         }
 
         return ended.Count;
@@ -145,7 +145,7 @@ internal sealed class UnsavedMessages(DbContext context)
     public void OnCommitted(Guid transaction)
     {
         (_own, _committed) = (null, transaction);
-        RolledBack.Clear();
+        RolledBack.Reset();
     }
 
     /// <summary>Notes a failure after which the application may run its code again.</summary>

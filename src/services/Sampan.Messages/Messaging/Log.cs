@@ -76,4 +76,7 @@ internal static partial class Log
     [LoggerMessage(
         24017, LogLevel.Warning, "a message for {Topic} is not sent, because its context has ended before SaveChanges")]
     public static partial void NeverSaved(ILogger logger, string topic);
+
+    [LoggerMessage(24018, LogLevel.Warning, "{Mistake}")]
+    public static partial void Incomplete(ILogger logger, string mistake);
 }

@@ -34,7 +34,7 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
     {
         ArgumentNullException.ThrowIfNull(connection);
         ArgumentNullException.ThrowIfNull(work);
-        if (call.FindMistake(isUndo) is { } mistake)
+        if (call.Begin(isUndo) is { } mistake)
         {
             return call.Report(SagaAnswer.Wrong(mistake));
         }

@@ -6,12 +6,22 @@ namespace Sampan.Inbox;
 /// </summary>
 internal sealed class InboxUses(IServiceProvider services)
 {
+    /// <summary>Explains a success that <see cref="HidesFailure"/> refuses.</summary>
+    public const string Unfinished = "The step reports success, although its inbox call has failed or was not awaited. "
+        + "Let the exception pass, or throw a SagaRefusedException in the work.";
+
     // Guards the set.
     private readonly Lock _gate = new();
     private readonly HashSet<(string Place, string? Record)> _done = [];
 
     /// <summary>The services of the application.</summary>
     public IServiceProvider Services => services;
+
+    /// <summary>Whether the last use has not answered, because it still runs or has thrown.</summary>
+    public bool IsOpen { get; set; }
+
+    /// <summary>Returns whether a success that the code reports now must count as an error.</summary>
+    public bool HidesFailure() => IsOpen && Mistakes.IsRefused(services, Unfinished);
 
     /// <summary>Adds a use that the inbox has answered as done. Throws or logs if it is a second one.</summary>
     /// <param name="call">The call.</param>

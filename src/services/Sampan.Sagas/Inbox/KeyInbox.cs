@@ -37,7 +37,7 @@ internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTrans
     /// <summary>Executes the call for an endpoint of steps, or for one of undos.</summary>
     public async Task<SagaAnswer> ExecuteAsync(bool isUndo)
     {
-        var answer = call.FindMistake(isUndo) is { } mistake ? SagaAnswer.Wrong(mistake) : null;
+        var answer = call.Begin(isUndo) is { } mistake ? SagaAnswer.Wrong(mistake) : null;
         while (answer is null)
         {
             try

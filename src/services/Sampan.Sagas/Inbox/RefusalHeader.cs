@@ -23,7 +23,7 @@ internal sealed class RefusalHeader(HttpContext request)
         + "unknown. To refuse, throw a SagaRefusedException in the work of the inbox";
 
     private const int ReasonLengthMax = 200;
-    private const string InvalidArgument = "3", Aborted = "10", Internal = "13";
+    private const string InvalidArgument = "3", FailedPrecondition = "9", Aborted = "10", Internal = "13";
 
     private SagaAnswer? _last;
     private bool _hasEffect;
@@ -67,18 +67,30 @@ internal sealed class RefusalHeader(HttpContext request)
         _hasEffect |= answer.IsDone;
     }
 
-    // An error that the endpoint has chosen keeps its status, because a step in code can expect that status.
-    private Task WriteAsync()
+    private void MarkContradictions(HttpResponse response)
     {
-        var response = request.Response;
+        var grpc = response.Headers.GrpcStatus.ToString();
         if (_last is null)
         {
             response.Headers[EarlyName] = "true";
         }
-        else if (_last.IsDone && response.StatusCode == 422 && Mistakes.IsRefused(request.RequestServices, Dispute))
+        else if (_last.IsDone && (response.StatusCode == 422 || grpc is Aborted or FailedPrecondition)
+            && Mistakes.IsRefused(request.RequestServices, Dispute))
         {
             response.Headers[DisputedName] = "true";
         }
+
+        if (response.StatusCode < 400 && grpc is "" or "0" && request.Features.Get<InboxUses>()?.HidesFailure() == true)
+        {
+            response.StatusCode = 500;
+        }
+    }
+
+    // An error that the endpoint has chosen keeps its status, because a step in code can expect that status.
+    private Task WriteAsync()
+    {
+        var response = request.Response;
+        MarkContradictions(response);
 
         // An endpoint that checks for a wrong header can also serve callers that are not sagas. With the defaults of
         // 0.2, a gRPC service that checks the answer reports a refusal in its own way.

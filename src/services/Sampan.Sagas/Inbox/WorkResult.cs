@@ -47,7 +47,7 @@ internal static class WorkResult
         INestedHttpResult nested => nested.Result is IStatusCodeHttpResult { StatusCode: >= 400 },
         IConvertToActionResult action => action.Convert() is IStatusCodeActionResult { StatusCode: >= 400 },
         IStatusCodeHttpResult { StatusCode: >= 400 } or IStatusCodeActionResult { StatusCode: >= 400 } => true,
-        _ => (Read(value, "IsSuccess") ?? Read(value, "Succeeded")) is false
+        _ => (Read(value, "IsSuccess") ?? Read(value, "Succeeded") ?? Read(value, "Success")) is false
             || (Read(value, "IsFailure") ?? Read(value, "IsError")) is true,
     };
 

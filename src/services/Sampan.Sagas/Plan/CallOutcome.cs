@@ -13,4 +13,16 @@ internal readonly record struct CallOutcome(CallResult Result, string Reason)
 
     /// <summary>Whether the request could not be created, which says nothing about the service.</summary>
     public bool IsLocal { get; init; }
+
+    /// <summary>Whether a service with an inbox has answered without it.</summary>
+    public bool SkipsInbox { get; init; }
+
+    /// <summary>
+    /// Returns what a refusal means after a call whose answer was lost. That call may have spent the money that a check
+    /// before the inbox now misses. An undo is harmless if the step has not run.
+    /// </summary>
+    public CallOutcome AfterLostAnswer(bool hasUndo) => Result != CallResult.Refused ? this
+        : hasUndo ? this with { Result = CallResult.RefusedInPart }
+        : SkipsInbox ? new(CallResult.Disputed, $"a retry was refused without asking the inbox: {Reason}")
+        : this;
 }

@@ -13,6 +13,9 @@ internal interface ISagaCalls
     /// <summary>Whether a step waits for a signal.</summary>
     bool HasWaits => false;
 
+    /// <summary>Whether <see cref="CallOutcome.AfterLostAnswer"/> applies.</summary>
+    bool DoubtsRefusedRetries => false;
+
     /// <summary>Whether services refuse a step that was undone, which <see cref="RestoredPlan"/> needs.</summary>
     bool RefusesUndoneSteps => true;
 

@@ -41,8 +41,8 @@ internal static class SagaAlarms
 
     /// <summary>The text for a call whose answer contradicts its inbox. A retry would only find the record.</summary>
     public static string DisputeText(SagaKeys keys, OpenSaga saga, string reason) =>
-        $"{PlainText.Line(reason, ReasonLengthMax)} {Label(saga)}. If it has no effect: `sampan sagas refuse "
-        + $"{ArgumentsOf(keys, saga)} --reason TEXT`. Otherwise use `undo` or `resolve`";
+        $"{PlainText.Line(reason, ReasonLengthMax)} {Label(saga)}. Look at the service's data. If the call has taken "
+        + $"effect: `sampan sagas resolve {ArgumentsOf(keys, saga)} --reason TEXT`, or `undo`. Only if not: `refuse`";
 
     /// <summary>The text for a restored saga that would be undone, although its later steps may have run.</summary>
     public static string BehindText(SagaKeys keys, OpenSaga saga, string reason) =>

@@ -251,6 +251,12 @@ internal sealed class SagaOwner
             return SagaProgress.Continues;
         }
 
+        if (_mayHaveRun && _context.Calls.DoubtsRefusedRetries && at.State == SagaState.Running
+            && record.Steps[at.Step] is { Check: false } step && !SagaPlan.MustSucceed(record.Steps, at.Step))
+        {
+            outcome = outcome.AfterLostAnswer(step.Undo);
+        }
+
         // The record stores the reason, and a step in code can return any text.
         var (result, reason) = (outcome.Result, PlainText.Line(outcome.Reason));
         if (result == CallResult.NotDue)

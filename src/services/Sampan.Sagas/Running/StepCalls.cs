@@ -36,6 +36,9 @@ internal sealed class StepCalls(
     /// <summary>Is told when the work of the inbox begins; null outside of an application.</summary>
     public InboxAttempts? Attempts { get; init; }
 
+    /// <inheritdoc/>
+    public bool DoubtsRefusedRetries { get; init; }
+
     /// <summary>Returns what the input type loses of a stored input; null if it reads all values.</summary>
     public Func<JsonElement, string?> FindLoss { get; init; } = _ => null;
 

@@ -35,6 +35,11 @@ internal sealed class CodeStep<
             return new CallOutcome(CallResult.Disputed, RefusalHeader.Dispute);
         }
 
+        if (outcome.Result == CallResult.Done && call.Uses?.HidesFailure() == true)
+        {
+            return new CallOutcome(CallResult.Unknown, InboxUses.Unfinished);
+        }
+
         // The step can ignore the answer of its inbox.
         return inbox is not { IsDone: false } || (outcome.Result == CallResult.Refused && !hasEffect) ? outcome
             : inbox.Code == 422 ? RefusalHeader.OutcomeOf(

@@ -128,7 +128,10 @@ internal sealed class HttpStep(
         {
             422 when response.Headers.Contains(RefusalHeader.DisputedName) =>
                 new CallOutcome(CallResult.Disputed, RefusalHeader.Dispute),
-            422 => new CallOutcome(CallResult.Refused, reason.Length > 0 ? reason : $"{url} refused"),
+            422 => new CallOutcome(CallResult.Refused, reason.Length > 0 ? reason : $"{url} refused")
+            {
+                SkipsInbox = response.Headers.Contains(RefusalHeader.EarlyName),
+            },
             409 or 425 => new CallOutcome(
                 CallResult.Busy, $"{answer}; {status} means that an earlier call still runs, and 422 refuses a step"),
             >= 300 and < 400 => new CallOutcome(

@@ -34,14 +34,7 @@ internal sealed record ResultType(Func<JsonElement, JsonElement> Read, Func<Json
         // The serializer reads any object as a result with default values, such as an envelope or a SagaAnswer.
         JsonElement Checked(JsonElement answer)
         {
-            string[] names = answer.ValueKind == JsonValueKind.Object
-                ? [.. answer.EnumerateObject().Select(member => member.Name.ToUpperInvariant())]
-                : [];
-            var known = json.Properties
-                .Count(one => one.IsExtensionData
-                    || names.Contains(one.Name.ToUpperInvariant(), StringComparer.Ordinal));
-            if (names.Length > 0 && json is { Properties.Count: > 0, PolymorphismOptions: null }
-                && known < (names is ["STATUS", "REASON"] ? Math.Min(2, json.Properties.Count) : 1))
+            if (IsEnvelope(answer, json))
             {
                 Inbox.Mistakes.Report(
                     provider,
@@ -63,5 +56,20 @@ internal sealed record ResultType(Func<JsonElement, JsonElement> Read, Func<Json
         options ??= _defaults;
         options.MakeReadOnly();
         return (JsonTypeInfo<TValue>)options.GetTypeInfo(typeof(TValue));
+    }
+
+    private static bool IsEnvelope(JsonElement answer, JsonTypeInfo type)
+    {
+        var wanted = type.Properties.Select(one => one.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var members = MembersOf(answer);
+        var known = members.Count(member => wanted.Contains(member.Name));
+        var isOfInbox = members is [{ Name: "status" or "Status" }, { Name: "reason" or "Reason" }];
+        return known < Math.Min(wanted.Count, members.Length)
+            && type.PolymorphismOptions is null && !type.Properties.Any(one => one.IsExtensionData)
+            && (known == 0 || isOfInbox || members.Any(outer => !wanted.Contains(outer.Name)
+                && MembersOf(outer.Value).Count(inner => wanted.Contains(inner.Name)) > known));
+
+        static JsonProperty[] MembersOf(JsonElement value) =>
+            value.ValueKind == JsonValueKind.Object ? [.. value.EnumerateObject()] : [];
     }
 }
