@@ -8,7 +8,7 @@ public sealed class CreationTests
     [Theory]
     [InlineData("0.2")]
     [InlineData("0.3")]
-    public void The_only_founder_is_readmitted_and_joins_new_groups(string defaults) => Operator.Run(1, (world, cluster) =>
+    public void A_readmitted_only_founder_joins_new_groups(string defaults) => Operator.Run(1, (world, cluster) =>
     {
         cluster.Settings.Defaults = defaults;
         var admin = new Operator(world, cluster);

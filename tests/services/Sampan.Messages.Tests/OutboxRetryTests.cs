@@ -104,6 +104,7 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
     [InlineData("begin add 1 save dispose clear begin add save commit", "")]
     [InlineData("add begin 1 save dispose begin 2 save uncommitted", "")]
     [InlineData("begin debit 1 save dispose clear begin attach debit save uncommitted", "")]
+    [InlineData("begin debit 1 save dispose begin uncommitted", "")]
     public async Task The_retry_of_an_execution_strategy_cannot_forget_its_message(string steps, string expected)
     {
         var bank = await databases.CreateAsync(Access.SqliteContext);
@@ -171,11 +172,32 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
     [Fact]
     public void An_entity_without_original_values_can_be_read()
     {
-        using var context = new NotifyingContext();
+        using var context = new ShapesContext();
         var entry = context.Attach(new Notifying { Id = 1, Balance = 5 });
         entry.State = EntityState.Modified;
 
         Assert.Equal([1, 5], Outbox.FailedAttempt.ReadOriginals(entry));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_replaced_value_object_is_stale_after_a_rollback_until_it_is_detached(bool isKept)
+    {
+        using var context = new ShapesContext();
+        var saves = new Outbox.RolledBackSaves(context);
+        var wallet = context.Attach(new Wallet { Id = 1, Cash = new(100) }).Entity;
+        wallet.Cash = new(70);
+        context.ChangeTracker.DetectChanges();
+        var onAccepted = saves.OnSaving();
+        context.ChangeTracker.AcceptAllChanges();
+        onAccepted();
+
+        context.ChangeTracker.Entries().Where(_ => !isKept).ToList().ForEach(one => one.State = EntityState.Detached);
+        saves.OnBegun();
+        saves.OnSaving();
+
+        Assert.Equal(isKept, saves.IsStale);
     }
 
     [Fact]
@@ -352,13 +374,29 @@ public sealed class OutboxRetryTests(Databases databases, SharedQueue queue) : I
         .AddDbContextPool<BankContext>(options => OutboxApp.Configure(options, bank))
         .AddDbContext<OtherContext>(options => OutboxApp.Configure(options, bank)).BuildServiceProvider();
 
-    private sealed class NotifyingContext : DbContext
+    private sealed class ShapesContext : DbContext
     {
         protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseSqlite()
             .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning));
 
-        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder
-            .HasChangeTrackingStrategy(ChangeTrackingStrategy.ChangingAndChangedNotifications).Entity<Notifying>();
+        protected override void OnModelCreating(ModelBuilder modelBuilder)
+        {
+            modelBuilder.Entity<Notifying>()
+                .HasChangeTrackingStrategy(ChangeTrackingStrategy.ChangingAndChangedNotifications);
+            modelBuilder.Entity<Wallet>().OwnsOne(wallet => wallet.Cash);
+            modelBuilder.Entity<Wallet>().OwnsOne(wallet => wallet.Limit);
+        }
+    }
+
+    private sealed record Money(int Amount);
+
+    private sealed class Wallet
+    {
+        public int Id { get; set; }
+
+        public Money? Cash { get; set; }
+
+        public Money? Limit { get; set; }
     }
 
     private sealed class Notifying : INotifyPropertyChanging, INotifyPropertyChanged

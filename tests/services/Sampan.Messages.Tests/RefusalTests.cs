@@ -157,21 +157,24 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
         await shop.Log.WhenAsync(reason).WaitAsync(MessageApp.Limit);
     }
 
-    [Fact]
-    public async Task A_step_that_refuses_only_its_retry_is_undone()
+    [Theory]
+    [InlineData("precheck")]
+    [InlineData("caught")]
+    public async Task A_step_that_refuses_after_an_unknown_outcome_is_undone(string endpoint)
     {
         var (bank, calls) = (await databases.CreateAsync(Access.SqliteConnection), new ConcurrentQueue<bool>());
         await using var service = await StartServiceAsync(
             call =>
             {
                 calls.Enqueue(call.IsUndo);
-                return bank.CallAsync(call);
+                return bank.CallAsync(call, () => endpoint is "caught" ? throw new IOException() : Task.CompletedTask);
             },
-            isGrpc: false);
+            isGrpc: false,
+            defaults: "0.3");
         await using var shop = await MessageApp.StartAsync(
             queue,
             services => services.AddSaga<int>($"pay-{Guid.NewGuid():N}", saga =>
-                saga.Post("debit", $"{service.Address}/precheck", undo: $"{service.Address}/refund")),
+                saga.Post("debit", $"{service.Address}/{endpoint}", undo: $"{service.Address}/refund")),
             defaults: "0.3");
 
         var result = await shop.Services.GetRequiredService<Saga<int>>().RunAsync(30).WaitAsync(MessageApp.Limit);
@@ -241,6 +244,8 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
                 await Record.ExceptionAsync(() => call.RunOnceAsync(other, _ => throw new IOException()));
                 return new Quote("1", 30);
             });
+            app.MapPost("/caught", async (SagaCall call) =>
+                Results.StatusCode(await Record.ExceptionAsync(() => debit(call)) is null ? 200 : 422));
 
             // The first call spends the money, and its answer is lost.
             SagaAnswer? spent = null;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace Sampan.Outbox;
@@ -10,8 +11,8 @@ namespace Sampan.Outbox;
 /// </summary>
 internal sealed class RolledBackSaves(DbContext context)
 {
-    private readonly Dictionary<object, object?[]> _saved = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<object, object?[]> _lost = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<object, Saved> _saved = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<object, Saved> _lost = new(ReferenceEqualityComparer.Instance);
     private ExecutionStrategy? _strategy;
     private Attempt? _current;
     private Attempt? _failed;
@@ -20,8 +21,13 @@ internal sealed class RolledBackSaves(DbContext context)
     /// <summary>Whether a transaction was used with an entity whose values a rollback has made wrong.</summary>
     public bool IsStale { get; private set; }
 
+    // A reload changes no state, so only the values show it.
+    private bool HasLostValues => _lost.Values.Any(one =>
+        one.Entry.State != EntityState.Detached && one.Values.SequenceEqual(FailedAttempt.ReadOriginals(one.Entry)));
+
     /// <summary>Describes what a failed attempt of an execution strategy has saved, and its retry has not.</summary>
-    public string? FindMissing() => _failed is null || _current is null || _isCleared ? null
+    public string? FindMissing() => _failed is null || _isCleared ? null
+        : _current is null ? (_failed.Topics.Count > 0 && HasLostValues ? "a change with a message" : null)
         : _failed.Topics.Except(_current.Topics, StringComparer.Ordinal).FirstOrDefault() is { } topic
             ? $"a message for {topic}"
         : _current.Topics.Count > 0 ? _failed.Changes.Except(_current.Changes, StringComparer.Ordinal).FirstOrDefault()
@@ -44,9 +50,7 @@ internal sealed class RolledBackSaves(DbContext context)
     /// <summary>Notes a save in that transaction, and returns what to call if it succeeds and is accepted.</summary>
     public Action OnSaving()
     {
-        // A reload changes no state, so only the values show it.
-        IsStale |= _lost.Any(one => context.Entry(one.Key) is { State: not EntityState.Detached } entry
-            && one.Value.SequenceEqual(FailedAttempt.ReadOriginals(entry)));
+        IsStale |= HasLostValues;
         _lost.Clear();
 
         // The save has just detected the changes.
@@ -60,14 +64,19 @@ internal sealed class RolledBackSaves(DbContext context)
         foreach (var entry in _strategy is null ? [] : changed)
         {
             // Clear does not restore the events of an entity that the retry uses again.
-            _isCleared &= _failed?.Entities.TryGetValue(entry.Entity, out _) == false;
+            _isCleared &= entry.Metadata.IsOwned() || _failed?.Entities.TryGetValue(entry.Entity, out _) == false;
             _current.Entities.TryAdd(entry.Entity, value: null);
             _current.Changes.Add($"a change of {entry.Metadata.DisplayName()}");
         }
 
         _isCleared &= _failed is not null;
-        var modified = changed.FindAll(entry => entry.State == EntityState.Modified);
-        return () => modified.ForEach(entry => _saved[entry.Entity] = FailedAttempt.ReadOriginals(entry));
+
+        // EF Core tracks a replaced value object as a deleted and an added entity.
+        var replaced = changed.Where(entry => entry.State == EntityState.Deleted && entry.Metadata.IsOwned())
+            .Select(entry => entry.Metadata).ToHashSet();
+        var modified = changed.FindAll(entry => entry.State == EntityState.Modified
+            || (entry.State == EntityState.Added && replaced.Contains(entry.Metadata)));
+        return () => modified.ForEach(entry => _saved[entry.Entity] = new(entry, FailedAttempt.ReadOriginals(entry)));
     }
 
     /// <summary>Notes that this save has a message.</summary>
@@ -88,6 +97,8 @@ internal sealed class RolledBackSaves(DbContext context)
         OnCleared();
         _current = _failed = null;
     }
+
+    private sealed record Saved(EntityEntry Entry, IReadOnlyList<object?> Values);
 
     private sealed class Attempt
     {

@@ -20,6 +20,9 @@ internal sealed class InboxUses(IServiceProvider services)
     /// <summary>Whether the last use has not answered, because it still runs or has thrown.</summary>
     public bool IsOpen { get; set; }
 
+    /// <summary>Whether a refusal needs the undo of its step, because a failed commit can have succeeded.</summary>
+    public bool NeedsUndo => IsOpen && SampanSagaExtensions.HasDefaults03(services);
+
     /// <summary>Returns whether a success that the code reports now must count as an error.</summary>
     public bool HidesFailure() => IsOpen && Mistakes.IsRefused(services, Unfinished);
 

@@ -15,6 +15,9 @@ internal sealed class RefusalHeader(HttpContext request)
     /// <summary>Marks a response that began before the inbox had answered. Only its end shows the success.</summary>
     public const string EarlyName = "sampan-early";
 
+    /// <summary>Marks a refusal for which <see cref="InboxUses.NeedsUndo"/> holds.</summary>
+    public const string UndoName = "sampan-undo";
+
     /// <summary>Marks a response that refuses a call which the inbox has as done.</summary>
     public const string DisputedName = "sampan-disputed";
 
@@ -83,6 +86,10 @@ internal sealed class RefusalHeader(HttpContext request)
         if (response.StatusCode < 400 && grpc is "" or "0" && request.Features.Get<InboxUses>()?.HidesFailure() == true)
         {
             response.StatusCode = 500;
+        }
+        else if (response.StatusCode == 422 && request.Features.Get<InboxUses>() is { NeedsUndo: true })
+        {
+            response.Headers[UndoName] = "true";
         }
     }
 

@@ -40,6 +40,8 @@ internal sealed class CodeStep<
             return new CallOutcome(CallResult.Unknown, InboxUses.Unfinished);
         }
 
+        outcome = call.Uses is { NeedsUndo: true } ? outcome.AfterLostAnswer(HasUndo) : outcome;
+
         // The step can ignore the answer of its inbox.
         return inbox is not { IsDone: false } || (outcome.Result == CallResult.Refused && !hasEffect) ? outcome
             : inbox.Code == 422 ? RefusalHeader.OutcomeOf(

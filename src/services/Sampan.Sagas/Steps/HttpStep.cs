@@ -128,6 +128,8 @@ internal sealed class HttpStep(
         {
             422 when response.Headers.Contains(RefusalHeader.DisputedName) =>
                 new CallOutcome(CallResult.Disputed, RefusalHeader.Dispute),
+            422 when requests.Undo is not null && response.Headers.Contains(RefusalHeader.UndoName) =>
+                new CallOutcome(CallResult.RefusedInPart, reason.Length > 0 ? reason : $"{url} refused"),
             422 => new CallOutcome(CallResult.Refused, reason.Length > 0 ? reason : $"{url} refused")
             {
                 SkipsInbox = response.Headers.Contains(RefusalHeader.EarlyName),
