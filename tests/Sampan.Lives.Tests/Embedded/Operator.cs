@@ -35,6 +35,25 @@ internal sealed class Operator(World world, Application application)
             $"Seed {seed}: {failure.Message}\n{string.Join('\n', world.Trace.TakeLast(200).Concat(states))}", failure);
     }
 
+    public void Live()
+    {
+        application.Settings.Defaults = world.Choose(["0.2", "0.3", "0.3"]);
+        Found(world.Choose([1, 3]));
+        for (var i = 0; i < Events; i++)
+        {
+            Action[] always = [RestartAll, DeployGroup, Restore, SlowDisks];
+            var next = world.Choose<Action>(Members.Count switch
+            {
+                < 3 => [.. always, .. Enumerable.Repeat<Action>(Grow, 8)],
+                < MembersMax => [.. always, Grow, Shrink, Replace, Readmit, Readmit, Recover, CutOff],
+                _ => [.. always, Shrink, Replace, Readmit, Readmit, Recover, CutOff],
+            });
+            world.Note(next.Method.Name);
+            next();
+            application.AssertLikeNew();
+        }
+    }
+
     public void Found(int members)
     {
         while (Members.Count < members)
@@ -91,25 +110,6 @@ internal sealed class Operator(World world, Application application)
 
     private static bool Has(Instance instance, Configuration members) =>
         members.Members.ToArray().Any(member => member.Store.Value == instance.Id);
-
-    private void Live()
-    {
-        application.Settings.Defaults = world.Choose(["0.2", "0.3", "0.3"]);
-        Found(world.Choose([1, 3]));
-        for (var i = 0; i < Events; i++)
-        {
-            Action[] always = [RestartAll, DeployGroup, Restore, SlowDisks];
-            var next = world.Choose<Action>(Members.Count switch
-            {
-                < 3 => [.. always, .. Enumerable.Repeat<Action>(Grow, 8)],
-                < MembersMax => [.. always, Grow, Shrink, Replace, Readmit, Readmit, Recover, CutOff],
-                _ => [.. always, Shrink, Replace, Readmit, Readmit, Recover, CutOff],
-            });
-            world.Note(next.Method.Name);
-            next();
-            application.AssertLikeNew();
-        }
-    }
 
     private void Shrink()
     {

@@ -148,7 +148,11 @@ public sealed class KeyValueTests : IDisposable
         using var lines = new LogLines();
         await using var host = await StoreHost.StartAsync(
             _folder,
-            options => (options.Defaults, options.RequestTimeout) = (defaults, TimeSpan.FromMinutes(2)),
+            options =>
+            {
+                (options.Defaults, options.RequestTimeout) = (defaults, TimeSpan.FromMinutes(2));
+                options.Strict = false; // The store runs alone.
+            },
             services => services.AddSingleton(lines.Factory()),
             groups: groups => groups.AddKeyValues());
         await using var remote = new ServiceCollection().AddSingleton(lines.Factory()).AddSampanClient(options =>
