@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Sampan.Hosts;
 using Sampan.Lives.Tests.Machines;
 using Sampan.MultiRaft.Abstractions;
@@ -36,7 +37,7 @@ internal sealed class Instance(World world, ulong id)
             groups.AddGroup<Journal>(group).Command<Journal.Append>("append");
         }
 
-        var store = new SampanStore(options, groups, Computer.Launch(), Computer);
+        var store = new SampanStore(options, groups, Computer.Launch(), new LoggerFactory([Computer]));
         _endMetrics = store.EndMetrics;
         var process = Computer.Process!;
         process.Run("start", () =>

@@ -8,7 +8,7 @@ using Sampan.Testing.Workers;
 namespace Sampan.Lives.Tests.Machines;
 
 /// <summary>A disk, and at most one process that uses it.</summary>
-internal sealed class Computer(World world, string name) : IWorkerAlarm, ILoggerFactory, ILogger
+internal sealed class Computer(World world, string name) : IWorkerAlarm, ILoggerProvider, ILogger
 {
     private Connections? _connections;
 
@@ -84,8 +84,6 @@ internal sealed class Computer(World world, string name) : IWorkerAlarm, ILogger
     }
 
     public ILogger CreateLogger(string categoryName) => this;
-
-    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
 
