@@ -9,7 +9,7 @@ using Sampan.Server;
 namespace Sampan.Cli.Inspect;
 
 /// <summary>The part of <c>sampan recover</c> for etcd's group. It saves the history before it compacts it.</summary>
-internal sealed class EtcdRecovery(IFileSystem files, string dataPath)
+internal sealed class EtcdRecovery(IFileSystem files, TimeProvider time, string dataPath)
 {
     /// <summary>The file with the former state; null if the state was not changed.</summary>
     public string? SavedPath { get; private set; }
@@ -37,7 +37,7 @@ internal sealed class EtcdRecovery(IFileSystem files, string dataPath)
             throw new FileSystemException(FileFailure.NoSpace, failure.Operation, SavedPath, advice);
         }
 
-        return MemberRestore.Recover(state, Durations.Now);
+        return MemberRestore.Recover(state, time.GetUtcNow());
     }
 
     private void Save(RestoredState state, string path)

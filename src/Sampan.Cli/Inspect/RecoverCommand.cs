@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Output;
+using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Io;
 using Sampan.Model;
@@ -71,6 +72,7 @@ internal static class RecoverCommand
             path, groups, isConfirmed, discardsQueue,
         };
         command.SetAction((parsed, _) => RunAsync(
+            new StoreEnvironment(),
             parsed.GetValue(path) ?? string.Empty,
             parsed.GetValue(groups) ?? [],
             parsed.GetValue(isConfirmed),
@@ -79,22 +81,28 @@ internal static class RecoverCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(
-        string path, ulong[] groups, bool isConfirmed, bool discardsQueue, InvocationConfiguration console)
+    /// <summary>Runs the command, and returns its exit code.</summary>
+    public static async Task<int> RunAsync(
+        StoreEnvironment machine,
+        string path,
+        ulong[] groups,
+        bool isConfirmed,
+        bool discardsQueue,
+        InvocationConfiguration console)
     {
         RecoveryPlan? plan = null;
-        var etcd = new EtcdRecovery(new OsFileSystem(), path);
+        var etcd = new EtcdRecovery(machine.Files, machine.Time, path);
         var output = Printing.Console(console.Output);
         var failure = DirectoryFailures.Of(path, () =>
         {
             // A region that cannot continue here is left out. The server then copies what its replica has.
             var wanted = groups.Length > 0 ? groups.Select(group => new GroupId(group)).ToHashSet() : null;
-            var all = Recovery(path, etcd, null, discardsQueue: false).Look().Groups;
+            var all = Recovery(machine, path, etcd, null, discardsQueue: false).Look().Groups;
             wanted ??= all.Any(IsLeftOut)
                 ? all.Where(group => !IsLeftOut(group)).Select(group => group.Found.Group).ToHashSet()
                 : null;
             var discards = discardsQueue && LacksCatalog(all) && wanted?.Contains(CatalogAccess.Id) != false;
-            var recovery = Recovery(path, etcd, wanted, discards);
+            var recovery = Recovery(machine, path, etcd, wanted, discards);
             var planned = recovery.Look();
             RecoveryView.Show(planned, isConfirmed, output);
             if (DescribeDamage(all, discards) is { } damage)
@@ -155,12 +163,12 @@ internal static class RecoverCommand
 
     // Regions have their state in RocksDB or in files of their own, not in snapshots.
     private static MajorityRecovery Recovery(
-        string path, EtcdRecovery etcd, IReadOnlySet<GroupId>? groups, bool discardsQueue) =>
-        new(new OsFileSystem(), path)
+        StoreEnvironment machine, string path, EtcdRecovery etcd, IReadOnlySet<GroupId>? groups, bool discardsQueue) =>
+        new(machine.Files, path)
         {
             Groups = groups,
             AppliedIndex = group => RegionNumber.Of(group) > 0 ? ulong.MaxValue : 0,
-            TermTimeTicks = group => IsOfApplication(group) ? Durations.Now.UtcTicks : null,
+            TermTimeTicks = group => IsOfApplication(group) ? machine.Time.GetUtcNow().UtcTicks : null,
             Rewrite = group => group == EtcdGroup.Id ? etcd.Rewrite : null,
             Replace = group => discardsQueue && group == CatalogAccess.Id ? CatalogAccess.BeginEmptySnapshot : null,
         };

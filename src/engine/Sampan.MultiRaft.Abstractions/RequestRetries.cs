@@ -104,7 +104,7 @@ internal sealed class RequestRetries
         var waiting = Interlocked.Increment(ref _waiting);
         try
         {
-            await _time.DelayAsync(_delay * (1 + (waiting / WaitingPerDelay)), limit).ConfigureAwait(false);
+            await Task.Delay(_delay * (1 + (waiting / WaitingPerDelay)), _time, limit).ConfigureAwait(false);
         }
         finally
         {

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Security.Cryptography;
 using Sampan.Etcd.Users;
 using Sampan.Model;
 
@@ -31,6 +32,10 @@ public sealed record EtcdServiceOptions
 
     /// <summary>Whether this store is connected to a member, by its ID.</summary>
     public Func<ulong, bool> IsConnected { get; init; } = _ => true;
+
+    /// <summary>Returns random bits for the IDs of new members.</summary>
+    public Func<ulong> NextRandom { get; init; } =
+        static () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
     /// <summary>Returns what is wrong with another part of this member, for its status; null if nothing is.</summary>
     public Func<string?> FindProblem { get; init; } = () => null;

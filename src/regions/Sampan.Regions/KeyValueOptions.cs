@@ -1,3 +1,5 @@
+using Sampan.Engine;
+using Sampan.Io;
 using Sampan.Placement;
 using Sampan.RocksDb.Native;
 
@@ -36,6 +38,12 @@ public sealed record KeyValueOptions
 
     /// <summary>Returns why RocksDB cannot be used in this process; null if it can.</summary>
     internal Func<string?> FindProblem { get; set; } = NativeRocksDb.FindProblem;
+
+    /// <summary>Opens a simulated database in a folder; null for RocksDB.</summary>
+    internal Func<string, IRegionStorage>? OpenStorage { get; init; }
+
+    /// <summary>Reads the space of the disk that has a folder.</summary>
+    internal Func<string, DiskUsage> ReadUsage { get; init; } = DiskUsage.Read;
 
     /// <summary>
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.

@@ -63,7 +63,10 @@ public static class SampanKeyValueExtensions
 
     /// <summary>Returns the client of <c>sampan server</c>.</summary>
     internal static KeyValueStore KeyValues(StoreHost host, TimeSpan requestTimeout, bool hasDefaults03 = false) => new(
-        new RegionDirectory(group => RegionChannel.Open(group, host), requestTimeout, host.Time),
+        new RegionDirectory(group => RegionChannel.Open(group, host), requestTimeout, host.Time)
+        {
+            NextRandom = host.NextRandom,
+        },
         requestTimeout,
         host.Time)
     {

@@ -35,6 +35,9 @@ public sealed class JoiningMember
         _logger = logger;
     }
 
+    /// <summary>Asks a simulated member; null for sockets.</summary>
+    internal Func<ClusterMember, Task<Handshake?>>? AskAsync { get; init; }
+
     private string Address => AddressOf(_options.Self);
 
     /// <summary>
@@ -92,9 +95,14 @@ public sealed class JoiningMember
     private async Task<(ClusterMember Member, Handshake? Members, string? Problem)[]> AskAllAsync()
     {
         var question = StoreSettings.AskMembers(_options, _time, new StoreEvents(new Log(
-            _logger, StoreSettings.Of(_options, _time).Watch, new OperatorText(_options.Members), _time)));
+            _logger, StoreSettings.Of(_options, new()).Watch, new OperatorText(_options.Members), _time)));
         return await Task.WhenAll(_options.Members.Where(member => member != _options.Self).Select(async member =>
         {
+            if (AskAsync is not null)
+            {
+                return (member, await AskAsync(member).ConfigureAwait(false), "no answer");
+            }
+
             // The question waits for the network, so each has its own thread.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             var problem = question.Ask(StoreAddress.Of(member.PeerUrl), out var members);

@@ -47,12 +47,17 @@ public sealed class MemberRestore
     /// <summary>Instead of a number by which the revision is raised: it continues at the time of the start.</summary>
     public const long ToClock = -1;
 
-    private readonly IFileSystem _files;
+    private readonly StoreEnvironment _machine;
 
     /// <summary>Creates it for the member that the settings describe.</summary>
     public MemberRestore(IFileSystem files, InitialMember member)
+        : this(new StoreEnvironment { Files = files }, member)
     {
-        _files = files;
+    }
+
+    internal MemberRestore(StoreEnvironment machine, InitialMember member)
+    {
+        _machine = machine;
         Member = member;
     }
 
@@ -75,7 +80,7 @@ public sealed class MemberRestore
     /// <summary>
     /// Refuses a directory that is not empty, with a <see cref="StoreRefusedException"/>. Changes nothing.
     /// </summary>
-    public void Check() => FirstState.RequireEmpty(_files, PathOf(Member));
+    public void Check() => FirstState.RequireEmpty(_machine.Files, PathOf(Member));
 
     /// <summary>Writes the directory. Returns the identity of the store.</summary>
     /// <param name="state">The state.</param>
@@ -89,7 +94,7 @@ public sealed class MemberRestore
     /// <summary>Writes the directory from a file of <c>sampan backup</c>, and also returns that file's time.</summary>
     public (StoreIdentity Identity, DateTimeOffset Time) Run(string path, long raisedBy)
     {
-        using var backup = new BackupArchive(_files, path);
+        using var backup = new BackupArchive(_machine.Files, path);
         var state = BackupContents.ReadEtcd(backup) ?? throw new SampanException(
             $"{path} is a backup of embedded stores. Restore it with `sampan group restore`");
         return (Run(state, backup.Hash, raisedBy, [], backup), backup.Time);
@@ -133,14 +138,14 @@ public sealed class MemberRestore
         var raise = (ulong)Math.Max(raisedBy, StoreRestore.DefaultRaise);
         var restored = backup is null || messages is null ? [] : Plan(backup, messages, members, raise);
         var path = PathOf(Member);
-        DataParents.Create(_files, path);
-        var first = new FirstState(_files, path)
+        DataParents.Create(_machine.Files, path);
+        var first = new FirstState(_machine.Files, path)
         {
             Identity = new StoreIdentity
             {
                 ClusterId = cluster,
                 Store = new StoreId(members.Self.Id),
-                Incarnation = new Incarnation(RandomBits.Next(), RandomBits.Next()),
+                Incarnation = new Incarnation(_machine.NextRandom(), _machine.NextRandom()),
             },
             Origin = Encoding.ASCII.GetBytes(origin),
         };
@@ -155,7 +160,7 @@ public sealed class MemberRestore
         first.Write(
         [
             new FirstGroup { Group = EtcdGroup.Id, Members = voters, State = writer },
-            .. groups.Select(group => StoreRestore.Continue(group, voters, raise, new BootTimeProvider())),
+            .. groups.Select(group => StoreRestore.Continue(group, voters, raise, _machine.Time)),
             .. restored.Where(group => IsOwn(group.Members)),
         ]);
         return first.Identity;
@@ -214,10 +219,10 @@ public sealed class MemberRestore
     private List<FirstGroup> Plan(BackupArchive backup, SavedMessages messages, InitialMember members, ulong raise)
     {
         var layout = new RestoredGroups(backup, members.Members.Select(member => member.Id), raise);
-        var plan = new RestorePlan(backup, layout) { Messages = messages, Target = (_files, PathOf(Member)) };
+        var plan = new RestorePlan(backup, layout) { Messages = messages, Target = (_machine.Files, PathOf(Member)) };
         var none = new Dictionary<string, string>(StringComparer.Ordinal);
         var defaults = ServerOptions.From(Settings.Gather(none, none, filePath: null));
-        var member = new ServerMember(defaults, _files, new BootTimeProvider(), NullLoggerFactory.Instance, []);
+        var member = new ServerMember(new MemberCore(defaults, _machine, new(), NullLoggerFactory.Instance), []);
         foreach (var part in member.Parts.Reverse())
         {
             part.Restore(plan);

@@ -41,6 +41,7 @@ public sealed class StoreServer : IAsyncDisposable
     private readonly ServerInstruments _instruments = new();
     private readonly GrpcHealth _health = new();
     private readonly ClientSockets _clients = new();
+    private ClientTls? _tls;
     private CertificateWarnings? _certificates;
     private PeerRoundTrips? _roundTrips;
     private WebApplication? _web;
@@ -68,9 +69,10 @@ public sealed class StoreServer : IAsyncDisposable
         IReadOnlyList<HostedGroup>? moreGroups = null)
     {
         options.Validate();
-        Member = new ServerMember(options, files, new StoreClock(time), logs, moreGroups ?? []);
-        (_options, _time, _logger) = (options, time, Member.Logger);
-        (_host, _events, _jobs) = (Member.Host, Member.Host.Events, Member.Host.Jobs);
+        Core = new MemberCore(options, new StoreEnvironment { Files = files, Time = time }, new(), logs);
+        Member = new ServerMember(Core, moreGroups ?? []);
+        (_options, _time, _logger) = (options, time, Core.Logger);
+        (_host, _events, _jobs) = (Core.Host, Core.Host.Events, Core.Host.Jobs);
     }
 
     /// <summary>The options of the server.</summary>
@@ -97,7 +99,7 @@ public sealed class StoreServer : IAsyncDisposable
     /// Called when a restart would repair the member and is safe. It must not wait. The owner then calls
     /// <see cref="HandOverAsync"/>, stops this server, and starts a new one. If it is null, an administrator must act.
     /// </summary>
-    public Action? Restart { get => Member.Restart; init => Member.Restart = value; }
+    public Action? Restart { get => Core.Restart; init => Core.Restart = value; }
 
     /// <summary>The memory of the process.</summary>
     internal IProcessMemory Memory { get; init; } = new ProcessMemory();
@@ -108,7 +110,10 @@ public sealed class StoreServer : IAsyncDisposable
     /// <summary>The connections to other members; null before <see cref="Listen"/>.</summary>
     internal PeerTransport? Sockets => (_host.Transport as SocketNetwork)?.Sockets;
 
-    /// <summary>The parts, and what they share.</summary>
+    /// <summary>What the parts share.</summary>
+    internal MemberCore Core { get; }
+
+    /// <summary>The parts.</summary>
     internal ServerMember Member { get; }
 
     /// <summary>The status of etcd's group; null if the group does not exist yet.</summary>
@@ -119,7 +124,7 @@ public sealed class StoreServer : IAsyncDisposable
     /// Completes when the cluster has stored this member's name and URLs, which requires a leader, or when the store
     /// stops. Completed until <see cref="StartAsync"/> returns.
     /// </summary>
-    public Task Published { get; private set; } = Task.CompletedTask;
+    public Task Published => Member.Published;
 
     /// <summary>
     /// Starts to listen at the ports, so that no other process can use them. It does not answer requests yet.
@@ -134,7 +139,7 @@ public sealed class StoreServer : IAsyncDisposable
 
         try
         {
-            Member.Tls = StoreSettings.OpenClientTls(_options, _time, _logger);
+            _tls = StoreSettings.OpenClientTls(_options, _time, _logger);
             _host.Listen();
         }
         catch (InvalidDataException exception)
@@ -153,12 +158,12 @@ public sealed class StoreServer : IAsyncDisposable
 
         Invariant.Holds(Sockets is not null);
         _roundTrips = new PeerRoundTrips(Sockets);
-        _certificates = new CertificateWarnings(Member.Tls?.Certificates, Sockets.Certificates, _time, _logger);
+        _certificates = new CertificateWarnings(_tls?.Certificates, Sockets.Certificates, _time, _logger);
         _clients.Listen(_options.ClientEndpoints, "client", "listen-client-urls");
         _clients.Listen(_options.MetricsEndpoints, "metrics client", "listen-metrics-urls");
         foreach (var part in Member.Parts)
         {
-            part.Listen();
+            part.Listen(_tls);
         }
     }
 
@@ -174,37 +179,19 @@ public sealed class StoreServer : IAsyncDisposable
 
             Listen();
             _host.Open();
-            Member.Tls?.Keep();
-            Invariant.Holds(_host.Store is not null);
-            var wasRemoved = _host.Store.WasRemoved(EtcdGroup.Id);
-            if (wasRemoved && _host.Store.Groups.List().Count == 0)
-            {
-                throw new ServerFailedException(Removal.Explain(_options)) { IsRemoved = true };
-            }
-
-            _host.Store.Start();
-            if (_options.IsNewCluster && !wasRemoved)
-            {
-                var members = StoreHost.VotersOn(_options.Members.Select(member => member.Id));
-                await _host.Store.Groups.CreateAsync(EtcdGroup.Id, members, cancellation).ConfigureAwait(false);
-            }
-
-            (_web, _metricsWeb) = BuildPorts(_host.Store.Groups);
+            _tls?.Keep();
+            await Member.StartStoreAsync(cancellation).ConfigureAwait(false);
+            (_web, _metricsWeb) = BuildPorts(Core.Directory);
             await _web.StartAsync(cancellation).ConfigureAwait(false);
             if (_metricsWeb is not null)
             {
                 await _metricsWeb.StartAsync(cancellation).ConfigureAwait(false);
             }
 
-            _host.StartJobs();
-            foreach (var part in Member.Parts)
-            {
-                await part.StartAsync(cancellation).ConfigureAwait(false);
-                Member.Cluster.Add(part.FindProblems);
-            }
+            await Member.StartPartsAsync(cancellation).ConfigureAwait(false);
         }
         catch (Exception exception)
-            when (FailureTexts.OfStart(exception, Member.Text.AfterDamage, Member.Text.Of) is { } reason)
+            when (FailureTexts.OfStart(exception, Core.Text.AfterDamage, Core.Text.Of) is { } reason)
         {
             throw new ServerFailedException(reason, exception);
         }
@@ -214,11 +201,12 @@ public sealed class StoreServer : IAsyncDisposable
         }
 
         var path = Path.GetFullPath(_options.DataPath);
-        Member.Memory.Report(_logger, _options.QuotaBytes);
+        Core.Memory.Report(_logger, _options.QuotaBytes);
         var endpoints = _options.ClientEndpoints.Select(
             endpoint => _options.TlsClientEndpoints.Contains(endpoint) ? $"{endpoint} (TLS)" : $"{endpoint}");
         Log.Serving(_logger, string.Join(", ", endpoints), _options.Self.Id, path);
-        StartJobs(_host.Store.Groups);
+        Member.StartJobs();
+        StartProcessJobs();
     }
 
     /// <summary>Returns the metrics in the format of Prometheus; none before the server has started.</summary>
@@ -242,8 +230,7 @@ public sealed class StoreServer : IAsyncDisposable
 
         _isStopped = true;
         _health.Set(string.Empty, isServing: false);
-        await _jobs.DisposeAsync().ConfigureAwait(false);
-        await Task.WhenAll(Member.Parts.Select(part => part.StopAsync())).ConfigureAwait(false);
+        await Member.StopAsync().ConfigureAwait(false);
         using var timeLimit = new CancellationTokenSource(_drainTime, _time);
         foreach (var web in new[] { _web, _metricsWeb }.OfType<WebApplication>())
         {
@@ -251,15 +238,7 @@ public sealed class StoreServer : IAsyncDisposable
             await web.DisposeAsync().ConfigureAwait(false);
         }
 
-        foreach (var part in Member.Parts)
-        {
-            (part as IDisposable)?.Dispose();
-            if (part is IAsyncDisposable owner)
-            {
-                await owner.DisposeAsync().ConfigureAwait(false);
-            }
-        }
-
+        await Member.DisposeAsync().ConfigureAwait(false);
         _host.Dispose();
         _clients.Dispose();
         if (_web is not null)
@@ -280,11 +259,7 @@ public sealed class StoreServer : IAsyncDisposable
     private (WebApplication Clients, WebApplication? Metrics) BuildPorts(IGroupDirectory directory)
     {
         Invariant.Holds(_roundTrips is not null && _certificates is not null);
-        GrpcServiceDefinition[] services =
-        [
-            .. Member.Groups.SelectMany(group => group.BuildServices(directory)),
-            .. Member.Parts.SelectMany(part => part.BuildServices()),
-        ];
+        var services = Member.BuildServices();
         _metrics = new ServerMetrics(Member, services, _roundTrips, _certificates);
         var health = new StoreHealth(_events, directory, _options.QuotaBytes, _time)
         {
@@ -294,37 +269,25 @@ public sealed class StoreServer : IAsyncDisposable
             FindDiversion = () => _host.Disk.FindDiversion(DiskState.Full),
             FindLost = store => store.Value == _options.Self.Id || _host.Transport?.IsConnected(store) == true
                 ? null
-                : Member.Text.Of(store.Value),
+                : Core.Text.Of(store.Value),
         };
-        var cluster = new ClusterEndpoints(Member.Cluster, _options.Self.Id);
+        var cluster = new ClusterEndpoints(Core.Cluster, _options.Self.Id);
         var http = new HttpEndpoints(_metrics, health, cluster, Member.Etcd.Options.RequestTimeout);
         var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time)) : null;
         var answer = Member.Parts.Aggregate((RequestDelegate)http.AnswerAsync, (next, part) => part.Before(next));
         return (
             ClientPort.Build(
-                _options, Member.Memory, _clients, Member.Tls, services, _health, page, answer, Member.Logs, _time),
-            MetricsPort.Build(_options, _clients, Member.Tls, http.AnswerAsync, Member.Logs));
-    }
-
-    private void StartJobs(IGroupDirectory directory)
-    {
-        Invariant.Holds(Sockets is not null && _roundTrips is not null && _certificates is not null);
-        var publisher = new MemberPublisher(_options, Member.Etcd.CreateClient(), _logger);
-        Published = _jobs.Start("publish the member", publisher.PublishAsync);
-        var members = new MemberWatch(directory, _options, _events, Member.Text, Sockets, _time);
-        _jobs.StartPeriodic("watch the members", MemberWatch.Interval, members.CheckAsync);
-        _jobs.StartPeriodic("measure round trips", PeerRoundTrips.Interval, _roundTrips.SampleAsync);
-        _jobs.StartPeriodic("watch certificates", CertificateWarnings.Interval, _certificates.CheckAsync);
-        Member.Cluster.Add(() => _certificates.FindProblems(_options.Name));
-        Member.Cluster.Add(new MemberProblems(_host, _options.Name, Member.Syncs).Find);
-        _ = _jobs.Start("find problems", Member.Cluster.RunAsync);
-        StartProcessJobs();
-        StartGroupJobs(directory);
+                _options, Core.Memory, _clients, _tls, services, _health, page, answer, Core.Logs, _time),
+            MetricsPort.Build(_options, _clients, _tls, http.AnswerAsync, Core.Logs));
     }
 
     private void StartProcessJobs()
     {
-        var memory = new MemoryWatch(Member.Memory, Memory, Member.Etcd.Observers.Memory, _time, _logger);
+        Invariant.Holds(_roundTrips is not null && _certificates is not null);
+        _jobs.StartPeriodic("measure round trips", PeerRoundTrips.Interval, _roundTrips.SampleAsync);
+        _jobs.StartPeriodic("watch certificates", CertificateWarnings.Interval, _certificates.CheckAsync);
+        Core.Cluster.Add(() => _certificates.FindProblems(_options.Name));
+        var memory = new MemoryWatch(Core.Memory, Memory, Member.Etcd.Observers.Memory, _time, _logger);
         _jobs.StartPeriodic("watch the memory", MemoryWatch.Interval, memory.CheckAsync);
         var idle = new IdleMemory(Memory, _options.ElectionTimeout);
         _jobs.StartPeriodic("return unused memory", IdleMemory.Interval, idle.CheckAsync);
@@ -338,30 +301,6 @@ public sealed class StoreServer : IAsyncDisposable
                 "publish metrics",
                 ServerInstruments.Interval,
                 stopping => _instruments.UpdateAsync(text => _metrics.WriteAsync(text, stopping)));
-        }
-    }
-
-    private void StartGroupJobs(IGroupDirectory directory)
-    {
-        var founding = new GroupFounding(_host, [.. Member.Groups.Skip(1)], Member.Etcd.Records, _time);
-        _ = _jobs.Start(
-            "decide on groups", stopping => _host.LeadAsync(EtcdGroup.Id, founding.DecideAsync, stopping));
-        _ = _jobs.Start("create groups", founding.CreateAsync);
-        var copy = new MemberCopy([.. Member.Etcd.Options.GroupsWithAllMembers], directory);
-        _jobs.StartPeriodic("copy members to other groups", MemberCopy.Interval, copy.CheckAsync);
-        foreach (var group in Member.Groups)
-        {
-            if (group.Problem is { } problem)
-            {
-                Log.PartMissing(_logger, problem);
-            }
-
-            if (group.LeaderJob is { } job)
-            {
-                _ = _jobs.Start(
-                    $"lead group {group.Id}",
-                    stopping => _host.LeadAsync(group.Id, term => job(directory, term.Ended), stopping));
-            }
         }
     }
 }

@@ -6,7 +6,7 @@ using Sampan.Simulation.Network;
 namespace Sampan.Lives.Tests.Embedded;
 
 /// <summary>The instances of an application, their shared settings, and the clients that keep writing.</summary>
-internal sealed class Application(World world) : IDisposable
+internal sealed class Application(World world)
 {
     public const string DataPath = "/store";
 
@@ -27,6 +27,14 @@ internal sealed class Application(World world) : IDisposable
     public ulong[] Ids => [.. Members.Select(member => member.Id)];
 
     private Dictionary<ulong, string> Addresses => Ids.ToDictionary(id => id, id => ListedStores.AddressOf(new(id)));
+
+    public static Application In(World world)
+    {
+        var application = new Application(world);
+        world.Describe = () => application.Members.Select(member => member.Running?.Describe());
+        world.Ended = () => application._all.ForEach(instance => instance.Kill());
+        return application;
+    }
 
     public SampanOptions SettingsOf(Instance instance) => Settings with { Store = instance.Id, Stores = Addresses };
 
@@ -125,8 +133,6 @@ internal sealed class Application(World world) : IDisposable
             }
         }));
     }
-
-    public void Dispose() => _all.ForEach(instance => instance.Kill());
 
     private void AssertServes(IReadOnlyList<Instance> instances)
     {

@@ -1,15 +1,18 @@
+using Sampan.Lives.Tests.Machines;
 using Sampan.Model;
 
 namespace Sampan.Lives.Tests.Embedded;
 
 /// <summary>A store creates a group whenever it is new, and never a second time.</summary>
-public sealed class CreationTests
+[Collection(Simulator.Shared)]
+public sealed class CreationTests(Simulator simulator)
 {
     [Theory]
     [InlineData("0.2")]
     [InlineData("0.3")]
-    public void A_readmitted_only_founder_joins_new_groups(string defaults) => Operator.Run(1, (world, cluster) =>
+    public Task A_readmitted_only_founder_joins_new_groups(string defaults) => simulator.RunAsync(world =>
     {
+        var cluster = Application.In(world);
         cluster.Settings.Defaults = defaults;
         var admin = new Operator(world, cluster);
         admin.Found(members: 1);
@@ -24,9 +27,10 @@ public sealed class CreationTests
     [Theory]
     [InlineData("0.2", 1)]
     [InlineData("0.3", 0)]
-    public void An_empty_founder_waits_for_a_silent_store_only_with_the_new_defaults(string defaults, int groups) =>
-        Operator.Run(1, (world, cluster) =>
+    public Task An_empty_founder_waits_for_a_silent_store_only_with_the_new_defaults(string defaults, int groups) =>
+        simulator.RunAsync(world =>
         {
+            var cluster = Application.In(world);
             cluster.Settings.Defaults = defaults;
             var founder = cluster.Add();
             cluster.Release();
@@ -42,8 +46,9 @@ public sealed class CreationTests
         });
 
     [Fact]
-    public void A_recovered_cluster_creates_new_groups_but_no_old_one() => Operator.Run(1, (world, cluster) =>
+    public Task A_recovered_cluster_creates_new_groups_but_no_old_one() => simulator.RunAsync(world =>
     {
+        var cluster = Application.In(world);
         var admin = new Operator(world, cluster);
         admin.Found(members: 3);
         admin.Recover();

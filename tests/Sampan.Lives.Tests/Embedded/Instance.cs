@@ -18,7 +18,7 @@ internal sealed class Instance(World world, ulong id)
 
     public ulong Id => id;
 
-    public Computer Computer { get; } = new(world, $"store {id}");
+    public Computer Computer { get; } = new(world, id);
 
     /// <summary>The manual asks for this while a store of a recovered cluster is readmitted.</summary>
     public bool IsExcludedFromFounders { get; set; }
@@ -39,28 +39,16 @@ internal sealed class Instance(World world, ulong id)
 
         var store = new SampanStore(options, groups, Computer.Launch(), new LoggerFactory([Computer]));
         _endMetrics = store.EndMetrics;
-        var process = Computer.Process!;
-        process.Run("start", () =>
-        {
-            store.Open();
-            process.Runner.RunAfter("log-spares", "log-writer");
-            process.Post(() => _ = StartAsync(store));
-        });
+        _ = StartAsync(store, Computer.OpenAsync(() => store.Open()));
     }
 
     /// <summary>Stops the process in an orderly way, kills it, or cuts its power.</summary>
     public void Stop()
     {
-        if (Running is { } store && Computer.Process is { } process && world.Random.Chance(1, 3))
+        if (Running is { } store && world.Random.Chance(1, 3))
         {
             Assert.Null(Call(_ => store.HandOverAsync()) ?? Call(_ => store.Host.Jobs.DisposeAsync().AsTask()));
-            process.Run("stop", () =>
-            {
-                // A real stop joins the threads before it marks the log as complete.
-                process.WaitUntil(process.BusyUntil);
-                store.Stop();
-            });
-            world.Pass(process.BusyUntil.Since(world.Timeline.Now));
+            Computer.Join(store.Stop);
         }
 
         Kill();
@@ -108,13 +96,15 @@ internal sealed class Instance(World world, ulong id)
                 : $"store {id} is {health.Status}: {health.Description}");
     }
 
-    private async Task StartAsync(SampanStore store)
+    private async Task StartAsync(SampanStore store, Task opened)
     {
+        var process = Computer.Process!;
+        await opened;
         if (await Record.ExceptionAsync(() => store.StartAsync(CancellationToken.None)) is { } failure)
         {
             world.Fail($"Store {id} cannot start: {failure.Message}");
         }
 
-        Running = store;
+        Running = process.IsAlive ? store : Running;
     }
 }

@@ -2,7 +2,6 @@ using Sampan.Backups;
 using Sampan.Io;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Model;
-using Sampan.Simulation;
 using Sampan.Storage.Recovery;
 
 namespace Sampan.Lives.Tests.Embedded;
@@ -18,22 +17,7 @@ internal sealed class Operator(World world, Application application)
 
     private List<Instance> Members => application.Members;
 
-    /// <summary>Runs a life, and throws with its trace if it fails.</summary>
-    public static World Run(ulong seed) => Run(seed, (world, application) => new Operator(world, application).Live());
-
-    /// <summary>The same for fixed steps.</summary>
-    public static World Run(ulong seed, Action<World, Application> steps)
-    {
-        var context = SynchronizationContext.Current;
-        SynchronizationContext.SetSynchronizationContext(null);
-        var world = new World(seed);
-        using var application = new Application(world);
-        var failure = Record.Exception(() => steps(world, application));
-        SynchronizationContext.SetSynchronizationContext(context);
-        var states = application.Members.Select(member => member.Running?.Describe());
-        return failure is null ? world : throw new SimulationFailedException(
-            $"Seed {seed}: {failure.Message}\n{string.Join('\n', world.Trace.TakeLast(200).Concat(states))}", failure);
-    }
+    public static void Run(World world) => new Operator(world, Application.In(world)).Live();
 
     public void Live()
     {

@@ -1,20 +1,40 @@
+using System.Globalization;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Io;
-using Sampan.MultiRaft.Abstractions;
+using Sampan.Model;
 using Sampan.Testing.Files;
+using Sampan.Testing.Regions;
 using Sampan.Testing.Workers;
 
 namespace Sampan.Lives.Tests.Machines;
 
 /// <summary>A disk, and at most one process that uses it.</summary>
-internal sealed class Computer(World world, string name) : IWorkerAlarm, ILoggerProvider, ILogger
+internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILoggerProvider, ILogger
 {
     private Connections? _connections;
+    private SimulatedRegionStorage _regions = new();
+
+    /// <summary>Its place in the simulated network.</summary>
+    public StoreId Number => new(number);
+
+    public string Host => $"store-{number}";
+
+    /// <summary>How far the system clock is ahead.</summary>
+    public TimeSpan ClockError { get; set; }
+
+    /// <summary>Gives the key-value store a database on the simulated disk.</summary>
+    public KeyValueOptions Keys => new()
+    {
+        FindProblem = () => null, OpenStorage = OpenRegions, ReadUsage = _ => new DiskUsage(1L << 40, 1L << 39),
+    };
 
     public SimulatedFileSystem Files { get; private set; } = new(world.Random.Fork());
 
     public SimulatedProcess? Process { get; private set; }
+
+    public static StoreId NumberOf(string host) => new(ulong.Parse(host.Split('-')[1], CultureInfo.InvariantCulture));
 
     /// <summary>Starts a process, and returns what a store in it gets.</summary>
     public StoreEnvironment Launch()
@@ -25,13 +45,13 @@ internal sealed class Computer(World world, string name) : IWorkerAlarm, ILogger
         {
             SlowCallLimit = TimeSpan.FromMilliseconds(50), StallLimit = TimeSpan.FromSeconds(1),
         };
-        var process = Process = world.Timeline.Launch(name, latencies, watch, this);
+        var process = Process = world.Timeline.Launch(Host, latencies, watch, this);
         var entries = (ulong)world.Choose([10, 100, 10_000]);
         Files.Time = process.FileTime;
         return new StoreEnvironment
         {
             Files = Files,
-            Time = new Clock(world, process.Clock),
+            Time = new Clock(world, this, process),
             Processors = world.Choose([2, 8]),
             NextRandom = world.Random.Fork().Next,
             Fit = options => options with
@@ -42,7 +62,8 @@ internal sealed class Computer(World world, string name) : IWorkerAlarm, ILogger
                     CommandBytesMax = 16 * 1024, SnapshotEntries = entries, CompactionMarginEntries = entries / 5,
                 },
             },
-            Listen = (options, _, _) => _connections = new Connections(world, process, options),
+            Listen = (options, _, events) => _connections = new Connections(world, this, options, events),
+            RunBlockingAsync = (_, call, _) => RunBlockingAsync(process, call),
             CreateRunner = (_, _, _) => process.Runner,
             CreateCompletions = () => process.Completions,
         };
@@ -56,6 +77,37 @@ internal sealed class Computer(World world, string name) : IWorkerAlarm, ILogger
         return result;
     }
 
+    /// <summary>Opens a store, and completes when the disk has done so.</summary>
+    public Task OpenAsync(Action open)
+    {
+        var opened = new TaskCompletionSource();
+        Process!.Run("start", () =>
+        {
+            open();
+            Process.Runner.RunAfter("log-spares", "log-writer");
+            Process.Post(opened.SetResult);
+        });
+        return opened.Task;
+    }
+
+    /// <summary>Closes a store. A real stop joins the threads before it marks the log as complete.</summary>
+    public void Join(Action close)
+    {
+        Process!.Run("stop", () =>
+        {
+            Process.WaitUntil(Process.BusyUntil);
+            close();
+        });
+        world.Pass(Process.BusyUntil.Since(world.Timeline.Now));
+    }
+
+    public void CopyDisk(Computer stopped)
+    {
+        Assert.Null(Process ?? stopped.Process);
+        Files = stopped.Files.Clone();
+        _regions = stopped._regions.Crash(world.Random.Fork());
+    }
+
     public void Kill(bool losesPower)
     {
         if (Process is { } process)
@@ -63,6 +115,7 @@ internal sealed class Computer(World world, string name) : IWorkerAlarm, ILogger
             process.Crash();
             _connections?.Dispose();
             Files = losesPower ? Files.Crash(world.Random.Fork(), process.DiedAt) : Files.Kill(process.DiedAt);
+            _regions = _regions.Crash(world.Random.Fork());
             Process = null;
         }
     }
@@ -71,9 +124,10 @@ internal sealed class Computer(World world, string name) : IWorkerAlarm, ILogger
     {
         Assert.Null(Process);
         Files = new SimulatedFileSystem(world.Random.Fork());
+        _regions = new();
     }
 
-    public void WorkerFailed(string worker, Exception cause) => world.Fail($"{worker} of {name} has failed: {cause}");
+    public void WorkerFailed(string worker, Exception cause) => world.Fail($"{worker} of {Host} has failed: {cause}");
 
     public void WorkerSlow(string worker)
     {
@@ -95,31 +149,51 @@ internal sealed class Computer(World world, string name) : IWorkerAlarm, ILogger
         EventId eventId,
         TState state,
         Exception? exception,
-        Func<TState, Exception?, string> formatter) => world.Note($"    {name}: {formatter(state, exception)}");
+        Func<TState, Exception?, string> formatter) =>
+        world.Note($"    {Host}: {formatter(state, exception)}{exception}");
 
     public void Dispose() => Kill(losesPower: false);
 
-    private sealed class Clock(World world, SimulatedClock inner) : TimeProvider, IEventClock
+    private SimulatedRegionStorage OpenRegions(string folder)
     {
-        // Terms continue at the time after a restore, which needs a realistic date.
-        private static readonly TimeSpan _age = TimeSpan.FromDays(27 * 365);
+        if (!Files.DirectoryExists(folder))
+        {
+            _regions = new();
+            Files.CreateDirectory(folder);
+            Files.SyncDirectory(Path.GetDirectoryName(folder)!);
+        }
 
-        public bool IsSingleThreaded => true;
+        return _regions;
+    }
 
-        public override long TimestampFrequency => inner.TimestampFrequency;
+    // The call shares memory with the workers, so it runs at a moment at which none of them is ahead in time.
+    private async Task<bool> RunBlockingAsync(SimulatedProcess process, Func<bool> call)
+    {
+        do
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(1) + world.UpTo(0.05), process.Clock);
+        }
+        while (Instant.Max(process.BusyUntil, process.DiskHangsUntil) > world.Timeline.Now);
+        return call();
+    }
+
+    private sealed class Clock(World world, Computer computer, SimulatedProcess process) : TimeProvider
+    {
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
         private SimulatedClock Checked
         {
             get
             {
                 world.CheckThread();
-                return inner;
+                return process.Clock;
             }
         }
 
         public override long GetTimestamp() => Checked.GetTimestamp();
 
-        public override DateTimeOffset GetUtcNow() => Checked.GetUtcNow() + _age;
+        public override DateTimeOffset GetUtcNow() =>
+            world.Now + process.Now.Since(world.Timeline.Now) + computer.ClockError;
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             Checked.CreateTimer(callback, state, dueTime, period);

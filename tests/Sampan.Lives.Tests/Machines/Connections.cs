@@ -2,80 +2,200 @@ using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation.Network;
-using Sampan.Testing.Workers;
 using Sampan.Transport;
 
 namespace Sampan.Lives.Tests.Machines;
 
-/// <summary>The port of one process in the simulated network.</summary>
-internal sealed class Connections : IPeerNetwork
+/// <summary>
+/// The port of one process. The simulated network connects computers, and this class translates their numbers to the
+/// IDs of stores. So a store can move, and two computers can claim one ID.
+/// </summary>
+internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
 {
     private readonly World _world;
-    private readonly SimulatedTransport _transport;
-    private readonly StorePair[] _pairs;
-    private readonly SortedSet<StoreId> _known = [];
-    private IReadOnlyList<PeerAddress> _listed;
+    private readonly PeerTransportOptions _options;
+    private readonly SimulatedTransport _wire;
+    private readonly IPeerEvents _events;
+    private readonly SortedDictionary<StoreId, IReadOnlyList<string>> _reported = [];
 
-    public Connections(World world, SimulatedProcess process, PeerTransportOptions options)
+    // The latest connection of each store, and the store that was last seen on each computer.
+    private readonly SortedDictionary<StoreId, StoreConnection> _routes = [];
+    private readonly Dictionary<StoreId, StoreId> _stores = [];
+    private readonly HashSet<StoreId> _open = [];
+    private readonly HashSet<string> _refusals = [];
+    private IReadOnlyList<PeerAddress> _listed;
+    private ITransportHandler? _handler;
+
+    public Connections(World world, Computer computer, PeerTransportOptions options, IPeerEvents events)
     {
         _world = world;
+        _options = options;
+        _events = events;
         _listed = options.Peers;
-        _pairs = [.. world.Network.Pairs.Where(pair => pair.First == options.Store || pair.Second == options.Store)];
-        _transport = new SimulatedTransport(world.Network, options.Store, process)
-        {
-            Lists = store => _listed.Any(peer => peer.Store == store),
-        };
+        _wire = new SimulatedTransport(world.Network, computer.Number, computer.Process!) { Lists = Dials };
     }
 
-    public ITransport Messages => _transport;
+    public ITransport Messages => this;
 
-    public string Endpoint => ListedStores.AddressOf(_transport.Store);
+    public string Endpoint => ListedStores.AddressOf(_wire.Store);
 
-    private IEnumerable<StoreId> Connected => _pairs.Select(pair => pair.PeerOf(_transport)).OfType<StoreId>();
+    public string? AdvertisedAddress => _options.AdvertisedAddress;
+
+    private ITransportHandler Handler => _handler ?? throw new InvalidOperationException("The store has not started.");
+
+    /// <summary>Sends the question of a store that has no connection yet.</summary>
+    public static Task<Handshake?> AskAsync(World world, StoreId from, string host)
+    {
+        var answer = new TaskCompletionSource<Handshake?>();
+        var to = Computer.NumberOf(host);
+        if (world.Network.TryGet(to, out var other) && world.AreLinked(from, to))
+        {
+            var reply = new Reply(inner: null, (_, shown) => other.Answer(() => answer.TrySetResult(shown)));
+            ((Connections)other.Handler).Handler.Decide(Handshake.MembersQuestion, reply);
+        }
+
+        var limit = other is null ? world.Network.DrawLatency() : TimeSpan.FromSeconds(5);
+        world.Plan(limit, () => answer.TrySetResult(null));
+        return answer.Task;
+    }
+
+    public async Task<Handshake?> AskMembersAsync(PeerAddress peer)
+    {
+        var answer = await AskAsync(_world, _wire.Store, peer.Host);
+        return _wire.IsAlive ? answer : await new TaskCompletionSource<Handshake?>().Task;
+    }
 
     public void SetPeers(IReadOnlyList<PeerAddress> peers)
     {
         _listed = peers;
-        _world.Network.AddressesChanged(_transport);
+        _world.Network.AddressesChanged(_wire);
     }
 
-    public bool IsConnected(StoreId store) => Connected.Contains(store);
+    public void SetMembers(Member[] members)
+    {
+        // A simulated store never dials an address at which another store listens.
+    }
+
+    public bool IsConnected(StoreId store) => _open.Contains(store);
 
     // No bytes exist, so an open connection receives one in each tick.
-    public IReadOnlyList<PeerTraffic> GetTraffic()
+    public IReadOnlyList<PeerTraffic> GetTraffic() =>
+    [
+        .. _routes.Keys.Union(_listed.Select(peer => peer.Store)).Select(store => new PeerTraffic
+        {
+            Store = store,
+            IsConnected = IsConnected(store),
+            ReceivedBytes = IsConnected(store) ? _world.Timeline.Now.Ticks : 0,
+            SentBytes = 0,
+            SendFailures = 0,
+        }),
+    ];
+
+    public void Start(ITransportHandler handler)
     {
-        var connected = Connected.ToHashSet();
-        _known.UnionWith(connected.Concat(_listed.Select(peer => peer.Store)));
-        return
-        [
-            .. _known.Select(store => new PeerTraffic
+        _handler = handler;
+        _wire.Start(this);
+    }
+
+    public void Send(StoreId to, StoreMessage message)
+    {
+        if (IsConnected(to))
+        {
+            _wire.Send(_routes[to].Store, message);
+            return;
+        }
+
+        // The reports of a dropped message name a computer that does not exist.
+        var nowhere = new StoreId(~to.Value);
+        _stores[nowhere] = to;
+        _wire.Answer(() => _world.Network.ReportDropped(_wire, nowhere, message));
+    }
+
+    public void Expel(StoreConnection from, string reason) => _world.Fail($"{Endpoint} expels {from.Store}: {reason}");
+
+    public void Disconnect(StoreId store, BootId boot, string reason) =>
+        _wire.Disconnect(_routes.GetValueOrDefault(store).Store, boot, reason);
+
+    public void SetAddresses(StoreId store, IReadOnlyList<string> addresses)
+    {
+        _reported[store] = addresses;
+        _wire.Answer(() => _world.Network.AddressesChanged(_wire));
+    }
+
+    public void Stop() => _wire.Die();
+
+    public void Dispose() => Stop();
+
+    public Handshake Introduce(StoreId to) => Handler.Introduce(StoreOn(to));
+
+    public void Decide(Handshake handshake, IHandshakeReply reply) => Handler.Decide(
+        handshake,
+        new Reply(reply, (reason, _) =>
+        {
+            if (_refusals.Add(reason))
             {
-                Store = store,
-                IsConnected = connected.Contains(store),
-                ReceivedBytes = connected.Contains(store) ? _world.Timeline.Now.Ticks : 0,
-                SentBytes = 0,
-                SendFailures = 0,
-            }),
-        ];
+                _events.OnRefused($"store {handshake.Store}", reason);
+            }
+        }));
+
+    public void Opened(StoreConnection connection)
+    {
+        var store = _stores[connection.Store] = StoreOn(connection.Store);
+        if (IsConnected(store))
+        {
+            Disconnect(store, _routes[store].Boot, "a newer connection replaces it");
+            PeerLost(_routes[store]);
+        }
+
+        _routes[store] = connection;
+        _open.Add(store);
+        _events.OnConnected(store, ListedStores.AddressOf(connection.Store));
+        Handler.Opened(Translate(connection));
     }
 
-    public Task<Handshake?> AskMembersAsync(PeerAddress peer)
+    public void Received(StoreConnection from, StoreMessage message)
     {
-        var answer = new TaskCompletionSource<Handshake?>();
-        var isRunning = _world.Network.TryGet(peer.Store, out var other);
-        other?.Handler.Decide(Handshake.MembersQuestion, new Reply(shown => other.Answer(() => End(shown))));
-        _world.Plan(isRunning ? TimeSpan.FromSeconds(5) : _world.Network.DrawLatency(), () => End(shown: null));
-        return answer.Task;
-
-        void End(Handshake? shown) => _ = _transport.IsAlive && answer.TrySetResult(shown);
+        if (IsCurrent(from))
+        {
+            Handler.Received(Translate(from), message);
+        }
     }
 
-    public void Dispose() => _transport.Die();
-
-    private sealed class Reply(Action<Handshake?> refused) : IHandshakeReply
+    public void PeerLost(StoreConnection connection)
     {
-        public void Accept() => Assert.Fail("A question was accepted as a store.");
+        if (connection.Number == 0 || (IsCurrent(connection) && _open.Remove(_stores[connection.Store])))
+        {
+            Handler.PeerLost(Translate(connection));
+        }
+    }
 
-        public void Refuse(string reason, Handshake? shown = null) => refused(shown);
+    public void PeerStopped(StoreConnection connection) => Handler.PeerStopped(Translate(connection));
+
+    public void PeerUnreachable(StoreId store, GroupId group) => Handler.PeerUnreachable(_stores[store], group);
+
+    public void SnapshotUnsent(StoreId store, SnapshotFrame frame) => Handler.SnapshotUnsent(_stores[store], frame);
+
+    private bool IsCurrent(StoreConnection connection) => _routes[_stores[connection.Store]] == connection;
+
+    private StoreConnection Translate(StoreConnection connection) =>
+        connection with { Store = _stores[connection.Store] };
+
+    private StoreId StoreOn(StoreId computer) =>
+        _world.Network.TryGet(computer, out var other) ? ((Connections)other.Handler)._options.Store : default;
+
+    private bool Dials(StoreId computer) =>
+        _listed.Any(peer => peer.Store == StoreOn(computer) && Computer.NumberOf(peer.Host) == computer)
+        || _reported.GetValueOrDefault(StoreOn(computer), [])
+            .Contains(ListedStores.AddressOf(computer), StringComparer.Ordinal);
+
+    private sealed class Reply(IHandshakeReply? inner, Action<string, Handshake?> refused) : IHandshakeReply
+    {
+        public void Accept() => (inner ?? throw new InvalidOperationException("A question was accepted.")).Accept();
+
+        public void Refuse(string reason, Handshake? shown = null)
+        {
+            refused(reason, shown);
+            inner?.Refuse(reason, shown);
+        }
     }
 }

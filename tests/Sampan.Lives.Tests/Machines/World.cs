@@ -11,17 +11,21 @@ namespace Sampan.Lives.Tests.Machines;
 /// <summary>The time and the network of simulated machines. Everything runs on the thread that created it.</summary>
 internal sealed class World
 {
-    private const int StoresMax = 24;
+    private const int ComputersMax = 48;
 
+    // Revisions continue at the time after a restore, which needs a realistic date.
+    private static readonly DateTimeOffset _origin = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private readonly HashSet<StoreId> _cutOff = [];
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private readonly List<string> _trace = [];
     private volatile string? _failure;
 
-    public World(ulong seed)
+    private World(ulong seed)
     {
         Random = new Prng(seed);
         Timeline = new SimulatedTimeline(Random);
-        StoreId[] stores = [.. Enumerable.Range(1, StoresMax).Select(id => new StoreId((ulong)id))];
+        StoreId[] stores = [.. Enumerable.Range(1, ComputersMax).Select(id => new StoreId((ulong)id))];
         Network = new SimulatedNetwork(Timeline, Random.Fork(), new FaultCounts(), stores);
     }
 
@@ -31,8 +35,62 @@ internal sealed class World
 
     public SimulatedNetwork Network { get; }
 
-    /// <summary>The steps of the operator, and the warnings of the stores.</summary>
-    public IReadOnlyList<string> Trace => _trace;
+    /// <summary>The correct time.</summary>
+    public DateTimeOffset Now => _origin.AddTicks(Timeline.Now.Ticks);
+
+    /// <summary>Returns the state of the stores, after a failure.</summary>
+    public Func<IEnumerable<string?>> Describe { get; set; } = () => [];
+
+    /// <summary>Runs after the scenario.</summary>
+    public Action? Ended { get; set; }
+
+    public static Outcome Run(ulong seed, Action<World> scenario)
+    {
+        while (CapturedPool.Take() is not null)
+        {
+            // This work belongs to the previous world.
+        }
+
+        var world = new World(seed);
+        var failure = Record.Exception(() => scenario(world));
+        var reason = failure is null ? null : $"Seed {seed}: {failure.Message.Split('\n')[0]}";
+        string?[] details = [.. world._trace, .. failure is null ? [] : world.Describe(), reason, failure?.ToString()];
+        world.Ended?.Invoke();
+        return new(world.Timeline.Hash, world.Timeline.EventCount, reason, string.Join('\n', details));
+    }
+
+    /// <summary>Separates computers from all others, until <see cref="Heal"/>.</summary>
+    public void CutOff(IEnumerable<Computer> computers)
+    {
+        _cutOff.UnionWith(computers.Select(computer => computer.Number));
+        foreach (var pair in Network.Pairs.Where(pair => !AreLinked(pair.First, pair.Second)))
+        {
+            pair.Block(pair.First, isBlocked: true);
+            pair.Block(pair.Second, isBlocked: true);
+        }
+    }
+
+    public bool AreLinked(StoreId one, StoreId other) => _cutOff.Contains(one) == _cutOff.Contains(other);
+
+    public void Heal()
+    {
+        _cutOff.Clear();
+        Network.Heal();
+    }
+
+    /// <summary>Ends the run if a task throws what is not expected.</summary>
+    public void Observe(Task task, Func<Exception, bool>? isExpected = null)
+    {
+        _ = ObserveAsync();
+
+        async Task ObserveAsync()
+        {
+            if (await Record.ExceptionAsync(() => task) is { } failure && isExpected?.Invoke(failure) != true)
+            {
+                Fail($"{failure.Message}\n{failure}");
+            }
+        }
+    }
 
     public T Choose<T>(IEnumerable<T> options)
     {
@@ -73,6 +131,11 @@ internal sealed class World
         Plan(limit, () => isOver = true);
         while (_failure is null && !isOver && !condition())
         {
+            while (CapturedPool.Take() is { } work)
+            {
+                Plan(UpTo(Random.Chance(1, 50) ? 0.005 : 0.00005), work);
+            }
+
             Timeline.Step();
         }
 

@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.Composition;
 using Sampan.Engine;
 using Sampan.Io;
 using Sampan.Regions.Storage;
@@ -50,13 +51,13 @@ public sealed class DatabaseTests : IDisposable
     public async Task Flush_has_a_thread_of_its_own()
     {
         var regions = new DurableRegions(_storage);
-        Assert.True(await FlushWorker.TryFlushAsync(regions, _time));
+        Assert.True(await BlockingCall.RunAsync("flush", regions.TryFlush, _time));
         Assert.Equal("region-flush", _storage.FlushingThread);
 
         _storage.Failures.Enqueue(FileFailure.NoSpace);
-        Assert.False(await FlushWorker.TryFlushAsync(regions, _time));
+        Assert.False(await BlockingCall.RunAsync("flush", regions.TryFlush, _time));
         _storage.Failures.Enqueue(FileFailure.Device);
-        await Assert.ThrowsAsync<FileSystemException>(() => FlushWorker.TryFlushAsync(regions, _time));
+        await Assert.ThrowsAsync<FileSystemException>(() => BlockingCall.RunAsync("flush", regions.TryFlush, _time));
     }
 
     [Fact]

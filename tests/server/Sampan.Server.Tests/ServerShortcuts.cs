@@ -9,9 +9,9 @@ internal static class ServerShortcuts
 {
     extension(StoreServer server)
     {
-        public QueueStore Queue => server.Member.Queue.Store;
+        public QueueStore Queue => server.Core.Queue;
 
-        public HealthHosting Cluster => server.Member.Cluster;
+        public HealthHosting Cluster => server.Core.Cluster;
 
         public DamageHosting Damage => server.Member.Parts.OfType<DamageHosting>().Single();
     }

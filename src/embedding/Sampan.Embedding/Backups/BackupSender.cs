@@ -78,12 +78,12 @@ internal sealed class BackupSender(TimeProvider time)
         }
     }
 
-    private async Task ReadAsync(
+    private static async Task ReadAsync(
         IRaftGroup group, Func<ReadOnlyMemory<byte>, Task> receive, CancellationToken cancellation)
     {
         using var state = await FrozenState.ReadAsync(group, cancellation).ConfigureAwait(false);
         // The thread that completed the read must be free for the next one.
-        await time.YieldAsync();
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (state.ReadNext() is { Length: > 0 } part)
         {
             cancellation.ThrowIfCancellationRequested();

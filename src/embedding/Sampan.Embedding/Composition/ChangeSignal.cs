@@ -1,10 +1,7 @@
-using Sampan.MultiRaft.Abstractions;
-
 namespace Sampan.Composition;
 
 /// <summary>Ends the wait of jobs and requests when something that they read has changed. Any thread.</summary>
-/// <param name="clock">The clock of a store that can be simulated.</param>
-internal sealed class ChangeSignal(TimeProvider? clock = null)
+internal sealed class ChangeSignal
 {
     // Guards the task, which exists only after a caller has asked for it.
     private readonly Lock _gate = new();
@@ -17,7 +14,7 @@ internal sealed class ChangeSignal(TimeProvider? clock = null)
         {
             lock (_gate)
             {
-                return (_next ??= clock.CreateSignal()).Task;
+                return (_next ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             }
         }
     }
@@ -34,11 +31,8 @@ internal sealed class ChangeSignal(TimeProvider? clock = null)
     {
         lock (_gate)
         {
-            if (_next is not null)
-            {
-                clock.Complete(_next);
-                _next = null;
-            }
+            _next?.SetResult();
+            _next = null;
         }
     }
 }

@@ -16,6 +16,9 @@ internal interface IPeerNetwork : IDisposable
     /// <inheritdoc cref="PeerTransport.SetPeers"/>
     void SetPeers(IReadOnlyList<PeerAddress> peers);
 
+    /// <summary>Sets the members of the cluster. Their addresses are not used for other stores.</summary>
+    void SetMembers(Member[] members);
+
     /// <inheritdoc cref="PeerTransport.IsConnected"/>
     bool IsConnected(StoreId store);
 

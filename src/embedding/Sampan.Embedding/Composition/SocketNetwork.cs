@@ -21,6 +21,9 @@ internal sealed class SocketNetwork(PeerTransportOptions options, TimeProvider t
     public void SetPeers(IReadOnlyList<PeerAddress> peers) => Sockets.SetPeers(peers);
 
     /// <inheritdoc/>
+    public void SetMembers(Member[] members) => Sockets.Addresses.SetMembers(members);
+
+    /// <inheritdoc/>
     public bool IsConnected(StoreId store) => Sockets.IsConnected(store);
 
     /// <inheritdoc/>
@@ -30,7 +33,7 @@ internal sealed class SocketNetwork(PeerTransportOptions options, TimeProvider t
     public async Task<Handshake?> AskMembersAsync(PeerAddress peer)
     {
         // The question blocks its thread.
-        await time.YieldAsync();
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         _ = new MembersQuestion(options, time, Sockets.Certificates)
             .Ask(new StoreAddress(peer.Host.Trim('[', ']'), peer.Port), out var members);
         return members;

@@ -30,6 +30,9 @@ internal sealed record StoreEnvironment
     public Func<TimeProvider, WorkerThreadOptions, IWorkerAlarm, IWorkerRunner> CreateRunner { get; init; } =
         static (time, watch, alarm) => new WorkerThreadRunner(time, watch, alarm);
 
+    /// <summary>Runs a call that can wait long for the disk, on a thread with this name.</summary>
+    public Func<string, Func<bool>, TimeProvider, Task<bool>> RunBlockingAsync { get; init; } = BlockingCall.RunAsync;
+
     /// <summary>Creates the queue that continues the callers of requests.</summary>
     public Func<ICompletionQueue> CreateCompletions { get; init; } = static () => new ThreadPoolCompletionQueue();
 }

@@ -162,6 +162,13 @@ internal sealed class StoreHost : IDisposable
                 RequestOutcome.NotApplied,
                 "The application has no key-value store. Save its groups with `sampan group save`.");
 
+    /// <inheritdoc cref="StoreEnvironment.NextRandom"/>
+    public ulong NextRandom() => _environment.NextRandom();
+
+    /// <inheritdoc cref="StoreEnvironment.RunBlockingAsync"/>
+    public Task<bool> RunBlockingAsync(string thread, Func<bool> call) =>
+        _environment.RunBlockingAsync(thread, call, _time);
+
     /// <summary>Whether a group had removed this store before its start.</summary>
     public bool WasRemoved(GroupId group) => Store?.WasRemoved(group) == true;
 

@@ -56,7 +56,7 @@ internal sealed class StoreJobs : IAsyncDisposable
             return;
         }
 
-        await _time.CancelAsync(_stopping).ConfigureAwait(false);
+        await _stopping.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(_running).ConfigureAwait(false);
         _stopping.Dispose();
     }
@@ -89,7 +89,7 @@ internal sealed class StoreJobs : IAsyncDisposable
                 // The job canceled a request because of its own time limit.
             }
 
-            await _time.DelayAsync(_retryDelay, ended).ConfigureAwait(false);
+            await Task.Delay(_retryDelay, _time, ended).ConfigureAwait(false);
         }
     }
 }

@@ -76,7 +76,7 @@ internal static class LeaderWork
         }
         finally
         {
-            await retries.Time.CancelAsync(ended).ConfigureAwait(false);
+            await ended.CancelAsync().ConfigureAwait(false);
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

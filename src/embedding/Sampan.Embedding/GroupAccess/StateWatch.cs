@@ -44,7 +44,7 @@ internal sealed class StateWatch<TState, TValue>(
         }
         finally
         {
-            await retries.Time.CancelAsync(ended).ConfigureAwait(false);
+            await ended.CancelAsync().ConfigureAwait(false);
         }
     }
 

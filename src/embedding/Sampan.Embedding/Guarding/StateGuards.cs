@@ -31,7 +31,6 @@ internal sealed class StateGuards
         _host = host;
         _options = options;
         _log = log;
-        ReloadWanted = new ChangeSignal(host.Time);
         _comparison = new ReplicaComparison(host.Questions);
         host.Questions.Answer(
             Question.State,
@@ -39,7 +38,7 @@ internal sealed class StateGuards
     }
 
     /// <summary>Is raised while the history of a group is long.</summary>
-    public ChangeSignal ReloadWanted { get; }
+    public ChangeSignal ReloadWanted { get; } = new();
 
     /// <summary>The <see cref="GuardedGroup.Problem"/> of each group that has one, the worst first.</summary>
     public IEnumerable<(string Text, bool IsOutvoted)> Problems => All.Select(group => group.Problem)
@@ -75,7 +74,7 @@ internal sealed class StateGuards
                 var wanted = ReloadWanted.Next;
                 await RunAsync(All.Where(group => group.Latest.Need != ReloadNeed.None), ReloadAsync, stopping)
                     .ConfigureAwait(false);
-                await _host.Time.DelayAsync(_reloadPause, stopping).ConfigureAwait(false);
+                await Task.Delay(_reloadPause, _host.Time, stopping).ConfigureAwait(false);
                 await wanted.WaitAsync(stopping).ConfigureAwait(false);
             }
         });

@@ -1,5 +1,3 @@
-using Sampan.MultiRaft.Abstractions;
-
 namespace Sampan.Health;
 
 /// <summary>
@@ -7,7 +5,7 @@ namespace Sampan.Health;
 /// sets it. One log entry with a time in the future would expire keys, and the time of a log never goes back.
 /// Any thread.
 /// </summary>
-internal sealed class StoreClock(TimeProvider system) : TimeProvider, IEventClock
+internal sealed class StoreClock(TimeProvider system) : TimeProvider
 {
     /// <summary>Clocks that differ by at most this much agree.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
@@ -15,9 +13,6 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider, IEventCloc
     // Only the comparison replaces them.
     private volatile Reading _checked = new(system.GetUtcNow(), system.GetTimestamp());
     private volatile Jump? _jump;
-
-    /// <inheritdoc/>
-    public bool IsSingleThreaded => system is IEventClock { IsSingleThreaded: true };
 
     /// <summary>The time of the system clock.</summary>
     public DateTimeOffset SystemNow => system.GetUtcNow();

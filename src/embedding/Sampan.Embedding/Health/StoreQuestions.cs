@@ -75,7 +75,7 @@ internal sealed class StoreQuestions(StoreHost host)
     public async Task<byte[]> AnswerAsync(ReadOnlyMemory<byte> message)
     {
         // The caller's thread reads the messages of a peer.
-        await host.Time.YieldAsync();
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var answer = Decode(message, reader => _handlers.GetValueOrDefault((Question)reader.ReadByte())?.Invoke(reader)
             ?? Task.FromResult<byte[]>([]));
         return answer is null ? [] : await answer.ConfigureAwait(false);

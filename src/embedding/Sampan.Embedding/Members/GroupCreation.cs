@@ -39,7 +39,7 @@ internal sealed class GroupCreation(StoreHost host, SampanOptions options)
             {
                 do
                 {
-                    await host.Time.DelayAsync(options.ElectionTimeout, stopping).ConfigureAwait(false);
+                    await Task.Delay(options.ElectionTimeout, host.Time, stopping).ConfigureAwait(false);
                 }
                 while (!await TryCreateAsync(missing, founders, stopping).ConfigureAwait(false));
             });
@@ -157,7 +157,7 @@ internal sealed class GroupCreation(StoreHost host, SampanOptions options)
                 return answers;
             }
 
-            await host.Time.DelayAsync(_connectionLimit / 100, cancellation).ConfigureAwait(false);
+            await Task.Delay(_connectionLimit / 100, host.Time, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -25,7 +25,7 @@ internal static class LeaderSpread
             .Where(group => host.Find(group.Id) is { IsDynamic: true, IsOfApplication: true }).ToList();
         for (var idle = 0; idle < IdleRoundsMax && groups.Count > 1; idle++)
         {
-            await host.Time.DelayAsync(interval, stopping).ConfigureAwait(false);
+            await Task.Delay(interval, host.Time, stopping).ConfigureAwait(false);
             groups.RemoveAll(group => group.Status.Failure is not null);
             var all = groups.ConvertAll(group => group.Status);
             var down = (host.Transport?.GetTraffic() ?? []).Where(peer => !peer.IsConnected)

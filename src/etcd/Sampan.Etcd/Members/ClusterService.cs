@@ -230,12 +230,12 @@ internal sealed class ClusterService
     private static Member Find(IReadOnlyList<Member> members, ulong id) =>
         members.FirstOrDefault(member => member.ID == id) ?? throw EtcdErrors.MemberNotFound;
 
-    private static ulong NewId(HashSet<ulong> used)
+    private ulong NewId(HashSet<ulong> used)
     {
         ulong id;
         do
         {
-            id = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+            id = _requests.Options.NextRandom();
         }
         while (id == 0 || used.Contains(id));
 

@@ -29,7 +29,7 @@ internal sealed class MessageBackup(QueueStore queue, StoreHost host, bool hasAl
     private static readonly TimeSpan _renewal = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan _partTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly ulong _id = RandomBits.Next();
+    private readonly ulong _id = host.NextRandom();
     private readonly SortedDictionary<string, string> _omitted = new(StringComparer.Ordinal);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _renewing = Task.CompletedTask;
@@ -140,7 +140,7 @@ internal sealed class MessageBackup(QueueStore queue, StoreHost host, bool hasAl
 
     private async Task<Reading> ReadAllAsync()
     {
-        if (queue.Regions.ServerParts is not { } server
+        if (queue.Regions.BackupSources is not { } server
             || !await server.HasGroupAsync(CatalogAccess.Id, cancellation).ConfigureAwait(false))
         {
             return new([], [], []);

@@ -21,7 +21,7 @@ internal sealed class CatalogAccess
     private static readonly TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
 
     private readonly QueueStoreOptions _options;
-    private readonly Func<StoreHost> _host;
+    private readonly StoreHost _host;
     private readonly TimeProvider _time;
     private readonly RequestRetries _retries;
     private readonly Lazy<CommandClient<CatalogState>> _client;
@@ -32,8 +32,8 @@ internal sealed class CatalogAccess
     private CatalogView _view = CatalogView.Empty;
     private ConsumerUse _use = ConsumerUse.None;
 
-    /// <summary>Creates it for a store that does not exist yet.</summary>
-    public CatalogAccess(QueueStoreOptions options, Func<StoreHost> host, TimeProvider time)
+    /// <summary>Creates it for a store that is not open yet.</summary>
+    public CatalogAccess(QueueStoreOptions options, StoreHost host, TimeProvider time)
     {
         _options = options;
         _host = host;
@@ -41,7 +41,7 @@ internal sealed class CatalogAccess
         _retries = new RequestRetries(options.RequestTimeout, time);
         var commands = CatalogCommands.CreateSet();
         Range = new TypedRange<CatalogState>(Id.Value, Id.Value, commands, isDynamic: false, Notice);
-        _client = new(() => new(commands, new LocalChannel(Id, host()), options.RequestTimeout, time));
+        _client = new(() => new(commands, new LocalChannel(Id, host), options.RequestTimeout, time));
     }
 
     /// <summary>The group of the catalog.</summary>
@@ -87,7 +87,7 @@ internal sealed class CatalogAccess
     }
 
     /// <summary>The status of this member's replica; null if it has none.</summary>
-    public GroupStatus? Status => _host().Groups?.TryGet(Id, out var group) == true ? group.Status : null;
+    public GroupStatus? Status => _host.Groups?.TryGet(Id, out var group) == true ? group.Status : null;
 
     /// <summary>The store that leads the catalog; 0 if none is known.</summary>
     public ulong LeaderStore =>
@@ -110,7 +110,7 @@ internal sealed class CatalogAccess
     public ValueTask<TResult> ReadAsync<TResult>(
         Func<CatalogState, TResult> read, ReadConsistency consistency, CancellationToken cancellation) =>
         _retries.SendAsync(
-            (Channel: new LocalChannel(Id, _host()), Read: read, Consistency: consistency),
+            (Channel: new LocalChannel(Id, _host), Read: read, Consistency: consistency),
             consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,
             static async (request, limit) =>
             {
@@ -153,10 +153,10 @@ internal sealed class CatalogAccess
     {
         try
         {
-            var members = new LocalChannel(Id, _host()).Group.Status.Configuration;
+            var members = new LocalChannel(Id, _host).Group.Status.Configuration;
             return View.Format > 1
                 ? null
-                : await _host().Features.FindObstacleAsync(feature, members, NameOf, cancellation)
+                : await _host.Features.FindObstacleAsync(feature, members, NameOf, cancellation)
                     .ConfigureAwait(false);
         }
         catch (RaftException failure)
@@ -169,7 +169,7 @@ internal sealed class CatalogAccess
     public async Task LeadAsync(Func<LeaderTerm, Task> work, CancellationToken stopping)
     {
         await WaitForReplicaAsync(stopping).ConfigureAwait(false);
-        await _host().LeadAsync(Id, work, stopping).ConfigureAwait(false);
+        await _host.LeadAsync(Id, work, stopping).ConfigureAwait(false);
     }
 
     /// <summary>Returns when this member has a replica. Until then, it uses no timer.</summary>
@@ -225,7 +225,7 @@ internal sealed class CatalogAccess
     {
         try
         {
-            await _host().EnsureGroupAsync(Id, cancellation).ConfigureAwait(false);
+            await _host.EnsureGroupAsync(Id, cancellation).ConfigureAwait(false);
         }
         catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownCommand)
         {
@@ -277,7 +277,7 @@ internal sealed class CatalogAccess
             .ToArray();
         if (successors.Length > 0)
         {
-            await new LocalChannel(Id, _host()).Group.TransferLeadershipAsync(successors[0].Replica, stopping)
+            await new LocalChannel(Id, _host).Group.TransferLeadershipAsync(successors[0].Replica, stopping)
                 .ConfigureAwait(false);
         }
 

@@ -17,7 +17,7 @@ namespace Sampan.Queue.Hosting;
 /// Compacts the partitions that this member leads. It works on one partition and has one command in the log at a time,
 /// which limits its memory and the delay of other writes. Any thread can read the problems.
 /// </summary>
-internal sealed class CompactionJob(QueueStore queue, Func<StoreHost> host)
+internal sealed class CompactionJob(QueueStore queue, StoreHost host)
 {
     // One such failure is normal while a leader changes.
     private const int TransientFailuresMax = 3;
@@ -91,7 +91,7 @@ internal sealed class CompactionJob(QueueStore queue, Func<StoreHost> host)
             Time = queue.Time,
             Expand = Decompression.Expand,
             Compress = Compression.Compress,
-            HashKey = (RandomBits.Next(), RandomBits.Next()),
+            HashKey = (host.NextRandom(), host.NextRandom()),
         };
         var allowed = new Lazy<Task>(() => RequireFeatureAsync(stopping));
         var relevant = new HashSet<PartitionId>();
@@ -164,7 +164,7 @@ internal sealed class CompactionJob(QueueStore queue, Func<StoreHost> host)
         await allowed.Value.ConfigureAwait(false);
         using var commands = plan.Run.Run().TakeWhile(_ => !stopping.IsCancellationRequested).OfType<byte[]>()
             .GetEnumerator();
-        while (await FlushWorker.RunAsync("queue-compaction", commands.MoveNext, queue.Time).ConfigureAwait(false))
+        while (await host.RunBlockingAsync("queue-compaction", commands.MoveNext).ConfigureAwait(false))
         {
             // This member may not know yet that the topic must now keep its messages.
             var view = QueueCommands.KindOf(commands.Current) == QueueCommandKind.Replace
@@ -184,7 +184,7 @@ internal sealed class CompactionJob(QueueStore queue, Func<StoreHost> host)
     private async Task RequireFeatureAsync(CancellationToken stopping)
     {
         var members = queue.Catalog.Status?.Configuration ?? Configuration.Empty;
-        if (!IsInUse(queue) && await host().Features
+        if (!IsInUse(queue) && await host.Features
             .FindObstacleAsync(Feature.TopicCompaction, members, queue.Regions.Replicas.State.NameOf, stopping)
             .ConfigureAwait(false) is { } obstacle)
         {

@@ -14,7 +14,7 @@ namespace Sampan.Queue.Hosting;
 /// Keeps new messages from getting offsets that clients know from lost or deleted ones. A consumer with such a position
 /// would skip messages without noticing. Any thread.
 /// </summary>
-internal sealed class OffsetSkip(QueueStore queue, Func<StoreHost> host)
+internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
 {
     // A topic that is created so soon after a restore may be one that the backup lacks.
     private static readonly TimeSpan _recreationTime = TimeSpan.FromDays(7);
@@ -63,13 +63,13 @@ internal sealed class OffsetSkip(QueueStore queue, Func<StoreHost> host)
     /// <summary>Throws a <see cref="RaftException"/> if the next topic with this name could not get its gap.</summary>
     public async Task RequireGapAsync(DeleteTopic deletion, CancellationToken cancellation)
     {
-        if (!await host().Features.IsHeldAsync(Feature.ClockOffsets, cancellation).ConfigureAwait(false))
+        if (!await host.Features.IsHeldAsync(Feature.ClockOffsets, cancellation).ConfigureAwait(false))
         {
             return;
         }
 
         var isInUse = new StateReader<CatalogState, bool>(deletion.IsInUse);
-        await new LocalChannel(CatalogAccess.Id, host()).Group
+        await new LocalChannel(CatalogAccess.Id, host).Group
             .ReadAsync(isInUse, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
         if (isInUse.Result)
         {
@@ -121,7 +121,7 @@ internal sealed class OffsetSkip(QueueStore queue, Func<StoreHost> host)
     // as a removed one that the catalog still lists, the caller tries again.
     private async Task<bool> MayUseClockAsync(CancellationToken cancellation)
     {
-        var features = host().Features;
+        var features = host.Features;
         if (queue.Catalog.Status?.Configuration is not { } members
             || await features.IsHeldAsync(Feature.ClockOffsets, cancellation).ConfigureAwait(false))
         {

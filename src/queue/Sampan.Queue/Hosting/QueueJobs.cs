@@ -125,7 +125,7 @@ internal sealed class QueueJobs(
         var due = queue.Machines.Machines.Where(machine => machine.IsCheckpointDue(now)).ToArray();
         return due.Length == 0
             ? Task.CompletedTask
-            : FlushWorker.RunAsync("queue-checkpoint", () => WriteCheckpoints(due, stopping), queue.Time);
+            : host.RunBlockingAsync("queue-checkpoint", () => WriteCheckpoints(due, stopping));
     }
 
     private async Task DeleteAsync(CancellationToken stopping)

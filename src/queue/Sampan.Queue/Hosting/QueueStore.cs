@@ -28,17 +28,17 @@ internal sealed class QueueStore
     // A member learns of the leader of a region without a replica here only from the placement group.
     private static readonly TimeSpan _leaderInterval = TimeSpan.FromMilliseconds(20);
 
-    private readonly Func<StoreHost> _host;
+    private readonly StoreHost _host;
     private readonly RequestRetries _retries;
     private readonly LeaderlessRegions _leaderless;
 
-    /// <summary>Creates it for a store that does not exist yet. It creates no file before the first topic.</summary>
+    /// <summary>Creates it for a store that is not open yet. It creates no file before the first topic.</summary>
     public QueueStore(
         QueueStoreOptions options,
         RegionStore regions,
         IFileSystem files,
         string dataPath,
-        Func<StoreHost> host,
+        StoreHost host,
         TimeProvider time)
     {
         Options = options;
@@ -51,7 +51,7 @@ internal sealed class QueueStore
         Holds = new BackupHolds(time);
         Catalog = new(options, host, time) { NameOf = store => regions.Replicas.State.NameOf(store), Holds = Holds };
         Consumers = new CoordinatorHost(Catalog, options, time);
-        Disk = new DiskWait(time, warning => host().Events.OnRemark(warning));
+        Disk = new DiskWait(time, warning => host.Events.OnRemark(warning));
         Machines = new QueueMachineFactory(
             files,
             Path.Combine(dataPath, Folder),
@@ -175,7 +175,7 @@ internal sealed class QueueStore
         && ObjectionTo(region) is null;
 
     /// <summary>Returns a number that changes when clients write to another part on this member.</summary>
-    public ulong CountOtherWrites() => (_host().Groups?.List() ?? [])
+    public ulong CountOtherWrites() => (_host.Groups?.List() ?? [])
         .Where(group => group.Id != CatalogAccess.Id && group.Id != RegionNumber.Placement
             && !RegionNumber.IsQueue(RegionNumber.Of(group.Id)))
         .Aggregate(0UL, (sum, group) => unchecked(sum + group.Status.CommitIndex));
@@ -240,7 +240,7 @@ internal sealed class QueueStore
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         try
         {
-            return await new LocalChannel(region, _host()).ProposeAsync(command, term: null, either.Token)
+            return await new LocalChannel(region, _host).ProposeAsync(command, term: null, either.Token)
                 .ConfigureAwait(false);
         }
         catch (OperationCanceledException exception) when (!cancellation.IsCancellationRequested)
@@ -260,7 +260,7 @@ internal sealed class QueueStore
         GroupId region, ReadOnlyMemory<byte> query, CancellationToken cancellation)
     {
         var read = await _retries.SendAsync(
-            (Channel: new LocalChannel(region, _host()), Query: query),
+            (Channel: new LocalChannel(region, _host), Query: query),
             RepeatedRequest.Read,
             static (request, limit) => request.Channel.ReadAsync(request.Query, ReadConsistency.Linearizable, limit),
             cancellation).ConfigureAwait(false);
@@ -314,12 +314,12 @@ internal sealed class QueueStore
     {
         if (!Disk.IsStopping || cause is not FileSystemException { Failure: FileFailure.NoSpace })
         {
-            _host().Events.FailJob("store messages", cause);
+            _host.Events.FailJob("store messages", cause);
         }
     }
 
     private GroupStatus? FindStatus(GroupId group) =>
-        _host().Groups?.TryGet(group, out var found) == true ? found.Status : null;
+        _host.Groups?.TryGet(group, out var found) == true ? found.Status : null;
 
     private RaftException? ObjectionTo(GroupId region) => FindStatus(RegionNumber.Placement) is { } placement
         ? Regions.Replicas.ObjectionTo(region, placement.Configuration.RecoveryGeneration)
@@ -332,7 +332,7 @@ internal sealed class QueueStore
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         try
         {
-            var ready = await Regions.Queue.DemandAsync(_host(), either.Token).ConfigureAwait(false);
+            var ready = await Regions.Queue.DemandAsync(_host, either.Token).ConfigureAwait(false);
             return
             [
                 .. ready.GroupBy(region => FindReplicas(region).Leader)

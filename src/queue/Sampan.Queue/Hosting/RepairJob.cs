@@ -126,7 +126,7 @@ internal sealed class RepairJob(QueueStore queue, StoreHost host, ILogger logger
         return repair;
     }
 
-    private Task<bool> UseDiskAsync(Func<bool> use) => FlushWorker.RunAsync("queue-repair", use, queue.Time);
+    private Task<bool> UseDiskAsync(Func<bool> use) => host.RunBlockingAsync("queue-repair", use);
 
     private void Record(GroupId region, ExpectedFile file, FileRepair? repair)
     {

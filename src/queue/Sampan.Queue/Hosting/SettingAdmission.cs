@@ -11,7 +11,7 @@ namespace Sampan.Queue.Hosting;
 /// Checks what the catalog cannot know about the settings of a topic: whether the topic has the replicas for them, and
 /// whether all members know their format. Any thread.
 /// </summary>
-internal sealed class SettingAdmission(QueueStore queue, Func<StoreHost> host)
+internal sealed class SettingAdmission(QueueStore queue, StoreHost host)
 {
     // An application that is written for three members also runs against a developer's single member.
     private const int UsualMajority = 2;
@@ -114,7 +114,7 @@ internal sealed class SettingAdmission(QueueStore queue, Func<StoreHost> host)
             return null;
         }
 
-        var obstacle = await host().Features
+        var obstacle = await host.Features
             .FindObstacleAsync(Feature.TopicSettings, members, queue.Regions.Replicas.State.NameOf, cancellation)
             .ConfigureAwait(false);
         var name = settings.FirstOrDefault(setting => !TopicSettings.IsBasic(setting))?.Name ?? "the setting";

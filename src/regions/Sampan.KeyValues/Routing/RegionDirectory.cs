@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -31,6 +32,13 @@ internal sealed class RegionDirectory : IRegionDirectory
 
     /// <summary>Implements <see cref="SendTogether"/> for channels that have calls.</summary>
     public Action<Action> Together { get; init; } = static send => send();
+
+    /// <summary>Returns random bits.</summary>
+    public Func<ulong> NextRandom { get; init; } =
+        static () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+
+    /// <inheritdoc/>
+    public UInt128 DrawBits() => new(NextRandom(), NextRandom());
 
     /// <inheritdoc/>
     public void SendTogether(Action send) => Together(send);

@@ -41,16 +41,8 @@ internal sealed class RegionStore : IDisposable
     {
         options.Validate();
         _options = options;
-        Database = new RegionDatabase(folder =>
-        {
-            var settings = new RocksDbOptions
-            {
-                Folder = folder,
-                MemoryBytes = options.MemoryBytes,
-                OpenFilesMax = OpenFilesOf(OpenFiles.GetLimit()),
-            };
-            return new CachedStorage(RocksDbStorage.Open(settings), settings.RowCacheBytes);
-        });
+        Database = new RegionDatabase(options.OpenStorage ?? OpenRocksDb);
+        Space = new DiskSpace(folder => DiskSpace.FreePartOf(options.ReadUsage(folder)));
         Problem = options.FindProblem();
         Machines = new DurableRegions(Database) { Problem = Problem };
         Transactions = new TransactionUpgrade(Replicas, Machines, Feature.Transactions, region => region.LastRow > 0);
@@ -66,7 +58,7 @@ internal sealed class RegionStore : IDisposable
     public string? Problem { get; }
 
     /// <summary>The disk with the database.</summary>
-    public DiskSpace Space { get; set; } = new(DiskSpace.ReadFreePart);
+    public DiskSpace Space { get; set; }
 
     /// <summary>Counts each request of a client for a metric; null if nothing does. Any thread calls it.</summary>
     public Action<RegionRequest>? Measured { get; set; }
@@ -84,7 +76,7 @@ internal sealed class RegionStore : IDisposable
     public RegionUpgrade Upgrade { get; }
 
     /// <summary>What a backup contains besides the key-value store; null in an embedded store.</summary>
-    public IServerParts? ServerParts { get; set; }
+    public IBackupSources? BackupSources { get; set; }
 
     /// <summary>Knows whether all stores can apply writes across regions.</summary>
     public TransactionUpgrade Transactions { get; }
@@ -140,7 +132,7 @@ internal sealed class RegionStore : IDisposable
         Task[] parts =
         [
             FlushAsync(host, ended.Token), agent.RunAsync(ended.Token), timers.RunAsync(ended.Token),
-            timers.CheckWritesAsync(Abandoned, ended.Token), SpaceRecovery.RunAsync(this, host.Time, ended.Token),
+            timers.CheckWritesAsync(Abandoned, ended.Token), SpaceRecovery.RunAsync(this, host, ended.Token),
         ];
         var first = await Task.WhenAny(parts).ConfigureAwait(false);
         await ended.CancelAsync().ConfigureAwait(false);
@@ -180,6 +172,17 @@ internal sealed class RegionStore : IDisposable
         Database.Dispose();
     }
 
+    private CachedStorage OpenRocksDb(string folder)
+    {
+        var settings = new RocksDbOptions
+        {
+            Folder = folder,
+            MemoryBytes = _options.MemoryBytes,
+            OpenFilesMax = OpenFilesOf(OpenFiles.GetLimit()),
+        };
+        return new CachedStorage(RocksDbStorage.Open(settings), settings.RowCacheBytes);
+    }
+
     // Throws when the database has failed, so that the store stops.
     private async Task FlushAsync(StoreHost host, CancellationToken stopping)
     {
@@ -200,18 +203,18 @@ internal sealed class RegionStore : IDisposable
 
             var isDue = IsFlushDue(written - flushed.Bytes, host.Time.GetElapsedTime(flushed.Time))
                 || (written > flushed.Bytes && Machines.HasUnflushed(host.SnapshotEntries));
-            if (isDue && await TryFlushAsync(host.Time).ConfigureAwait(false))
+            if (isDue && await TryFlushAsync(host).ConfigureAwait(false))
             {
                 flushed = (written, host.Time.GetTimestamp());
             }
         }
     }
 
-    private async Task<bool> TryFlushAsync(TimeProvider time)
+    private async Task<bool> TryFlushAsync(StoreHost host)
     {
         try
         {
-            return await FlushWorker.TryFlushAsync(Machines, time).ConfigureAwait(false);
+            return await host.RunBlockingAsync("region-flush", Machines.TryFlush).ConfigureAwait(false);
         }
         catch (FileSystemException) when (!Database.Failed.IsCompleted)
         {

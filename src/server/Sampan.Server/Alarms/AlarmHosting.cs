@@ -1,6 +1,7 @@
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Receivers;
 using Sampan.Server.Discovery;
+using Sampan.Server.Endpoints;
 using Sampan.Server.Health;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
@@ -16,17 +17,17 @@ internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
     private readonly RootAlarms[] _roots;
     private readonly UnwatchedRoots _unwatched;
     private readonly AlarmFile? _file;
-    private readonly ServerMember _member;
+    private readonly MemberCore _member;
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
-    public AlarmHosting(ServerMember member, TimeSpan requestTimeout)
+    public AlarmHosting(MemberCore member)
     {
         (_member, var options, var time) = (member, member.Options, member.Time);
-        var groups = () => member.Host.Groups;
+        var requestTimeout = member.Services.RequestTimeout;
         var logger = member.Logs.CreateLogger("Sampan.Alarms");
         string[] roots = [.. options.MoreAlarmRoots.Prepend(StoreRegistry.Root).Distinct(StringComparer.Ordinal)];
         _roots = Array.ConvertAll(
-            roots, root => new RootAlarms(root, OriginOf(options), groups, requestTimeout, logger, time));
+            roots, root => new RootAlarms(root, OriginOf(options), member.Host, requestTimeout, logger, time));
         _unwatched = new UnwatchedRoots(roots, logger);
         var receivers = Array.ConvertAll(_roots, root => root.Receivers);
         _file = options.AlarmFilePath.Length > 0 ? new AlarmFile(options.AlarmFilePath, receivers, logger) : null;
@@ -40,12 +41,12 @@ internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
     public IRevisionObserver Changes { get; }
 
     /// <summary>Reads the receivers. Throws a <see cref="ServerFailedException"/> if their file is wrong.</summary>
-    public override void Listen() => _file?.Open();
+    public override void Listen(ClientTls? tls) => _file?.Open();
 
     /// <summary>Starts the jobs.</summary>
     public override Task StartAsync(CancellationToken cancellation)
     {
-        var (jobs, host, queue, health) = (_member.Host.Jobs, _member.Host, _member.Queue.Store, _member.Cluster);
+        var (jobs, host, queue, health) = (_member.Host.Jobs, _member.Host, _member.Queue, _member.Cluster);
         _roots[0].Start(host, () =>
         [
             new ProblemAlarms(health.Problems, health.IsUnreported, host.Time), new DeadLetterChecks(queue),

@@ -23,7 +23,7 @@ internal sealed class RootAlarms : IAsyncDisposable
     public RootAlarms(
         string root,
         AlarmOrigin origin,
-        Func<IGroupDirectory?> groups,
+        StoreHost host,
         TimeSpan requestTimeout,
         ILogger logger,
         TimeProvider time)
@@ -33,9 +33,9 @@ internal sealed class RootAlarms : IAsyncDisposable
         // Two roots can have alarms with the same name, and the page shows only the default root.
         origin = root is StoreRegistry.Root ? origin : new(origin.Cluster + root, origin.Options + _keys.RootOption);
         Receivers = new ReceiverList(origin, logger, time);
-        Store = new StoreAlarms(_keys, groups, requestTimeout, time);
+        Store = new StoreAlarms(_keys, host, requestTimeout, time);
         _sender = new AlarmSender(_keys, Store, () => Receivers.All, time, logger) { IsOfCluster = true };
-        var registry = new StoreRegistry(groups, time, root);
+        var registry = new StoreRegistry(host, time, root);
         _lost = new LostServices(registry, root, time, logger);
         _services = new ServiceChecks(_keys, _lost);
         Changes = new RevisionObservers(Store, registry, _services);

@@ -2,6 +2,7 @@ using System.Text;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Sampan.Base;
+using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Etcd.Runtime.Maintenance;
@@ -22,7 +23,7 @@ internal sealed class StoreAlarms : IRevisionObserver, IAlarmStore
     public static readonly AlarmKeys Keys = new(StoreRegistry.Root);
 
     private readonly KeyRange[] _ranges;
-    private readonly Func<IGroupDirectory?> _groups;
+    private readonly StoreHost _host;
     private readonly TimeSpan _requestTimeout;
     private readonly TimeProvider _time;
     private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(
@@ -31,11 +32,11 @@ internal sealed class StoreAlarms : IRevisionObserver, IAlarmStore
     private IReadOnlyList<KeyValuePair<string, string>> _last = [];
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
-    public StoreAlarms(AlarmKeys keys, Func<IGroupDirectory?> groups, TimeSpan requestTimeout, TimeProvider time)
+    public StoreAlarms(AlarmKeys keys, StoreHost host, TimeSpan requestTimeout, TimeProvider time)
     {
         _ranges = Array.ConvertAll(
             [keys.Items, keys.Acknowledgements, keys.Tests], prefix => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)));
-        (_groups, _requestTimeout, _time) = (groups, requestTimeout, time);
+        (_host, _requestTimeout, _time) = (host, requestTimeout, time);
         _changed.Writer.TryWrite(true);
     }
 
@@ -134,7 +135,7 @@ internal sealed class StoreAlarms : IRevisionObserver, IAlarmStore
     private static string TextOf(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
     private IRaftGroup Find() =>
-        _groups() is { } groups && groups.TryGet(EtcdGroup.Id, out var group) ? group : throw Missing();
+        _host.Groups is { } groups && groups.TryGet(EtcdGroup.Id, out var group) ? group : throw Missing();
 
     private static RaftException Missing() =>
         new(RaftErrorCode.Unavailable, RequestOutcome.NotApplied, "this store has no state of etcd's group");

@@ -21,19 +21,17 @@ internal sealed class DamageHosting : ServerPart
     private readonly KeyRepair _keys;
 
     /// <summary>Creates it for a store that has not started.</summary>
-    public DamageHosting(ServerMember member, IFileSystem files)
+    public DamageHosting(MemberCore member)
     {
         var host = member.Host;
-        (_host, _queue, _options) = (host, member.Queue.Store, member.Options);
+        (_host, _queue, _options) = (host, member.Queue, member.Options);
         _repairs = new RepairJob(_queue, host, member.Logger);
-        Checks = new FileCheckJob(host, _queue, files, member.Logger);
-        _keys = new KeyRepair(member, Checks, files);
-        member.KeyValues.Store.Database.FailsAlone = true;
+        Checks = new FileCheckJob(host, _queue, member.Files, member.Logger);
+        _keys = new KeyRepair(member, Checks);
         host.Disk.HasDamagedKeys = () => _keys.IsDamaged;
         member.Cluster.DescribeCopies = _keys.DescribeCopies;
         host.Questions.Answer(Question.FilePart, _repairs.AnswerPart);
         host.Questions.Answer(Question.KeepFiles, _repairs.AnswerKeep);
-        host.Questions.AnswerLater(Question.Backup, _queue.Holds.AnswerAsync);
     }
 
     /// <summary>The background check.</summary>

@@ -112,7 +112,7 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
         return new LiveFileCheck(files, queue.DataPath, host.Store.Identity.Incarnation);
     }
 
-    private Task<bool> UseDiskAsync(Func<bool> use) => FlushWorker.RunAsync("file-check", use, host.Time);
+    private Task<bool> UseDiskAsync(Func<bool> use) => host.RunBlockingAsync("file-check", use);
 
     // Returns whether steps remain.
     private bool RunRound(IEnumerator<int> steps)
@@ -144,7 +144,7 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
         IEnumerable<Func<IEnumerable<int>>> parts =
         [
             // In a fixed order, a member that restarts often would never reach its last regions.
-            () => queue.Machines.Machines.OrderBy(_ => RandomBits.Next()).SelectMany(one => one.Upkeep.Check()),
+            () => queue.Machines.Machines.OrderBy(_ => host.NextRandom()).SelectMany(one => one.Upkeep.Check()),
             () => Check(keys, queue.Regions.Database.Check(KeyRange.All)),
             () => snapshots.SelectMany(one => Check(new(DamageKind.Snapshot, one.Path, one.Group), one.Steps)),
             () => stored.OfLog().SelectMany(one => Check(new(DamageKind.Log, one.Path), one.Steps)),

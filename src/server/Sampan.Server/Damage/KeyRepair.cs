@@ -12,9 +12,9 @@ namespace Sampan.Server.Damage;
 /// the database, and a replica gets a new state only when it starts. So the member restarts when that is safe. Any
 /// thread.
 /// </summary>
-internal sealed class KeyRepair(ServerMember member, FileCheckJob checks, IFileSystem files)
+internal sealed class KeyRepair(MemberCore member, FileCheckJob checks)
 {
-    private readonly RegionDatabase _database = member.KeyValues.Store.Database;
+    private readonly RegionDatabase _database = member.Regions.Database;
     private readonly string _name = member.Options.Name;
 
     // Only the job sets these flags. If another thread sees one late, a problem is listed for a moment longer.
@@ -80,7 +80,7 @@ internal sealed class KeyRepair(ServerMember member, FileCheckJob checks, IFileS
     {
         if (SetAside is not null && _database.SetAsideFolder is { } path && !member.Host.Disk.IsStalled)
         {
-            _isSetAsideDeleted = !files.DirectoryExists(path);
+            _isSetAsideDeleted = !member.Files.DirectoryExists(path);
         }
 
         if (!_isLogged && _database.Damage is { } damage)
@@ -102,7 +102,7 @@ internal sealed class KeyRepair(ServerMember member, FileCheckJob checks, IFileS
         else if (_intact is null)
         {
             // If all members are damaged, one of them can only repair itself from the intact regions of the others.
-            await FlushWorker.RunAsync("key-check", () => FindIntact(stopping), member.Time).ConfigureAwait(false);
+            await member.Host.RunBlockingAsync("key-check", () => FindIntact(stopping)).ConfigureAwait(false);
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class KeyRepair(ServerMember member, FileCheckJob checks, IFileS
 
     private bool FindIntact(CancellationToken stopping)
     {
-        var regions = member.KeyValues.Store.Machines.All.Select(region => region.Key);
+        var regions = member.Regions.Machines.All.Select(region => region.Key);
         _intact = [.. regions.Where(region => _database.IsIntact(region, stopping))];
         return true;
     }

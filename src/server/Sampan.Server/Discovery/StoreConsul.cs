@@ -33,7 +33,7 @@ internal sealed class StoreConsul : ServerPart, IDisposable
     }
 
     /// <summary>Takes the address. Throws <see cref="ServerFailedException"/> if that fails.</summary>
-    public override void Listen() => _sockets.Listen([_endpoint], "Consul client", ConsulAddress.Setting);
+    public override void Listen(ClientTls? tls) => _sockets.Listen([_endpoint], "Consul client", ConsulAddress.Setting);
 
     /// <summary>Begins to answer.</summary>
     public override async Task StartAsync(CancellationToken cancellation)

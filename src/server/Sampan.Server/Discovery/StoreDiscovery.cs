@@ -7,6 +7,7 @@ using Sampan.Etcd.Users;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
+using Sampan.Server.Stores;
 
 namespace Sampan.Server.Discovery;
 
@@ -23,9 +24,9 @@ internal sealed class StoreDiscovery : ServerPart, IAsyncDisposable
     private readonly DnsServer? _dns;
 
     /// <summary>Creates it for the registry of a store. It reads nothing until there is a request.</summary>
-    public StoreDiscovery(ServerMember member, IRegistrySource source)
+    public StoreDiscovery(MemberCore member, EtcdHosting etcd, IRegistrySource source)
     {
-        var (options, etcd, time, logger) = (_options = member.Options, member.Etcd, member.Time, member.Logger);
+        var (options, time, logger) = (_options = member.Options, member.Time, member.Logger);
         _readers = new HttpReaders(etcd.Options, etcd.Observers.Users, etcd.Audit, options.AreCertificatesUsers, time);
         _registry = new RegistryFollower(source, StoreRegistry.Root, time, logger);
         _targets = new PrometheusTargets(_registry, time) { Check = CheckAsync };
@@ -33,7 +34,7 @@ internal sealed class StoreDiscovery : ServerPart, IAsyncDisposable
     }
 
     /// <summary>Takes the address for DNS. Throws <see cref="ServerFailedException"/> if that fails.</summary>
-    public override void Listen()
+    public override void Listen(ClientTls? tls)
     {
         try
         {

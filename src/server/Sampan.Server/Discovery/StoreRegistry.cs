@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Unicode;
 using System.Threading.Channels;
 using Sampan.Base;
+using Sampan.Composition;
 using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
@@ -27,7 +28,7 @@ internal sealed class StoreRegistry : IRevisionObserver, IRegistrySource
 
     private readonly KeyRange _services;
     private readonly KeyRange _disabled;
-    private readonly Func<IGroupDirectory?> _groups;
+    private readonly StoreHost _host;
     private readonly TimeProvider _time;
     private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -37,9 +38,9 @@ internal sealed class StoreRegistry : IRevisionObserver, IRegistrySource
     private long _next;
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
-    public StoreRegistry(Func<IGroupDirectory?> groups, TimeProvider time, string root = Root)
+    public StoreRegistry(StoreHost host, TimeProvider time, string root = Root)
     {
-        (_groups, _time) = (groups, time);
+        (_host, _time) = (host, time);
         _services = KeyRange.Prefix(Encoding.UTF8.GetBytes($"{root}/services/"));
         _disabled = KeyRange.Prefix(Encoding.UTF8.GetBytes($"{root}/disabled/"));
     }
@@ -96,7 +97,7 @@ internal sealed class StoreRegistry : IRevisionObserver, IRegistrySource
     {
         while (true)
         {
-            if (_groups() is { } groups && groups.TryGet(EtcdGroup.Id, out var group))
+            if (_host.Groups is { } groups && groups.TryGet(EtcdGroup.Id, out var group))
             {
                 try
                 {

@@ -16,9 +16,9 @@ internal sealed class ServerMetrics(
     PeerRoundTrips roundTrips,
     CertificateWarnings certificates)
 {
-    private readonly StoreEvents _events = member.Host.Events;
+    private readonly StoreEvents _events = member.Core.Host.Events;
     private readonly EtcdServiceOptions _limits = member.Etcd.Options;
-    private readonly double _startedAt = member.Time.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0;
+    private readonly double _startedAt = member.Core.Time.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0;
 
     // Guards the fields below.
     private readonly Lock _gate = new();
@@ -51,7 +51,7 @@ internal sealed class ServerMetrics(
             await part.WriteMetricsAsync(text, cancellation).ConfigureAwait(false);
         }
 
-        member.Cluster.Problems.Write(text);
+        member.Core.Cluster.Problems.Write(text);
         AddStore(text);
         AddPeers(text);
         AddCertificates(text);
@@ -66,11 +66,11 @@ internal sealed class ServerMetrics(
         text.Gauge("etcd_server_quota_backend_bytes", "The quota of data in bytes.", _limits.QuotaBytes);
         text.Counter("etcd_server_leader_changes_seen_total", "Leaders seen.", _events.LeaderChanges);
         text.Histogram(
-            "etcd_disk_wal_fsync_duration_seconds", "Duration of log syncs.", member.Syncs);
+            "etcd_disk_wal_fsync_duration_seconds", "Duration of log syncs.", member.Core.Syncs);
         text.Histogram(
             "etcd_disk_backend_commit_duration_seconds",
             "Duration of syncs of snapshots and other files that are not the log.",
-            member.DataSyncs);
+            member.Core.DataSyncs);
         text.Family("etcd_server_id", "This member's id.", "gauge");
         text.Sample("etcd_server_id", 1, ("server_id", IdOf(_limits.MemberId)));
         text.Family("etcd_server_version", "The version of etcd that the API reports.", "gauge");
@@ -87,7 +87,7 @@ internal sealed class ServerMetrics(
         text.Counter(
             "sampan_messages_dropped_total",
             "Messages of other members that were dropped, because too many were waiting.",
-            member.Host.Store?.GetLoad().DroppedMessages ?? 0);
+            member.Core.Host.Store?.GetLoad().DroppedMessages ?? 0);
         text.Counter(
             "sampan_slow_calls_total", "Calls of workers that took longer than half a heartbeat.", _events.SlowCalls);
         text.Counter(
@@ -105,7 +105,7 @@ internal sealed class ServerMetrics(
 
     private void AddPeers(MetricsText text)
     {
-        var peers = member.Host.Transport?.GetTraffic() ?? [];
+        var peers = member.Core.Host.Transport?.GetTraffic() ?? [];
         text.Family("etcd_network_active_peers", "Whether a connection to the member is open.", "gauge");
         foreach (var peer in peers)
         {

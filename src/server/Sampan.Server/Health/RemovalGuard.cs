@@ -68,7 +68,7 @@ internal sealed class RemovalGuard(StoreHost host, ClusterSurvey survey, Func<ul
             return;
         }
 
-        var (removal, isAllowed) = (RandomBits.Next(), false);
+        var (removal, isAllowed) = (host.NextRandom(), false);
         try
         {
             var informed = await AnnounceAsync(removal, member, cancellation).ConfigureAwait(false);

@@ -4,7 +4,9 @@ using Sampan.Etcd.Machine.Users;
 using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Hosting;
 using Sampan.Server.Queue;
+using Sampan.Server.Stores;
 using Sampan.Wire;
 
 namespace Sampan.Server.KeyValues;
@@ -12,7 +14,8 @@ namespace Sampan.Server.KeyValues;
 /// <summary>
 /// The service <c>Groups</c> for the groups beside etcd's, which <c>SampanClient</c> and <c>sampan group</c> use.
 /// </summary>
-internal sealed class GroupService(GroupRequests requests, KeyRights rights, UserSessions sessions, ServerParts parts)
+internal sealed class GroupService(
+    GroupRequests requests, KeyRights rights, UserSessions sessions, EtcdHosting etcd, CatalogAccess catalog)
 {
     private const int UnflushedBytesMax = 64 * 1024;
 
@@ -70,7 +73,7 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
             async _ =>
             {
                 await rights.FindLimitedAsync(call).ConfigureAwait(false);
-                var urls = await parts.ReadClientUrlsAsync(call.Cancellation).ConfigureAwait(false);
+                var urls = await etcd.ReadClientUrlsAsync(call.Cancellation).ConfigureAwait(false);
                 return new AddressesResponse { Urls = { urls } };
             }))
         .Build();
@@ -133,7 +136,7 @@ internal sealed class GroupService(GroupRequests requests, KeyRights rights, Use
     }
 
     private ValueTask AuditAsync(GrpcCall call, AuthUser? user, GroupId group, ReadOnlyMemory<byte> command) =>
-        AuditedCommand.Of(group, command, parts.Catalog) is { } audited
+        AuditedCommand.Of(group, command, catalog) is { } audited
         && rights.ObjectionTo(user, group, command, isCommand: true) is null
             ? rights.AuditAsync(call, audited.Kind, audited.Subject, audited.IsFrequent)
             : ValueTask.CompletedTask;

@@ -8,6 +8,8 @@ using Sampan.Queue.Hosting;
 using Sampan.Regions;
 using Sampan.Server.Health;
 using Sampan.Server.Parts;
+using Sampan.Server.Queue;
+using Sampan.Server.Stores;
 
 namespace Sampan.Server.KeyValues;
 
@@ -15,24 +17,22 @@ namespace Sampan.Server.KeyValues;
 /// The groups of the key-value store: its regions, and the placement group that knows them. The cluster creates them
 /// when a client uses the store for the first time, so others pay nothing for it.
 /// </summary>
-internal sealed class KeyValueGroups : ServerPart
+internal sealed class KeyValueGroups(MemberCore member, EtcdHosting etcd, QueueGroups messages) : ServerPart
 {
-    private readonly ServerMember _member;
     private KeyValueMetrics? _metrics;
 
+    private RegionStore Store => member.Regions;
+
     /// <summary>Declares the groups. The database is opened with the first key.</summary>
-    public KeyValueGroups(ServerMember member)
+    public static HostedGroup[] Declare(RegionStore store)
     {
-        (_member, var options) = (member, member.Options);
-        var store = Store = new RegionStore(
-            new() { MemoryBytes = member.Memory.RegionBytes, StoreName = options.Name, Zone = options.Zone });
         var placement = new TypedRange<PlacementState>(
             RegionNumber.Placement.Value,
             RegionNumber.Placement.Value,
             PlacementCommands.CreateSet(),
             isDynamic: false);
         var regions = new RegionRange(store);
-        Groups =
+        return
         [
             new HostedGroup
             {
@@ -57,20 +57,12 @@ internal sealed class KeyValueGroups : ServerPart
         ];
     }
 
-    /// <summary>What the regions of the member share.</summary>
-    public RegionStore Store { get; }
-
-    /// <summary>
-    /// Why this member cannot run its part of the key-value store; null if it can, or if the cluster has never used it.
-    /// </summary>
-    public string? Problem => RegionReplicas.HasKeys(Store.Replicas.State, _member.Host.Groups) ? Store.Problem : null;
-
     /// <summary>Builds the services of these groups, and of others that clients may use.</summary>
     public override IEnumerable<GrpcServiceDefinition> BuildServices()
     {
-        var (host, queue, etcd) = (_member.Host, _member.Queue.Store, _member.Etcd);
+        var (host, queue) = (member.Host, member.Queue);
         var (rights, users) = (new KeyRights(etcd.Users, host.Time), etcd.Observers.Users);
-        _metrics = new KeyValueMetrics(Store, _member.Directory);
+        _metrics = new KeyValueMetrics(Store, member.Directory);
         var requests = new GroupRequests(
             host,
             queue.StoreId,
@@ -78,12 +70,10 @@ internal sealed class KeyValueGroups : ServerPart
             group => Has(group) ? RegionChannel.Open(group, host)
                 : group == CatalogAccess.Id ? new CatalogChannel(queue, host)
                 : new LocalChannel(group, host));
-        var parts = new ServerParts(_member);
-        queue.Regions.ServerParts = parts;
         var keys = SampanKeyValueExtensions.KeyValues(host, etcd.Options.RequestTimeout);
         return
         [
-            new GroupService(requests, rights, new UserSessions(users, host), parts).Build(),
+            new GroupService(requests, rights, new UserSessions(users, host), etcd, queue.Catalog).Build(),
             new KvService(new KeyValueRequests(keys), rights).Build(),
         ];
     }
@@ -98,13 +88,13 @@ internal sealed class KeyValueGroups : ServerPart
     /// <inheritdoc/>
     public override IEnumerable<Problem> FindProblems()
     {
-        var (host, name) = (_member.Host, _member.Options.Name);
+        var (host, name) = (member.Host, member.Options.Name);
         foreach (var problem in new ClockProblems(host, Store, name).Find())
         {
             yield return problem;
         }
 
-        if (Problem is { } reason)
+        if (member.KeysProblem is { } reason)
         {
             yield return new(
                 "part_missing", Severity.Critical, name, $"On member {name}, {reason.TrimEnd('.')}.",
@@ -131,7 +121,7 @@ internal sealed class KeyValueGroups : ServerPart
         {
             yield return new(
                 "disk_low", host.IsShortOfSpace ? Severity.Critical : Severity.Warning, name,
-                $"On member {name}, {warning}.{_member.Queue.DescribeLargestTopic()}",
+                $"On member {name}, {warning}.{messages.DescribeLargestTopic()}",
                 $"{char.ToUpperInvariant(advice[0])}{advice[1..]}.");
         }
     }

@@ -5,6 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
 using Sampan.Server.Logging;
 using Sampan.Server.Options;
+using Sampan.Server.Parts;
 using Sampan.Server.Stores;
 using Sampan.Transport;
 using Member = Sampan.Protocol.Etcd.Member;
@@ -16,35 +17,13 @@ namespace Sampan.Server.Members;
 /// messages, and stops connecting to former ones. When the cluster has removed the store, it leaves all groups, which
 /// deletes its replicas, and stops.
 /// </summary>
-internal sealed class MemberWatch
+internal sealed class MemberWatch(MemberCore core)
 {
     /// <summary>The interval between two checks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly IGroupDirectory _groups;
-    private readonly ServerOptions _options;
-    private readonly StoreEvents _events;
-    private readonly OperatorText _text;
-    private readonly PeerTransport _transport;
-    private readonly TimeProvider _time;
+    private readonly IGroupDirectory _groups = core.Directory;
     private Configuration? _known;
-
-    /// <summary>Creates a watch for etcd's group.</summary>
-    public MemberWatch(
-        IGroupDirectory groups,
-        ServerOptions options,
-        StoreEvents events,
-        OperatorText text,
-        PeerTransport transport,
-        TimeProvider time)
-    {
-        _groups = groups;
-        _options = options;
-        _events = events;
-        _text = text;
-        _transport = transport;
-        _time = time;
-    }
 
     /// <summary>Runs all checks once.</summary>
     public async Task CheckAsync(CancellationToken stopping)
@@ -53,7 +32,7 @@ internal sealed class MemberWatch
         {
             if (await HasLeftAsync(stopping).ConfigureAwait(false))
             {
-                _events.FailRemoved(Removal.Explain(_options));
+                core.Host.Events.FailRemoved(Removal.Explain(core.Options));
             }
 
             return;
@@ -77,7 +56,7 @@ internal sealed class MemberWatch
         {
             try
             {
-                await group.ChangeMembershipAsync(MembershipChange.Remove(new StoreId(_options.Self.Id)), stopping)
+                await group.ChangeMembershipAsync(MembershipChange.Remove(new StoreId(core.Options.Self.Id)), stopping)
                     .ConfigureAwait(false);
             }
             catch (RaftException)
@@ -117,7 +96,7 @@ internal sealed class MemberWatch
             current.Add(id);
             if (members.GetValueOrDefault(id)?.Name is { Length: > 0 } name)
             {
-                _text.Learn(id, name);
+                core.Text.Learn(id, name);
             }
             else
             {
@@ -127,15 +106,15 @@ internal sealed class MemberWatch
 
         // Otherwise this store would always try to connect to former members, whose URLs others may have now. The
         // transport learns the addresses of new members from the group.
-        _transport.SetPeers(StoreSettings.PeersOf(_options, current.Contains));
-        _transport.Addresses.SetMembers(configuration.Members.ToArray());
+        core.Host.Transport?.SetPeers(StoreSettings.PeersOf(core.Options, current.Contains));
+        core.Host.Transport?.SetMembers(configuration.Members.ToArray());
         _known = areNamed ? configuration : null;
     }
 
     // Returns null if this store cannot answer now. The next check reads again.
     private async Task<IReadOnlyDictionary<ulong, Member>?> ReadAsync(IRaftGroup group, CancellationToken stopping)
     {
-        using var limit = new CancellationTokenSource(Interval, _time);
+        using var limit = new CancellationTokenSource(Interval, core.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stopping);
         try
         {

@@ -5,23 +5,27 @@ using Sampan.GroupAccess;
 using Sampan.Health;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
+using Sampan.Server.Alarms;
 using Sampan.Server.Parts;
+using Sampan.Server.Stores;
 
 namespace Sampan.Server.Members;
 
 /// <summary>Connects the table of features with the hold of <c>sampan upgrade</c>, and shows it. Any thread.</summary>
 internal sealed class UpgradeHosting : ServerPart
 {
-    private readonly ServerMember _member;
+    private readonly MemberCore _member;
+    private readonly StoreAlarms _keys;
 
     /// <summary>Creates it for a store that has not started.</summary>
-    public UpgradeHosting(ServerMember member)
+    public UpgradeHosting(MemberCore member, EtcdHosting etcd, StoreAlarms keys)
     {
         _member = member;
+        _keys = keys;
         member.Host.Features.ReadHoldAsync = async cancellation =>
         {
-            await member.Etcd.CatchUpAsync(cancellation).ConfigureAwait(false);
-            return await member.Alarms.Keys.ReadAsync(FeatureTable.HoldKey, cancellation).ConfigureAwait(false);
+            await etcd.CatchUpAsync(cancellation).ConfigureAwait(false);
+            return await keys.ReadAsync(FeatureTable.HoldKey, cancellation).ConfigureAwait(false);
         };
     }
 
@@ -50,7 +54,7 @@ internal sealed class UpgradeHosting : ServerPart
             if (await features.SuggestHoldAsync(members, stopping).ConfigureAwait(false) is { } allowed
                 && await features.ReadHoldAsync(stopping).ConfigureAwait(false) is null)
             {
-                await _member.Alarms.Keys.TryWriteAsync(FeatureTable.HoldKey, allowed, stopping).ConfigureAwait(false);
+                await _keys.TryWriteAsync(FeatureTable.HoldKey, allowed, stopping).ConfigureAwait(false);
             }
         }
         catch (RaftException)
@@ -78,15 +82,15 @@ internal sealed class UpgradeHosting : ServerPart
     private async Task<JsonNode?> DescribeAsync(Feature feature, CancellationToken cancellation)
     {
         var members = new LocalChannel(EtcdGroup.Id, _member.Host).Group.Status.Configuration;
-        var placement = _member.KeyValues.Store.Replicas.State;
+        var placement = _member.Regions.Replicas.State;
         var obstacle = (feature == Feature.KeyExpiry && placement.AreRegionsUpgraded)
             || (feature == Feature.RuleInheritance && placement.HasInheritance)
-            || (feature == Feature.Transactions && _member.KeyValues.Store.Transactions.IsInUse)
-            || (feature == Feature.IfPresent && _member.KeyValues.Store.Presence.IsInUse)
-            || (feature == Feature.TopicSettings && _member.Queue.Store.Settings.AreExtended)
-            || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(_member.Queue.Store))
+            || (feature == Feature.Transactions && _member.Regions.Transactions.IsInUse)
+            || (feature == Feature.IfPresent && _member.Regions.Presence.IsInUse)
+            || (feature == Feature.TopicSettings && _member.Queue.Settings.AreExtended)
+            || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(_member.Queue))
             || ((feature == Feature.ConsumerProtocol || feature == Feature.KafkaListeners)
-                && _member.Queue.Store.Catalog.View.Format > 1)
+                && _member.Queue.Catalog.View.Format > 1)
             ? null
             : await _member.Host.Features.FindObstacleAsync(feature, members, _member.Text.NameOf, cancellation)
                 .ConfigureAwait(false);

@@ -1,78 +1,56 @@
-using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Discovery.Server;
-using Sampan.Etcd;
+using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
-using Sampan.GroupAccess;
 using Sampan.Grpc;
-using Sampan.Io;
-using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Queue.Hosting;
 using Sampan.Server.Alarms;
 using Sampan.Server.Damage;
 using Sampan.Server.Discovery;
-using Sampan.Server.Endpoints;
 using Sampan.Server.Health;
 using Sampan.Server.KeyValues;
-using Sampan.Server.Logging;
 using Sampan.Server.Members;
-using Sampan.Server.Options;
 using Sampan.Server.Queue;
 using Sampan.Server.Stores;
 
 namespace Sampan.Server.Parts;
 
 /// <summary>
-/// Composes a member: its store, its parts, and what the parts share. To add a part, add it to <see cref="Parts"/>.
+/// A member without its ports for clients, so that a simulation can run it. Its owner calls the methods in their order.
+/// To add a part, add it to <see cref="Parts"/>.
 /// </summary>
-internal sealed class ServerMember
+internal sealed class ServerMember : IAsyncDisposable
 {
-    /// <summary>Creates everything, and opens nothing.</summary>
-    public ServerMember(
-        ServerOptions options,
-        IFileSystem files,
-        TimeProvider time,
-        ILoggerFactory logs,
-        IReadOnlyList<HostedGroup> moreGroups)
+    /// <summary>Declares the groups, and then creates each part after those that it needs. Opens nothing.</summary>
+    public ServerMember(MemberCore core, IReadOnlyList<HostedGroup> moreGroups)
     {
-        (Options, Time, Logs, Text) = (options, time, new GuardedLogs(logs), new OperatorText(options.Members));
-        Logger = Logs.CreateLogger("sampan");
-        var services = Memory.Fit(EtcdHosting.ServiceOptionsOf(options)) with
-        {
-            IsConnected = member => Host?.Transport?.IsConnected(new StoreId(member)) == true,
-        };
-        var registry = new StoreRegistry(() => Host?.Groups, time);
-        KeyValues = new KeyValueGroups(this);
-        Queue = new QueueGroups(this, services, files);
-        Alarms = new AlarmHosting(this, services.RequestTimeout);
-        HostedGroup[] others = [.. moreGroups, .. KeyValues.Groups, .. Queue.Groups];
-        var observers = new RevisionObservers(registry, Alarms.Changes, new RestoreTime(Queue.Store.Skips));
-        Etcd = new EtcdHosting(this, services, others, observers);
-        Groups = [.. Etcd.Groups, .. others];
+        Core = core;
+        var ofKeys = KeyValueGroups.Declare(core.Regions);
+        var ofQueue = QueueGroups.Declare(core.Queue);
+        HostedGroup[] others = [.. moreGroups, .. ofKeys, .. ofQueue];
 
-        var settings = StoreSettings.Of(options, time);
-        Host = new StoreHost(
-            settings,
-            Declare(Groups),
-            new StoreEvents(new Log(Logger, settings.Watch, Text, time)),
-            new StoreEnvironment
-            {
-                Files = new TimedFileSystem(files, Syncs.Add, time) { OnFullSync = DataSyncs.Add },
-                Time = time,
-                Fit = wanted => wanted with { Store = Memory.Fit(wanted.Store) },
-            })
-        {
-            EnsureGroupAsync = DemandAsync,
-        };
-        Cluster = new HealthHosting(Host, () => KeyValues.Store.Replicas.State, Text.NameOf);
+        var registry = new StoreRegistry(core.Host, core.Time);
+        var alarms = new AlarmHosting(core);
+        var observers = new RevisionObservers(registry, alarms.Changes, new RestoreTime(core.Queue.Skips));
+        Etcd = new EtcdHosting(core, others, observers);
+        var queue = new QueueGroups(core, Etcd, alarms.Keys) { Groups = ofQueue };
+        ServerPart[] consul = core.Options.ConsulEndpoint is { } endpoint
+            ? [new StoreConsul(core.Options, endpoint, core.Time, core.Logs)]
+            : [];
         Parts =
         [
-            Etcd, KeyValues, Queue, Alarms, new StoreDiscovery(this, registry), new UpgradeHosting(this),
-            new DamageHosting(this, files),
-            .. options.ConsulEndpoint is { } consul ? [new StoreConsul(options, consul, time, Logs)] : (ServerPart[])[],
+            Etcd, new KeyValueGroups(core, Etcd, queue) { Groups = ofKeys }, queue, alarms,
+            new StoreDiscovery(core, Etcd, registry), new UpgradeHosting(core, Etcd, alarms.Keys),
+            new DamageHosting(core), .. consul,
         ];
+        Groups = [.. Etcd.Groups, .. others];
+        core.Declare(Groups);
+        core.Regions.BackupSources = new BackupSources(core, Etcd, Parts);
     }
+
+    /// <summary>What the parts share.</summary>
+    public MemberCore Core { get; }
 
     /// <summary>All parts.</summary>
     public IReadOnlyList<ServerPart> Parts { get; }
@@ -83,71 +61,100 @@ internal sealed class ServerMember
     /// <summary>The etcd keys. Their group also has the members and the users.</summary>
     public EtcdHosting Etcd { get; }
 
-    /// <summary>The key-value store, which also places the regions of the queue.</summary>
-    public KeyValueGroups KeyValues { get; }
+    /// <inheritdoc cref="StoreServer.Published"/>
+    public Task Published { get; private set; } = Task.CompletedTask;
 
-    /// <summary>The message queue.</summary>
-    public QueueGroups Queue { get; }
+    private StoreJobs Jobs => Core.Host.Jobs;
 
-    /// <summary>The alarms.</summary>
-    public AlarmHosting Alarms { get; }
-
-    /// <summary>The store.</summary>
-    public StoreHost Host { get; }
-
-    /// <summary>The replicas of the store, after it was opened.</summary>
-    public IGroupDirectory Directory => Host.Groups
-        ?? throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, "the store has not started");
-
-    /// <summary>The health of the cluster.</summary>
-    public HealthHosting Cluster { get; }
-
-    /// <summary>The settings.</summary>
-    public ServerOptions Options { get; }
-
-    /// <summary>The clock.</summary>
-    public TimeProvider Time { get; }
-
-    /// <summary>Creates loggers.</summary>
-    public ILoggerFactory Logs { get; }
-
-    /// <summary>The main log.</summary>
-    public ILogger Logger { get; }
-
-    /// <summary>Replaces the IDs of members with their names.</summary>
-    public OperatorText Text { get; }
-
-    /// <summary>The shares of the memory.</summary>
-    public MemoryBudget Memory { get; } = MemoryBudget.OfProcess();
-
-    /// <summary>The durations of the log's syncs.</summary>
-    public DurationHistogram Syncs { get; } = DurationHistogram.ForSyncs();
-
-    /// <summary>The durations of all other syncs.</summary>
-    public DurationHistogram DataSyncs { get; } = DurationHistogram.ForSyncs();
-
-    /// <summary>The TLS of the client port, if it has any. The server sets it before the parts listen.</summary>
-    public ClientTls? Tls { get; set; }
-
-    /// <summary>See <see cref="StoreServer.Restart"/>.</summary>
-    public Action? Restart { get; set; }
-
-    private static SampanGroups Declare(IReadOnlyList<HostedGroup> groups)
+    /// <summary>Starts the store, which the owner has opened. A founder creates the group of the etcd keys.</summary>
+    public async Task StartStoreAsync(CancellationToken cancellation)
     {
-        var declared = new SampanGroups();
-        foreach (var group in groups)
+        var store = Core.Host.Store;
+        Invariant.Holds(store is not null);
+        var wasRemoved = store.WasRemoved(EtcdGroup.Id);
+        if (wasRemoved && store.Groups.List().Count == 0)
         {
-            declared.Add(group.Kind
-                ?? new BytesRange(group.Id.Value, group.Last.Value, group.Machines) { Shared = group.Shared });
-            if (group.StoreJob is { } job)
-            {
-                declared.AddJob($"serve group {group.Id}", job);
-            }
+            throw new ServerFailedException(Removal.Explain(Core.Options)) { IsRemoved = true };
         }
 
-        return declared;
+        store.Start();
+        if (Core.Options.IsNewCluster && !wasRemoved)
+        {
+            var members = StoreHost.VotersOn(Core.Options.Members.Select(member => member.Id));
+            await store.Groups.CreateAsync(EtcdGroup.Id, members, cancellation).ConfigureAwait(false);
+        }
     }
 
-    private Task DemandAsync(GroupId group, CancellationToken cancellation) => GroupFounding.DemandAsync(
-        Directory, Etcd.CreateClient(), group, group == CatalogAccess.Id ? Etcd.Options : null, Text, cancellation);
+    /// <summary>Builds the services for the client port.</summary>
+    public GrpcServiceDefinition[] BuildServices() =>
+    [
+        .. Groups.SelectMany(group => group.BuildServices(Core.Directory)),
+        .. Parts.SelectMany(part => part.BuildServices()),
+    ];
+
+    /// <summary>Starts the parts.</summary>
+    public async Task StartPartsAsync(CancellationToken cancellation)
+    {
+        Core.Host.StartJobs();
+        foreach (var part in Parts)
+        {
+            await part.StartAsync(cancellation).ConfigureAwait(false);
+            Core.Cluster.Add(part.FindProblems);
+        }
+    }
+
+    /// <summary>Starts the jobs that belong to no part.</summary>
+    public void StartJobs()
+    {
+        var publisher = new MemberPublisher(Core.Options, Core.CreateEtcdClient(), Core.Logger);
+        Published = Jobs.Start("publish the member", publisher.PublishAsync);
+        Jobs.StartPeriodic("watch the members", MemberWatch.Interval, new MemberWatch(Core).CheckAsync);
+        Core.Cluster.Add(new MemberProblems(Core.Host, Core.Options.Name, Core.Syncs).Find);
+        _ = Jobs.Start("find problems", Core.Cluster.RunAsync);
+        StartGroupJobs(Core.Directory);
+    }
+
+    /// <summary>Ends the jobs, and what needs the client port.</summary>
+    public async Task StopAsync()
+    {
+        await Jobs.DisposeAsync().ConfigureAwait(false);
+        await Task.WhenAll(Parts.Select(part => part.StopAsync())).ConfigureAwait(false);
+    }
+
+    /// <summary>Disposes the parts. The owner then disposes the store.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var part in Parts)
+        {
+            (part as IDisposable)?.Dispose();
+            if (part is IAsyncDisposable owner)
+            {
+                await owner.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+    }
+
+    private void StartGroupJobs(IGroupDirectory directory)
+    {
+        var founding = new GroupFounding(Core.Host, [.. Groups.Skip(1)], Etcd.Records, Core.Time);
+        _ = Jobs.Start(
+            "decide on groups", stopping => Core.Host.LeadAsync(EtcdGroup.Id, founding.DecideAsync, stopping));
+        _ = Jobs.Start("create groups", founding.CreateAsync);
+        var copy = new MemberCopy([.. Etcd.Options.GroupsWithAllMembers], directory);
+        Jobs.StartPeriodic("copy members to other groups", MemberCopy.Interval, copy.CheckAsync);
+        foreach (var group in Groups)
+        {
+            if (group.Problem is { } problem)
+            {
+                Log.PartMissing(Core.Logger, problem);
+            }
+
+            if (group.LeaderJob is { } job)
+            {
+                _ = Jobs.Start(
+                    $"lead group {group.Id}",
+                    stopping => Core.Host.LeadAsync(group.Id, term => job(directory, term.Ended), stopping));
+            }
+        }
+    }
 }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Sampan.Grpc;
 using Sampan.Regions.Backups;
+using Sampan.Server.Endpoints;
 using Sampan.Server.Health;
 
 namespace Sampan.Server.Parts;
@@ -11,11 +12,11 @@ namespace Sampan.Server.Parts;
 /// </summary>
 internal abstract class ServerPart
 {
-    /// <summary>The groups of the part. They are read before the store exists.</summary>
-    public IReadOnlyList<HostedGroup> Groups { get; protected init; } = [];
+    /// <summary>The groups of the part.</summary>
+    public IReadOnlyList<HostedGroup> Groups { get; init; } = [];
 
     /// <summary>Takes its addresses and checks its files, or throws a <see cref="ServerFailedException"/>.</summary>
-    public virtual void Listen()
+    public virtual void Listen(ClientTls? tls)
     {
         // Most parts use the client port.
     }

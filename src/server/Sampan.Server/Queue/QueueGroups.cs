@@ -1,5 +1,6 @@
 using Sampan.Etcd;
 using Sampan.Grpc;
+using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
@@ -10,9 +11,11 @@ using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
 using Sampan.Regions.Backups;
 using Sampan.Server.Alarms;
+using Sampan.Server.Endpoints;
 using Sampan.Server.Health;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
+using Sampan.Server.Stores;
 using Sampan.Storage.Recovery;
 
 namespace Sampan.Server.Queue;
@@ -26,46 +29,47 @@ internal sealed class QueueGroups : ServerPart, IDisposable
     // A remembered producer needs about 250 bytes, so all of them get an eighth of the memory.
     private const int MemoryBytesPerProducer = 2048;
 
-    private readonly ServerMember _member;
+    private readonly MemberCore _member;
+    private readonly EtcdHosting _etcd;
+    private readonly StoreAlarms _alarms;
     private readonly CompactionJob _compaction;
     private StoreKafka? _kafka;
 
-    /// <summary>Declares the groups. No file is created before the first topic.</summary>
-    public QueueGroups(ServerMember member, EtcdServiceOptions services, IFileSystem files)
+    /// <summary>Creates the part. No file is created before the first topic.</summary>
+    public QueueGroups(MemberCore member, EtcdHosting etcd, StoreAlarms alarms)
     {
-        (_member, var time) = (member, member.Time);
-        var own = OptionsOf(member.Options, services, new QueueLog(member.Logger, time));
-        Store = new QueueStore(own, member.KeyValues.Store, files, member.Options.DataPath, () => member.Host, time);
-        Groups = Create(Store);
-        _compaction = new CompactionJob(Store, () => member.Host);
+        _member = member;
+        _etcd = etcd;
+        _alarms = alarms;
+        _compaction = new CompactionJob(Store, member.Host);
+        member.Host.Questions.AnswerLater(Question.Backup, Store.Holds.AnswerAsync);
     }
 
-    /// <summary>The queue, as request handlers use it.</summary>
-    public QueueStore Store { get; }
+    private QueueStore Store => _member.Queue;
 
     /// <inheritdoc/>
-    public override void Listen()
+    public override void Listen(ClientTls? tls)
     {
-        if (_member is { Options.KafkaEndpoint: { } endpoint, Etcd: var etcd })
+        if (_member.Options.KafkaEndpoint is { } endpoint)
         {
-            var users = new KafkaUsers(etcd.Observers.Users, etcd.Users, etcd.CatchUpAsync);
+            var users = new KafkaUsers(_etcd.Observers.Users, _etcd.Users, _etcd.CatchUpAsync);
             _kafka = new StoreKafka(_member.Options, endpoint, Store, users, _member.Memory.TotalBytes, _member.Logger);
-            _kafka.Listen();
+            _kafka.Listen(tls);
         }
     }
 
     /// <inheritdoc/>
     public override IEnumerable<GrpcServiceDefinition> BuildServices() => _member.Options.HasPage
-        ? [new Page.QueueService(Store, _member.Etcd.Users, _member.Etcd.CatchUpAsync).Build()]
+        ? [new Page.QueueService(Store, _etcd.Users, _etcd.CatchUpAsync).Build()]
         : [];
 
     /// <inheritdoc/>
     public override Task StartAsync(CancellationToken cancellation)
     {
-        new QueueJobs(Store, _member.Host, new ExpiryAlarms(_member.Alarms.Keys, _member.Logger).ReportAsync).Start();
+        new QueueJobs(Store, _member.Host, new ExpiryAlarms(_alarms, _member.Logger).ReportAsync).Start();
         _ = _member.Host.Jobs.Start("deliver delayed messages", new DelayJob(Store, _member.Logger).RunAsync);
         _ = _member.Host.Jobs.Start("compact topics", _compaction.RunAsync);
-        _kafka?.Start(_member.Host, _member.Tls);
+        _kafka?.Start(_member.Host);
         return Task.CompletedTask;
     }
 
@@ -85,7 +89,7 @@ internal sealed class QueueGroups : ServerPart, IDisposable
     /// <inheritdoc/>
     public override async Task<FrozenPart?> FreezeAsync(CancellationToken cancellation)
     {
-        var catalog = await _member.Etcd.HasGroupAsync(CatalogAccess.Id, cancellation).ConfigureAwait(false)
+        var catalog = await _etcd.HasGroupAsync(CatalogAccess.Id, cancellation).ConfigureAwait(false)
             ? await Store.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false)
             : CatalogView.Empty;
         return FrozenPart.Of(RecordKind.Topics, SavedTopics.Encode(catalog.Topics));
@@ -128,6 +132,28 @@ internal sealed class QueueGroups : ServerPart, IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _kafka?.Dispose();
+
+    /// <summary>Declares the groups.</summary>
+    public static HostedGroup[] Declare(QueueStore queue) =>
+    [
+        new HostedGroup
+        {
+            Id = CatalogAccess.Id,
+            IsOnDemand = true,
+            Machines = queue.Catalog.Range.Machines,
+            Kind = queue.Catalog.Range,
+            Appeared = queue.Catalog.Changes.Raise,
+        },
+        new HostedGroup
+        {
+            Id = new GroupId(queue.Range.First),
+            Last = new GroupId(queue.Range.Last),
+            IsOnDemand = true,
+            Machines = queue.Machines,
+            Kind = queue.Range,
+            CopiesMembers = false,
+        },
+    ];
 
     /// <summary>Returns the settings of the queue.</summary>
     public static QueueStoreOptions OptionsOf(ServerOptions options, EtcdServiceOptions services, QueueLog log) => new()
@@ -188,25 +214,4 @@ internal sealed class QueueGroups : ServerPart, IDisposable
         + $"{Store.Catalog.View.FindTopic(first.Partition.Topic)?.Name ?? "a deleted topic"}"
         + $"{(count > 1 ? $" and {count - 1} more" : string.Empty)}: {first.Reason.TrimEnd('.')}.",
         "Old values stay on disk until you remove the cause. `sampan topics` shows the sizes.");
-
-    private static IReadOnlyList<HostedGroup> Create(QueueStore queue) =>
-    [
-        new HostedGroup
-        {
-            Id = CatalogAccess.Id,
-            IsOnDemand = true,
-            Machines = queue.Catalog.Range.Machines,
-            Kind = queue.Catalog.Range,
-            Appeared = queue.Catalog.Changes.Raise,
-        },
-        new HostedGroup
-        {
-            Id = new GroupId(queue.Range.First),
-            Last = new GroupId(queue.Range.Last),
-            IsOnDemand = true,
-            Machines = queue.Machines,
-            Kind = queue.Range,
-            CopiesMembers = false,
-        },
-    ];
 }

@@ -42,6 +42,7 @@ internal sealed class StoreKafka : IDisposable
     private readonly RateLimitedLog _refusals;
     private readonly RateLimitedLog _failures;
     private readonly ClientSockets _sockets = new();
+    private ClientTls? _tls;
 
     // For the log. If several threads write one at the same time, the log shows one of their texts.
     private string _lastRefusal = string.Empty;
@@ -84,19 +85,21 @@ internal sealed class StoreKafka : IDisposable
     ];
 
     /// <summary>Takes the address. Throws <see cref="ServerFailedException"/> if that fails.</summary>
-    public void Listen() =>
+    public void Listen(ClientTls? clientTls)
+    {
+        _tls = _options.TlsClientEndpoints.Count > 0 ? clientTls : null;
         _sockets.Listen([.. _listeners.Select(one => one.Endpoint)], "Kafka client", KafkaSettings.Listen);
+    }
 
     /// <summary>Begins to answer, in a job that closes all connections when the store stops.</summary>
-    public void Start(StoreHost host, ClientTls? clientTls)
+    public void Start(StoreHost host)
     {
-        var tls = _options.TlsClientEndpoints.Count > 0 ? clientTls : null;
         var diversion = new KafkaDiversion(host);
         host.Jobs.StartPeriodic("send Kafka clients elsewhere", host.Disk.Interval, diversion.CheckAsync);
         _ = host.Jobs.Start(
             "answer Kafka clients",
-            stopping => Task.WhenAll(_listeners.Select(port => AcceptAsync(port, host, diversion, tls, stopping))));
-        var addresses = string.Join(", ", _listeners.Select(one => one.Endpoint)) + (tls is null ? null : " (TLS)");
+            stopping => Task.WhenAll(_listeners.Select(port => AcceptAsync(port, host, diversion, _tls, stopping))));
+        var addresses = string.Join(", ", _listeners.Select(one => one.Endpoint)) + (_tls is null ? null : " (TLS)");
         Log.ServesKafka(_logger, addresses);
     }
 

@@ -25,19 +25,19 @@ namespace Sampan.Server.Stores;
 /// </summary>
 internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
 {
-    private readonly ServerMember _member;
+    private readonly MemberCore _member;
+    private readonly HostedGroup[] _hosted;
     private EtcdProblems? _problems;
 
     /// <summary>Creates the group, which also records the other groups. The observer gets all changes.</summary>
-    public EtcdHosting(
-        ServerMember member, EtcdServiceOptions services, HostedGroup[] others, IRevisionObserver changes)
+    public EtcdHosting(MemberCore member, HostedGroup[] others, IRevisionObserver changes)
     {
         (_member, var time) = (member, member.Time);
-        var options = Options = services with
+        var options = Options = member.Services with
         {
             FindDiversion = isWrite => member.Host.Disk.FindDiversion(isWrite ? DiskState.Full : DiskState.Stopped),
             GuardRemovalAsync = (id, remove, ended) => member.Cluster.Removals.RunAsync(id, remove, ended),
-            FindProblem = () => member.KeyValues.Problem,
+            FindProblem = () => member.KeysProblem,
             MoreGroups = [.. others.Select(group => group.Id)],
             GroupsWithAllMembers = [.. others.Where(group => group.CopiesMembers).Select(group => group.Id)],
         };
@@ -47,7 +47,7 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
             Hashes = member.Options.HashInterval is { } interval
                 ? new HashComparison(options.MemberId, interval, options.RequestTimeout, time)
                 : null,
-            Watches = new EtcdWatches(new WatchOptions { Seed = RandomBits.Next() }),
+            Watches = new EtcdWatches(new WatchOptions { Seed = member.Host.NextRandom() }),
         };
         var audit = new AuditLog(member.Logs.CreateLogger("Sampan.Audit"), time);
         (Observers, Audit) = (observers, audit);
@@ -68,6 +68,7 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
             LeaderJob = new VoterPromotion(time).RunAsync,
         };
         Groups = [group];
+        _hosted = [group, .. others];
     }
 
     /// <summary>Knows whether Sampan's packages write keys.</summary>
@@ -94,12 +95,9 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
     /// <inheritdoc/>
     public void OnRecord() => Records.Raise();
 
-    /// <summary>Creates a client of the group, after the store was opened.</summary>
-    public GroupClient CreateClient() => new(EtcdGroup.Id, _member.Directory, Options.RequestTimeout, _member.Time);
-
     /// <summary>Waits until this member has applied everything that was committed before the call.</summary>
-    public async Task CatchUpAsync(CancellationToken cancellation) => await CreateClient().ReadAsync(
-        EtcdCodec.Encode(EtcdQueryKind.Status, []), ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+    public async Task CatchUpAsync(CancellationToken cancellation) =>
+        await ReadAsync(EtcdQueryKind.Status, cancellation).ConfigureAwait(false);
 
     /// <summary>Returns the client URLs of the present members.</summary>
     public async Task<IEnumerable<string>> ReadClientUrlsAsync(CancellationToken cancellation)
@@ -124,7 +122,7 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
     {
         var (jobs, directory, time) = (_member.Host.Jobs, _member.Directory, _member.Time);
         var watch = new StoreWatch(
-            _member.Groups, directory, _member.Host.Events, _member.Options.QuotaBytes, time, _member.Logger)
+            _hosted, directory, _member.Host.Events, _member.Options.QuotaBytes, time, _member.Logger)
         {
             Quota = Observers.Quota,
         };
@@ -167,7 +165,7 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
     public override IEnumerable<Problem> FindProblems() =>
     [
         .. _problems?.Find() ?? [],
-        .. new RoleProblems(_member.Host, Observers.Users, _member.KeyValues.Store).Find(),
+        .. new RoleProblems(_member.Host, Observers.Users, _member.Regions).Find(),
     ];
 
     /// <inheritdoc/>
@@ -206,5 +204,5 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
     }
 
     private ValueTask<ReadResult> ReadAsync(EtcdQueryKind kind, CancellationToken cancellation) =>
-        CreateClient().ReadAsync(EtcdCodec.Encode(kind, []), ReadConsistency.Linearizable, cancellation);
+        _member.CreateEtcdClient().ReadAsync(EtcdCodec.Encode(kind, []), ReadConsistency.Linearizable, cancellation);
 }

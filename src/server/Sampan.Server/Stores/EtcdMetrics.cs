@@ -11,7 +11,7 @@ using Sampan.Server.Parts;
 namespace Sampan.Server.Stores;
 
 /// <summary>The metrics of the etcd keys and their group. They have etcd's names where they mean the same.</summary>
-internal sealed class EtcdMetrics(ServerMember member, EtcdObservers etcd)
+internal sealed class EtcdMetrics(MemberCore member, EtcdObservers etcd)
 {
     private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(1);
 
@@ -94,8 +94,8 @@ internal sealed class EtcdMetrics(ServerMember member, EtcdObservers etcd)
         (string Reason, bool IsActive)[] shortages =
         [
             ("disk", isDiskFull),
-            ("regions_disk", member.KeyValues.Store.Space.Refusal is not null),
-            ("quota", dataBytes is { } bytes && etcd.Quota.IsActive(bytes, member.Etcd.Options.QuotaBytes)),
+            ("regions_disk", member.Regions.Space.Refusal is not null),
+            ("quota", dataBytes is { } bytes && etcd.Quota.IsActive(bytes, member.Services.QuotaBytes)),
             ("memory", etcd.Memory.IsActive),
             ("alarm_nospace", etcd.Alarms.Has(AlarmType.Nospace)),
         ];

@@ -19,10 +19,10 @@ internal static class StoreSettings
     private const int LogSegmentsPerSnapshot = 4;
 
     /// <summary>The options of the store and of its port for other members.</summary>
-    public static HostOptions Of(ServerOptions options, TimeProvider time) => new()
+    public static HostOptions Of(ServerOptions options, StoreEnvironment machine) => new()
     {
-        Store = StoreOptionsOf(options),
-        Port = PortOf(options, time) with
+        Store = StoreOptionsOf(options, machine),
+        Port = PortOf(options, machine.Time) with
         {
             AlsoListen = options.MorePeerEndpoints,
             // Members that are added later learn it from the others.
@@ -100,14 +100,14 @@ internal static class StoreSettings
             ? settings with { SelfSigned = new(hosts, years, time, folder) }
             : settings;
 
-    private static StoreOptions StoreOptionsOf(ServerOptions options) => new()
+    private static StoreOptions StoreOptionsOf(ServerOptions options, StoreEnvironment machine) => new()
     {
         // Otherwise an upgrade could not be undone. The first change of the members adds them, and the first lease.
         RecordsAddresses = false,
         Store = new StoreId(options.Self.Id),
         ClusterId = options.ClusterId,
-        Incarnation = new Incarnation(RandomBits.Next(), RandomBits.Next()),
-        Boot = new BootId(RandomBits.Next()),
+        Incarnation = new Incarnation(machine.NextRandom(), machine.NextRandom()),
+        Boot = new BootId(machine.NextRandom()),
         ElectionTimeout = options.ElectionTimeout,
         HeartbeatInterval = options.HeartbeatInterval,
         ElectionRoundTrip = options.ElectionRoundTrip,

@@ -20,6 +20,7 @@ internal sealed class SimulatedNetwork
     private readonly FaultCounts _faultCounts;
     private readonly SortedDictionary<StoreId, SimulatedTransport> _attached = [];
     private readonly List<StorePair> _pairs = [];
+    private readonly Dictionary<(StoreId, StoreId), StorePair> _between = [];
 
     // Stores whose hosts refuse new connections for some time, although their processes run.
     private readonly Dictionary<StoreId, Instant> _refusing = [];
@@ -42,6 +43,7 @@ internal sealed class SimulatedNetwork
             for (var j = i + 1; j < stores.Count; j++)
             {
                 _pairs.Add(new StorePair(this, stores[i], stores[j]));
+                _between[(stores[i], stores[j])] = _between[(stores[j], stores[i])] = _pairs[^1];
             }
         }
     }
@@ -110,17 +112,8 @@ internal sealed class SimulatedNetwork
         _attached.TryGetValue(store, out transport);
 
     /// <summary>Sends a message; those to unknown stores are dropped.</summary>
-    public void Send(SimulatedTransport from, StoreId to, StoreMessage message)
-    {
-        foreach (var pair in _pairs)
-        {
-            if ((pair.First == from.Store && pair.Second == to) || (pair.Second == from.Store && pair.First == to))
-            {
-                pair.Send(from, message);
-                return;
-            }
-        }
-    }
+    public void Send(SimulatedTransport from, StoreId to, StoreMessage message) =>
+        _between.GetValueOrDefault((from.Store, to))?.Send(from, message);
 
     /// <summary>Breaks a connection because one end no longer accepts the other.</summary>
     public void Disconnect(SimulatedTransport from, StoreId to, BootId boot)
@@ -175,16 +168,8 @@ internal sealed class SimulatedNetwork
     }
 
     /// <summary>Blocks or unblocks messages from one store to another.</summary>
-    public void Block(StoreId from, StoreId to, bool isBlocked)
-    {
-        foreach (var pair in _pairs)
-        {
-            if ((pair.First == from && pair.Second == to) || (pair.Second == from && pair.First == to))
-            {
-                pair.Block(to, isBlocked);
-            }
-        }
-    }
+    public void Block(StoreId from, StoreId to, bool isBlocked) =>
+        _between.GetValueOrDefault((from, to))?.Block(to, isBlocked);
 
     /// <summary>
     /// Sends a handshake that must be refused: of another cluster, or with the store's own ID. Nothing about its sender

@@ -24,10 +24,10 @@ public sealed class PartTests : IDisposable
         await HealthCalls.UseAllPartsAsync(first);
         await HealthCalls.UntilAsync(first, "/features", "\"producer-expiry\",\"obstacle\":null");
         await QueueMembers.UntilAsync(() => member.Groups.All(group =>
-            member.Directory.TryGet(group.Id, out var found) && found.Status.Configuration.Voters.Length == 3));
+            member.Core.Directory.TryGet(group.Id, out var found) && found.Status.Configuration.Voters.Length == 3));
 
         await cluster.Stores[2].Server.StopAsync();
-        var health = await member.Cluster.Survey.ReadAsync(CancellationToken.None);
+        var health = await member.Core.Cluster.Survey.ReadAsync(CancellationToken.None);
         var needing = health.FindStopObstacles(first.Options.Self.Id).DistinctBy(group => group.Plan.Part).ToArray();
         Assert.True(needing.Length >= parts.Length);
         Assert.DoesNotContain(needing, group => group.Plan.Part.StartsWith("group ", StringComparison.Ordinal));

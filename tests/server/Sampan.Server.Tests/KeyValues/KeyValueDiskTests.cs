@@ -43,7 +43,7 @@ public sealed class KeyValueDiskTests : IDisposable
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
         await store.PutAsync("a", "b");
         var (host, limit, free) = (store.Server.Host, TimeSpan.FromMinutes(2), 0.5);
-        var regions = store.Server.Member.KeyValues.Store;
+        var regions = store.Server.Core.Regions;
         regions.Space = new DiskSpace(_ => free);
         var keys = SampanKeyValueExtensions.KeyValues(host, limit);
         var revision = await keys.PutAsync("a", "1");

@@ -58,7 +58,7 @@ internal static class KafkaFrames
                 'b' => () => body.WriteInt8((sbyte)number),
                 'h' => () => body.WriteInt16((short)number),
                 'i' => () => body.WriteInt32(number),
-                'l' => () => body.WriteInt64(number),
+                'l' => () => body.WriteInt64(long.Parse(field[1..], CultureInfo.InvariantCulture)),
                 '#' => () => body.WriteLength(number),
                 '\'' => () => body.WriteString(field[1..]),
                 'n' => () => body.WriteString(null),

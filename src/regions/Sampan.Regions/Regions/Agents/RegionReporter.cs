@@ -220,7 +220,7 @@ internal sealed class RegionReporter
 
     private ReportedStore DescribeStore(PlacementState state)
     {
-        var disk = DiskUsage.Read(_regions.Database.DataPath);
+        var disk = _options.ReadUsage(_regions.Database.DataPath);
         return new ReportedStore
         {
             Store = Store.Value,

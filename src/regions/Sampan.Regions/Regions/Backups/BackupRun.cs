@@ -31,7 +31,7 @@ internal sealed class BackupRun(
     /// <summary>Sends the file. Throws a <see cref="RaftException"/> if a part of the cluster is unavailable.</summary>
     public async Task RunAsync(bool hasMessages)
     {
-        _messages = store.ServerParts?.BeginMessages(hasMessages, cancellation);
+        _messages = store.BackupSources?.BeginMessages(hasMessages, cancellation);
         try
         {
             await RepeatAsync(hasMessages && _messages is not null).ConfigureAwait(false);
@@ -48,7 +48,7 @@ internal sealed class BackupRun(
         var failures = new Dictionary<GroupId, int>();
         for (var attempt = 1; attempt <= AttemptsMax; attempt++)
         {
-            var id = RandomBits.Next();
+            var id = host.NextRandom();
             var regions = new FrozenRegions(directory, id, _timeout, host.Time)
             {
                 AskOthersAsync = AskOthersAsync,
@@ -83,7 +83,7 @@ internal sealed class BackupRun(
     }
 
     private Task<bool> HasAsync(GroupId group) =>
-        store.ServerParts?.HasGroupAsync(group, cancellation) ?? Task.FromResult(true);
+        store.BackupSources?.HasGroupAsync(group, cancellation) ?? Task.FromResult(true);
 
     private async Task<bool> TryFreezeAsync(FrozenRegions regions)
     {
@@ -113,7 +113,7 @@ internal sealed class BackupRun(
         var time = new ByteWriter();
         time.UInt64((ulong)host.Time.GetUtcNow().UtcTicks);
         _parts.Add(FrozenPart.Of(RecordKind.Time, time.Finish()));
-        if (store.ServerParts is { } server)
+        if (store.BackupSources is { } server)
         {
             _parts.AddRange(await server.FreezeAsync(cancellation).ConfigureAwait(false));
         }

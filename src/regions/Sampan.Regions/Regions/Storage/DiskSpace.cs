@@ -82,9 +82,9 @@ internal sealed class DiskSpace
 
     private string? MessageRefusal => Refusal ?? (RefusesMessages ? RefusingOnlyMessages : null);
 
-    /// <summary>Returns the free part of the disk with this folder.</summary>
-    public static double ReadFreePart(string folder) =>
-        DiskUsage.Read(folder) is { TotalBytes: > 0 } disk ? (double)disk.FreeBytes / disk.TotalBytes : 1;
+    /// <summary>Returns the free part of a disk.</summary>
+    public static double FreePartOf(DiskUsage disk) =>
+        disk.TotalBytes > 0 ? (double)disk.FreeBytes / disk.TotalBytes : 1;
 
     /// <summary>Whether a store has reported so little space that it refuses messages.</summary>
     public static bool IsNearlyFull(ReportedStore store) => store.FreeBytes < store.TotalBytes * MessagesFreePartMin;

@@ -15,35 +15,40 @@ internal static class SpaceRecovery
     private static readonly TimeSpan _diskInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Runs until it is canceled.</summary>
-    public static async Task RunAsync(RegionStore store, TimeProvider time, CancellationToken stopping)
+    public static async Task RunAsync(RegionStore store, StoreHost host, CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(_interval, time);
-        var last = (Ended: time.GetTimestamp(), Duration: TimeSpan.Zero);
+        using var timer = new PeriodicTimer(_interval, host.Time);
+        var endedAt = host.Time.GetTimestamp();
+        var duration = TimeSpan.Zero;
         double? abandonedAt = null;
         while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
         {
+            var free = store.Space.FreePart;
+            var refusesKeys = store.Space.Refusal is not null;
+            var isNeeded = (refusesKeys || store.Space.RefusesMessages) && free > FreePartMin;
+            var canHelp = store.Database.HasDeletions || free > abandonedAt + (FreePartMin / 2);
+
             // Expiring keys cause deletions all the time. While keys are accepted, their writes need the disk too.
-            var (space, refusesKeys) = (store.Space, store.Space.Refusal is not null);
-            if ((refusesKeys || space.RefusesMessages) && space.FreePart is > FreePartMin and var free
-                && (store.Database.HasDeletions || free > abandonedAt + (FreePartMin / 2))
-                && time.GetElapsedTime(last.Ended) >= last.Duration * (refusesKeys ? 1 : 10))
+            var pause = refusesKeys ? duration : 10 * duration;
+            if (isNeeded && canHelp && host.Time.GetElapsedTime(endedAt) >= pause)
             {
-                var begun = time.GetTimestamp();
-                abandonedAt = await TryCompactAsync(store, time, stopping).ConfigureAwait(false) ? null : free;
-                last = (time.GetTimestamp(), time.GetElapsedTime(begun));
+                var begun = host.Time.GetTimestamp();
+                abandonedAt = await TryCompactAsync(store, host, stopping).ConfigureAwait(false) ? null : free;
+                endedAt = host.Time.GetTimestamp();
+                duration = host.Time.GetElapsedTime(begun);
             }
         }
     }
 
-    private static async Task<bool> TryCompactAsync(RegionStore store, TimeProvider time, CancellationToken stopping)
+    private static async Task<bool> TryCompactAsync(RegionStore store, StoreHost host, CancellationToken stopping)
     {
         using var ended = new CancellationTokenSource();
-        var compaction = FlushWorker.RunAsync("region-compact", () => store.Database.MaybeCompact(ended.Token), time);
+        var compaction = host.RunBlockingAsync("region-compact", () => store.Database.MaybeCompact(ended.Token));
         try
         {
             while (!compaction.IsCompleted && store.Space.Measure(store.Database.DataPath) > FreePartMin)
             {
-                await ChangeSignal.WaitAsync(compaction, _diskInterval, time, stopping).ConfigureAwait(false);
+                await ChangeSignal.WaitAsync(compaction, _diskInterval, host.Time, stopping).ConfigureAwait(false);
             }
         }
         finally

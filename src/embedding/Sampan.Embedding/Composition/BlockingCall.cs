@@ -1,13 +1,13 @@
 using Sampan.Base;
 using Sampan.Io;
 
-namespace Sampan.Regions.Storage;
+namespace Sampan.Composition;
 
 /// <summary>
-/// Runs one flush on a thread of its own, because it can take seconds. A waiting thread of the pool would delay
+/// Runs one call on a thread of its own, because it can take seconds. A waiting thread of the pool would delay
 /// requests on few cores, and a worker of the store would count as stalled.
 /// </summary>
-internal sealed class FlushWorker(string name, Func<bool> flush) : IWorker, IWorkerOwner, IWorkerAlarm
+internal sealed class BlockingCall(string name, Func<bool> call) : IWorker, IWorkerOwner, IWorkerAlarm
 {
     private static readonly WorkerThreadOptions _limits =
         new() { SlowCallLimit = TimeSpan.FromMinutes(10), StallLimit = TimeSpan.FromHours(1) };
@@ -17,14 +17,10 @@ internal sealed class FlushWorker(string name, Func<bool> flush) : IWorker, IWor
     /// <inheritdoc/>
     public string Name => name;
 
-    /// <summary>Returns the result of <see cref="DurableRegions.TryFlush"/>.</summary>
-    public static Task<bool> TryFlushAsync(DurableRegions regions, TimeProvider time) =>
-        RunAsync("region-flush", regions.TryFlush, time);
-
-    /// <summary>Runs a flush on a thread with this name, and returns its result.</summary>
-    public static async Task<bool> RunAsync(string name, Func<bool> flush, TimeProvider time)
+    /// <summary>Runs a call on a thread with this name, and returns its result.</summary>
+    public static async Task<bool> RunAsync(string name, Func<bool> call, TimeProvider time)
     {
-        var worker = new FlushWorker(name, flush);
+        var worker = new BlockingCall(name, call);
         var runner = new WorkerThreadRunner(time, _limits, worker);
         runner.Add(worker, worker.Name);
         runner.Start(worker);
@@ -41,7 +37,7 @@ internal sealed class FlushWorker(string name, Func<bool> flush) : IWorker, IWor
     /// <inheritdoc/>
     public Instant RunOnce()
     {
-        _ended.SetResult(flush());
+        _ended.SetResult(call());
         return Instant.Never;
     }
 

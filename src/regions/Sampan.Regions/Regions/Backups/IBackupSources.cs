@@ -3,7 +3,7 @@ using Sampan.Model;
 namespace Sampan.Regions.Backups;
 
 /// <summary>What a member of <c>sampan server</c> adds to a backup. All reads are linearizable.</summary>
-internal interface IServerParts
+internal interface IBackupSources
 {
     /// <summary>Whether the cluster has created a group that exists only on demand.</summary>
     Task<bool> HasGroupAsync(GroupId group, CancellationToken cancellation);

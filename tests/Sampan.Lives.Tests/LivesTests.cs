@@ -1,0 +1,45 @@
+using System.Globalization;
+using Sampan.Lives.Tests.Machines;
+
+namespace Sampan.Lives.Tests;
+
+/// <summary>Real members and embedded stores live through the events that a seed chooses.</summary>
+[Collection(Simulator.Shared)]
+[Trait("Level", "Slow")]
+public sealed class LivesTests(Simulator simulator)
+{
+    [Theory]
+    [InlineData("embedded")]
+    [InlineData("members")]
+    public async Task A_seed_repeats_exactly_in_another_process(string kind)
+    {
+        using var other = new Simulator();
+
+        var first = await simulator.TryAsync(Program.ScenarioOf(kind), seed: 1);
+        var second = await other.TryAsync(Program.ScenarioOf(kind), seed: 1);
+
+        Assert.Equal(first.Details, second.Details);
+        Assert.Equal(first.Hash, second.Hash);
+    }
+
+    [Theory]
+    [InlineData("embedded")]
+    [InlineData("members")]
+    [Trait("Part", "seeds")]
+    public async Task A_cluster_is_like_a_new_one_after_each_event(string kind)
+    {
+        var outcomes = new List<Outcome>();
+        foreach (var seed in Enumerable.Range(Read("SAMPAN_SEED") ?? 1, Read("SAMPAN_LIVES") ?? 10))
+        {
+            outcomes.Add(await simulator.TryAsync(Program.ScenarioOf(kind), (ulong)seed));
+            outcomes.RemoveAll(outcome => outcome.Failure is null);
+        }
+
+        var causes = string.Join('\n', outcomes.Select(outcome => outcome.Failure));
+        Assert.True(outcomes is [], $"{causes}\n\n{outcomes.FirstOrDefault()?.Details}");
+    }
+
+    private static int? Read(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
+        ? int.Parse(text, CultureInfo.InvariantCulture)
+        : null;
+}

@@ -1,0 +1,36 @@
+using System.Globalization;
+using Sampan.Lives.Tests.Machines;
+using Sampan.Lives.Tests.Members;
+
+namespace Sampan.Lives.Tests.Loads;
+
+/// <summary>Moves money between regions of the key-value store. Each transfer leaves a receipt that expires.</summary>
+internal sealed class Transfers(World world) : Load
+{
+    public static readonly Bytes[] Accounts = [.. Enumerable.Range(0, 10).Select(i => (Bytes)$"account/{i}")];
+
+    /// <summary>The sum of all accounts; null after a command has warned that it can be wrong.</summary>
+    public long? Total { get; set; } = 0;
+
+    protected override async Task<long> WriteAsync(Clients member, int number)
+    {
+        var accounts = world.Shuffle(Accounts);
+        var result = await member.Keys.WriteAsync(
+            KeyWrite.Add(accounts[0], -number),
+            KeyWrite.Add(accounts[1], number),
+            KeyWrite.Put($"receipt/{number}", $"{number}").ExpireAfter(Cluster.Retention));
+        Assert.True(result.Succeeded);
+        return 0;
+    }
+
+    protected override async Task<Dictionary<int, long>> ReadAsync(Clients member)
+    {
+        var total = await member.Keys.TransactAsync(async keys => (await keys.GetAsync(Accounts)).Sum(NumberOf));
+        Total ??= total;
+        Assert.True(total == Total, $"{member.Core.Options.Name} has a total of {total} instead of {Total}.");
+        return (await member.Keys.ScanAsync("receipt/").ToListAsync()).ToDictionary(one => NumberOf(one), _ => 0L);
+    }
+
+    private static int NumberOf(KeyValue? found) =>
+        int.Parse(found?.Value.ToString() ?? "0", CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,224 @@
+using System.CommandLine;
+using Sampan.Cli.Inspect;
+using Sampan.Io;
+using Sampan.Lives.Tests.Machines;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Placement.Commands;
+using Sampan.Placement.Queries;
+using Sampan.Placement.State;
+using Sampan.Protocol.Etcd;
+using Sampan.Server;
+using Sampan.Server.Endpoints;
+using Sampan.Server.Options;
+
+namespace Sampan.Lives.Tests.Members;
+
+/// <summary>Takes the steps of the manual, each as early as the product allows, and repeats refused ones.</summary>
+internal sealed class Administrator(World world)
+{
+    private int _restores;
+
+    public Cluster Cluster { get; } = new(world);
+
+    private List<Node> Members => Cluster.Members;
+
+    /// <summary>Proposes a decision to the placement group, and waits until it is carried out.</summary>
+    public static async Task DecideAsync(Clients member, ICommand<PlacementState, ulong> command)
+    {
+        var number = await member.Placement.ProposeAsync(command, term: null, default);
+        Decision? decision;
+        do
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(200), member.Core.Time);
+            decision = Array.Find(await ReadHistoryAsync(member), one => one.Number == number);
+        }
+        while (decision is { EndTime: null });
+        RefusedException.Unless(decision is { Failure: null }, $"{decision?.Failure}");
+    }
+
+    public static void List(IReadOnlyList<Node> nodes, string state)
+    {
+        foreach (var node in nodes)
+        {
+            node.Flags[Node.Peers] = string.Join(',', nodes.Select(one => $"{one.Name}={one.Url}"));
+            node.Flags[Node.State] = state;
+        }
+    }
+
+    /// <summary>Starts a new cluster. It has only etcd keys until <see cref="UseAllParts"/>.</summary>
+    public Administrator Found(int members)
+    {
+        Members.AddRange(Enumerable.Range(0, members).Select(_ => Cluster.CreateNode()));
+        List(Members, "new");
+        Start(Members);
+        Members.ForEach(member => world.Repeat("found the cluster", () => member.Call(Cluster.Loads[0].WriteAsync)));
+        return this;
+    }
+
+    public Administrator UseAllParts()
+    {
+        Cluster.KeepWriting();
+        Cluster.Do("create the first topic", Cluster.Messages.CreateAsync);
+        Cluster.AssertLikeNew();
+        return this;
+    }
+
+    /// <summary>Starts members in any order, and sometimes far apart.</summary>
+    public void Start(IEnumerable<Node> nodes)
+    {
+        foreach (var node in world.Shuffle(nodes))
+        {
+            node.Start();
+            world.Pass(world.UpTo(world.Choose([0.01, 1, 10])));
+        }
+    }
+
+    public void StopAll() => Array.ForEach(world.Shuffle(Members), member => member.Stop());
+
+    public void AwaitSafeToStop(Node node) => Cluster.Do($"stop {node.Name} safely", async member =>
+    {
+        var (status, text) = await new ClusterEndpoints(member.Core.Cluster, node.Id).CheckStopAsync(null, default);
+        RefusedException.Unless(status == 200, text);
+    });
+
+    public Node Add(Node node, bool isLearner = false)
+    {
+        Change($"add {node.Name}", list => list.Any(one => one.PeerURLs.Contains(node.Url)), member =>
+            member.EtcdAsync<MemberAddResponse>(new MemberAddRequest { PeerURLs = { node.Url }, IsLearner = isLearner }));
+        node.Flags[Node.Peers] = string.Join(',', Members.Append(node).Select(one => $"{one.Name}={one.Url}"));
+        node.Flags[Node.State] = "existing";
+        node.MayFail = false;
+        world.Repeat($"start {node.Name}", () =>
+        {
+            // A service manager repeats a start that has failed.
+            if (node.Computer.Process is null)
+            {
+                node.Start();
+            }
+
+            world.RunUntil(() => node.Running is not null || node.Exit is not null, TimeSpan.FromMinutes(1));
+            return node.Call(_ => Task.CompletedTask);
+        });
+        Members.AddRange(isLearner ? [] : [node]);
+        return node;
+    }
+
+    public void Promote(Node node)
+    {
+        Change($"promote {node.Name}", list => !list.Any(one => one.ID == node.Id && one.IsLearner), member =>
+            member.EtcdAsync<MemberPromoteResponse>(new MemberPromoteRequest { ID = node.Id }));
+        Members.Add(node);
+    }
+
+    /// <summary>Removes a member, and waits until it has exited.</summary>
+    public void Remove(Node node)
+    {
+        Members.Remove(node);
+        node.MayFail = true;
+        Change($"remove {node.Name}", list => list.All(one => one.ID != node.Id), member =>
+            member.EtcdAsync<MemberRemoveResponse>(new MemberRemoveRequest { ID = node.Id }));
+        world.Repeat("complete a removal", () => node.Computer.Process is null ? null : $"{node.Name} still runs");
+    }
+
+    /// <summary>Runs <c>sampan region rescue</c>.</summary>
+    public void Rescue()
+    {
+        world.Note("  rescue");
+        var begun = world.Now;
+        Cluster.Loads[1..].ForEach(load => load.Forget(all: false));
+        Cluster.Do("rescue the regions", member => DecideAsync(member, new BeginRescue("the test requested it")));
+        AcceptLosses(begun);
+    }
+
+    /// <summary>Runs <c>sampan recover</c>. The clients then know only this member.</summary>
+    public void Recover(Node survivor)
+    {
+        world.Note($"  recover {survivor.Name}");
+        var begun = world.Now;
+        survivor.Kill();
+        Members.Clear();
+        Members.Add(survivor);
+        Cluster.Loads.ForEach(load => load.Forget(all: false));
+        using var output = new StringWriter();
+        var console = new InvocationConfiguration { Output = TextWriter.Null, Error = output };
+        var code = survivor.Computer.Run(machine => RecoverCommand
+            .RunAsync(machine, Node.DataPath, [], isConfirmed: true, discardsQueue: false, console)
+            .GetAwaiter().GetResult());
+        Assert.True(code == 0, $"The recovery has failed: {output}");
+        survivor.Start();
+        Cluster.Do("read after a recovery", async member => await member.Keys.GetAsync("any"));
+        AcceptLosses(begun);
+    }
+
+    public byte[] Save()
+    {
+        using var file = new MemoryStream();
+        Cluster.Loads.ForEach(load => load.MarkSafe());
+        Cluster.Do("save a backup", member =>
+        {
+            file.SetLength(0);
+            return member.Core.Host.SendBackupAsync(hasMessages: true, part => file.WriteAsync(part).AsTask(), default);
+        });
+        return file.ToArray();
+    }
+
+    /// <summary>Restores a backup on all members, which are stopped, with their present settings.</summary>
+    public void Restore(byte[] backup)
+    {
+        _restores++;
+        Cluster.Loads.ForEach(load => load.Forget(all: false));
+        foreach (var node in Members)
+        {
+            node.Flags[Node.Token] = $"restore-{_restores}";
+            node.Computer.Wipe();
+            node.Computer.Run(machine =>
+            {
+                using (var file = machine.Files.Open("/backup", FileOpenMode.CreateNew))
+                {
+                    file.Write(0, backup);
+                }
+
+                return new MemberRestore(machine, InitialMember.From(node.Settings))
+                    .Run("/backup", MemberRestore.ToClock);
+            });
+        }
+
+        Start(Members);
+    }
+
+    private static async Task<Decision[]> ReadHistoryAsync(Clients member) =>
+        await member.Placement.ReadAsync(new ListDecisions(Count: int.MaxValue), ReadConsistency.Linearizable, default);
+
+    // Old records may be missing only if `sampan region history` says so.
+    private void AcceptLosses(DateTimeOffset begun) => Cluster.Do("read the history", async member =>
+    {
+        var reasons = (await ReadHistoryAsync(member)).Where(one => one.Time >= begun).Select(one => one.Reason).ToList();
+        Cluster.Transfers.Total = null;
+        foreach (var (load, loss) in Cluster.Loads[1..].Zip(["values are lost", "messages are lost"]))
+        {
+            load.Forget(all: reasons.Exists(reason => reason.Contains(loss, StringComparison.Ordinal)));
+        }
+    });
+
+    // Any member can crash during a change. It is restarted at once.
+    private void Change(string goal, Func<IList<Member>, bool> isDone, Func<Clients, Task> change)
+    {
+        world.Note($"  {goal}");
+        var victim = world.Random.Chance(1, 4) ? world.Choose(Members) : null;
+        world.Plan(world.UpTo(world.Choose([0.01, 0.1])), () =>
+        {
+            if (victim?.Running is not null)
+            {
+                victim.Kill();
+                victim.Start();
+            }
+        });
+        Cluster.Do(goal, async member =>
+        {
+            var list = await member.EtcdAsync<MemberListResponse>(new MemberListRequest { Linearizable = true });
+            await (isDone(list.Members) ? Task.CompletedTask : change(member));
+        });
+        victim = null;
+    }
+}

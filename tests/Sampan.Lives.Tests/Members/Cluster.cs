@@ -1,0 +1,145 @@
+using Sampan.Lives.Tests.Loads;
+using Sampan.Lives.Tests.Machines;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Placement.Commands;
+using Sampan.Placement.Queries;
+using Sampan.Placement.State;
+using Sampan.Server.Health;
+
+namespace Sampan.Lives.Tests.Members;
+
+/// <summary>The members of a cluster, the clients that keep writing to all its parts, and their checks.</summary>
+internal sealed class Cluster
+{
+    /// <summary>How long receipts and messages are kept. No life is so long.</summary>
+    public static readonly TimeSpan Retention = TimeSpan.FromHours(6);
+
+    // These problems describe the last minutes, and not the present.
+    private static readonly string[] _memories = ["elections", "disk_slow", "clock_jumped"];
+
+    private readonly World _world;
+    private readonly List<Node> _all = [];
+    private int _topics;
+
+    public Cluster(World world)
+    {
+        _world = world;
+        Transfers = new Transfers(world);
+        Messages = new Messages(world, this, "orders", partitions: 4);
+        Loads = [new EtcdKeys(), Transfers, Messages];
+        world.Describe = () => _all.SelectMany(Describe);
+    }
+
+    /// <summary>The voters, whose addresses the clients have.</summary>
+    public List<Node> Members { get; } = [];
+
+    /// <summary>The settings that new computers get.</summary>
+    public Dictionary<string, string> Flags { get; } = new(StringComparer.Ordinal);
+
+    public Transfers Transfers { get; }
+
+    public Messages Messages { get; }
+
+    public List<Load> Loads { get; }
+
+    public Node CreateNode()
+    {
+        _all.Add(new Node(_world, (ulong)_all.Count + 1));
+        Flags.ToList().ForEach(flag => _all[^1].Flags[flag.Key] = flag.Value);
+        return _all[^1];
+    }
+
+    public Node? Find(string? host) => host is null ? null : _all[(int)Computer.NumberOf(host).Value - 1];
+
+    public void KeepWriting()
+    {
+        if (Members.Count > 0 && _world.Choose(Members).Running is { } member)
+        {
+            _world.Observe(_world.Choose(Loads).WriteAsync(member), failure => Node.RefusalOf(failure) is not null);
+        }
+
+        _world.Plan(_world.UpTo(1), KeepWriting);
+    }
+
+    /// <summary>Repeats requests through running members until they succeed.</summary>
+    public void Do(string goal, Func<Clients, Task> call) => _world.Repeat(
+        goal, () => _world.Shuffle(Members).OrderBy(member => member.Running is null).First().Call(call));
+
+    /// <summary>Checks that the cluster does everything that a new one does.</summary>
+    public void AssertLikeNew()
+    {
+        _world.Note("check");
+        var topic = new Messages(_world, this, $"new-{++_topics}", partitions: 1);
+        Do("create a topic", topic.CreateAsync);
+        Do("write to a new topic", topic.WriteAsync);
+        Do("split or merge a region", ChangeRegionAsync);
+        AssertServes(Members);
+        AwaitNoProblem();
+        if (Members.Count >= 3 && _world.Random.Chance(1, 2))
+        {
+            var lost = _world.Choose(Members);
+            lost.Stop();
+            AssertServes([.. Members.Except([lost])]);
+            AwaitProblem("member_down");
+            lost.Start();
+        }
+
+        Do("read a new topic", topic.CheckAsync);
+        Do("delete a topic", topic.DeleteAsync);
+        Loads.ForEach(load => load.MarkSafe());
+        AwaitNoProblem();
+    }
+
+    public void AssertServes(IReadOnlyList<Node> members)
+    {
+        foreach (var (member, load) in members.SelectMany(_ => Loads, (member, load) => (member, load)))
+        {
+            _world.Repeat($"write {load.GetType().Name}", () => member.Call(load.WriteAsync));
+            _world.Repeat($"read {load.GetType().Name}", () => member.Call(load.CheckAsync));
+        }
+    }
+
+    public void AwaitProblem(string code) => Do($"see the problem {code}", async member =>
+    {
+        var codes = (await member.Core.Cluster.ReadProblemsAsync(default)).Select(one => one.Code).ToArray();
+        RefusedException.Unless(codes.Contains(code, StringComparer.Ordinal), $"[{string.Join(' ', codes)}]");
+    });
+
+    // Unlike the list for people, this one includes the problems that have only just begun.
+    public void AwaitNoProblem() => Do("become healthy", async member =>
+    {
+        var survey = member.Core.Cluster.Survey;
+        var health = await survey.ReadAsync(default);
+        var problem = new ClusterProblems(health, member.Core.Text.NameOf).Find(survey.Members, _ => true)
+            .Where(one => one.Severity > Severity.Note).ExceptBy(_memories, one => one.Code, StringComparer.Ordinal)
+            .FirstOrDefault();
+        RefusedException.Unless(problem is null, $"{problem?.Code}: {problem?.Text}");
+        RefusedException.Unless(health.Voters.ToHashSet().SetEquals(Members.Select(one => one.Id)), "other voters");
+    });
+
+    private static IEnumerable<string> Describe(Node node) => node.Running?.Core is not { } core ? [] :
+    [
+        $"{node.Name} ({node.Id}) {core.Host.Events.Obstacle}",
+        .. from status in core.Directory.List().Select(one => one.Status)
+           let members = status.Configuration.Members.ToArray().Select(one => core.Text.NameOf(one.Store.Value)
+               + (status.Configuration.IsVoter(one.Replica) ? null : "?") + (one.Replica == status.Leader ? "*" : null))
+           let region = RegionNumber.Of(status.Group)
+           select $"  {(region > 0 ? $"region {RegionNumber.NameOf(region)}" : status.Group)}: term {status.Term}, "
+               + $"applied {status.AppliedIndex} of {status.LastIndex}, [{string.Join(' ', members)}] {status.Failure}",
+        .. core.Regions.Replicas.State.Decisions.TakeLast(6).Select(one =>
+            $"  {one.Time:T} to {one.EndTime:T}: {RegionNumber.NameOf(one.Region)} {one.Text}. {one.Failure}"),
+    ];
+
+    private async Task ChangeRegionAsync(Clients member)
+    {
+        var key = _world.Choose(Transfers.Accounts).Memory.ToArray();
+        await member.Keys.GetAsync(key);
+        var all = await member.Placement.ReadAsync(new ListRegions(), ReadConsistency.Linearizable, default);
+        var regions = all.Select(one => one.Report).OfType<ReportedRegion>().Where(one => one.Keys is { }).ToList();
+        var source = regions.Find(one => one.Keys!.Range.Contains(key)) ?? throw new RefusedException("no report");
+        var previous = regions.Find(one => one.Keys!.IsFollowedBy(source.Keys!));
+        var goal = regions.Count < 4 || previous is null ? Goal.OfSplit(0, key) : Goal.OfMerge(previous.Region);
+        await Administrator.DecideAsync(member, Decide.For(source, goal, "the test requested it"));
+    }
+}

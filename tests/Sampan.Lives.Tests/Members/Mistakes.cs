@@ -1,0 +1,98 @@
+using Sampan.Lives.Tests.Loads;
+using Sampan.Lives.Tests.Machines;
+
+namespace Sampan.Lives.Tests.Members;
+
+/// <summary>Starts members that believe something wrong, and corrects the mistake a while later.</summary>
+internal sealed class Mistakes(World world, Administrator admin)
+{
+    private Cluster Cluster => admin.Cluster;
+
+    private List<Node> Members => Cluster.Members;
+
+    public void StartWithWrongClock()
+    {
+        var (wrong, late) = world.Shuffle(Members) is [var first, var second, ..] ? (first, second) : default;
+        admin.StopAll();
+        wrong.Computer.ClockError = TimeSpan.FromHours(world.Choose([8, 8, -8]));
+        admin.Start(Members.Except([late]));
+        world.Pass(world.UpTo(20));
+        Cluster.AssertServes([.. Members.Except([late])]);
+        Cluster.AwaitProblem("clock");
+        late.Start();
+        world.Pass(world.UpTo(5));
+        wrong.Computer.ClockError = TimeSpan.Zero;
+    }
+
+    /// <summary>Someone makes a test cluster from copies of the disks, with other names, addresses and token.</summary>
+    public void StartCopies()
+    {
+        admin.StopAll();
+        var copies = Members.ConvertAll(member =>
+        {
+            var copy = Cluster.CreateNode();
+            copy.Computer.CopyDisk(member.Computer);
+            copy.Flags[Node.Token] = "test";
+            copy.MayFail = true;
+            return copy;
+        });
+        Administrator.List(copies, "existing");
+        admin.Start(Members);
+        admin.Start(copies);
+        copies.ForEach(copy => copy.Call(member => EtcdKeys.PutAsync(member, "k/1", BitConverter.GetBytes(1))));
+        world.Pass(world.UpTo(10));
+        copies.ForEach(copy => copy.Kill());
+    }
+
+    /// <summary>Members have learned of a recovery that excludes them, and restart while they cannot reach it.</summary>
+    public void StartFencedSite()
+    {
+        var survivor = world.Choose(Members);
+        var old = Members.Except([survivor]).ToList();
+        old.ForEach(member => member.MayFail = true);
+        world.CutOff([survivor.Computer]);
+        admin.Recover(survivor);
+        world.Heal();
+        world.Repeat("fence the old site", () => old.Find(member => member.Exit is null)?.Name);
+
+        world.CutOff([survivor.Computer]);
+        admin.Start(old);
+        AssertAcceptsNothing(old[0]);
+        old.ForEach(member => member.Kill());
+        world.Heal();
+    }
+
+    /// <summary>The oldest member loses its disk, and starts with the settings of its first start.</summary>
+    public void StartWiped()
+    {
+        var wiped = Members[0];
+        Members.Remove(wiped);
+        wiped.Kill();
+        wiped.Computer.Wipe();
+        wiped.MayFail = true;
+        var id = wiped.Id;
+        wiped.Start();
+        AssertAcceptsNothing(wiped);
+
+        wiped.Kill();
+        wiped.Computer.Wipe();
+        wiped.Id = id;
+        admin.Remove(wiped);
+        admin.Add(wiped);
+    }
+
+    public void ChangeToken()
+    {
+        admin.StopAll();
+        Administrator.List(Members, "existing");
+        Members.ForEach(member => member.Flags[Node.Token] = "changed");
+        admin.Start(Members);
+    }
+
+    private void AssertAcceptsNothing(Node node)
+    {
+        world.Pass(TimeSpan.FromSeconds(5));
+        var refusal = node.Call(member => EtcdKeys.PutAsync(member, "lost", []));
+        Assert.True(refusal is not null, $"{node.Name} has acknowledged a write as a second cluster.");
+    }
+}
