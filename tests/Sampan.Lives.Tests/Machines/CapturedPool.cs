@@ -10,6 +10,8 @@ namespace Sampan.Lives.Tests.Machines;
 /// </summary>
 internal static class CapturedPool
 {
+    private const BindingFlags Hidden = BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
+
     private static ConcurrentQueue<object>? _queue;
 
     /// <summary>Limits the pool to one thread, and blocks that thread for good.</summary>
@@ -24,7 +26,6 @@ internal static class CapturedPool
         });
         blocked.SignalAndWait();
 
-        const BindingFlags Hidden = BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
         var pool = typeof(ThreadPool).GetField("s_workQueue", Hidden)?.GetValue(null);
         _queue = pool?.GetType().GetField("workItems", Hidden)?.GetValue(pool) as ConcurrentQueue<object>
             ?? throw new InvalidOperationException($"The thread pool of .NET {Environment.Version} has another queue.");
@@ -34,6 +35,15 @@ internal static class CapturedPool
     public static Action? Take() => _queue is null
         ? throw new InvalidOperationException($"A world must run in the process of a {nameof(Simulator)}.")
         : _queue.TryDequeue(out var work) ? ActionOf(work) : null;
+
+    /// <summary>Keeps the finalizer of an abandoned <see cref="PeriodicTimer"/> from continuing a dead job.</summary>
+    public static void Abandon(object timerState)
+    {
+#pragma warning disable CA1816 // The timer must be neither disposed nor finalized.
+        timerState.GetType().GetFields(Hidden).Select(field => field.GetValue(timerState)).OfType<PeriodicTimer>()
+            .ToList().ForEach(GC.SuppressFinalize);
+#pragma warning restore CA1816
+    }
 
     private static Action ActionOf(object work) => work is Task task
         ? () => ExecuteFromThreadPool(task, Thread.CurrentThread)

@@ -195,7 +195,14 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
         public override DateTimeOffset GetUtcNow() =>
             world.Now + process.Now.Since(world.Timeline.Now) + computer.ClockError;
 
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            Checked.CreateTimer(callback, state, dueTime, period);
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (period > TimeSpan.Zero && state is not null)
+            {
+                world.PeriodicTimers.Add(state);
+            }
+
+            return Checked.CreateTimer(callback, state, dueTime, period);
+        }
     }
 }

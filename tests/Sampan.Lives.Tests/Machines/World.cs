@@ -41,6 +41,9 @@ internal sealed class World
     /// <summary>Returns the state of the stores, after a failure.</summary>
     public Func<IEnumerable<string?>> Describe { get; set; } = () => [];
 
+    /// <summary>The states of all periodic timers, which must not be collected during the run.</summary>
+    public List<object> PeriodicTimers { get; } = [];
+
     /// <summary>Runs after the scenario.</summary>
     public Action? Ended { get; set; }
 
@@ -56,6 +59,7 @@ internal sealed class World
         var reason = failure is null ? null : $"Seed {seed}: {failure.Message.Split('\n')[0]}";
         string?[] details = [.. world._trace, .. failure is null ? [] : world.Describe(), reason, failure?.ToString()];
         world.Ended?.Invoke();
+        world.PeriodicTimers.ForEach(CapturedPool.Abandon);
         return new(world.Timeline.Hash, world.Timeline.EventCount, reason, string.Join('\n', details));
     }
 
