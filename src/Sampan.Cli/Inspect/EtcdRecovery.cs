@@ -37,6 +37,7 @@ internal sealed class EtcdRecovery(IFileSystem files, TimeProvider time, string 
             throw new FileSystemException(FileFailure.NoSpace, failure.Operation, SavedPath, advice);
         }
 
+        MemberRestore.ForgetMembers(files, dataPath);
         return MemberRestore.Recover(state, time.GetUtcNow());
     }
 

@@ -231,6 +231,11 @@ public sealed class SampanStore : IAsyncDisposable
 
         try
         {
+            if (Host.Exclusion.Refusal is { } excluded)
+            {
+                throw new SampanException(excluded);
+            }
+
             Host.Listen();
             Host.Open(Intercept);
         }

@@ -87,6 +87,12 @@ public sealed class MultiRaftStore : IGroupDirectory
     /// <summary>The recovery generation, which each new group must have. Any thread.</summary>
     internal ulong RecoveryGeneration => _workers.Membership.View.RecoveryGeneration;
 
+    /// <summary>Receives the messages of other stores.</summary>
+    internal TransportInbox Inbox => _inbox;
+
+    /// <summary>Whether this process has learned that a recovery excludes the store. Any thread.</summary>
+    internal bool IsFenced => _workers.Membership.View.Fenced is not null;
+
     /// <summary>The round of the log writer that runs now, or 0; and what lacks space. Any thread.</summary>
     internal (int OpenRound, bool IsLogFull, bool IsOutOfSpace) Disk =>
         (_workers.LogWriter.OpenRound, _workers.LogWriter.MustSaveSpace, _workers.IsOutOfSpace);

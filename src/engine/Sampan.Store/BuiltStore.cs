@@ -23,6 +23,7 @@ public sealed class BuiltStore : IDisposable
                 .Select(group => group.Group),
         ];
         HadEntries = recovered.Groups.Any(group => group.LastIndex > group.Base.Index);
+        LogTimeTicks = recovered.Groups.Select(group => group.TimeTicks).DefaultIfEmpty().Max();
         _store = store;
         _log = log;
         _directory = directory;
@@ -47,6 +48,18 @@ public sealed class BuiltStore : IDisposable
 
     /// <inheritdoc cref="MultiRaftStore.Disk"/>
     internal (int OpenRound, bool IsLogFull, bool IsOutOfSpace) Disk => _store.Disk;
+
+    /// <summary>The time of the latest entry before the start; 0 if there was none.</summary>
+    internal long LogTimeTicks { get; }
+
+    /// <inheritdoc cref="MultiRaftStore.IsFenced"/>
+    internal bool IsFenced => _store.IsFenced;
+
+    /// <summary>The handshake of the last store that has tried to connect; null if none has.</summary>
+    internal Handshake? LastCaller => _store.Inbox.LastCaller;
+
+    /// <summary>Sets the function that decides whether the votes of a store count, before the start.</summary>
+    internal void CountVotesIf(Func<StoreId, bool> mayElect) => _store.Inbox.MayElect = mayElect;
 
     /// <summary>Sets the function that answers <see cref="AskAsync"/> of other stores, before the start.</summary>
     internal void AnswerWith(Func<ReadOnlyMemory<byte>, Task<byte[]>> answer) =>

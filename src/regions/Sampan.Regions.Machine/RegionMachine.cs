@@ -39,6 +39,7 @@ internal sealed class RegionMachine : IStateMachine
     private readonly TransactionTable _rows;
     private readonly RegionTransactions _transactions;
     private RegionState _state;
+    private (long TimeTicks, Action<ulong, IStorageView> Receive)? _cut;
 
     /// <summary>
     /// Opens a region. If the storage does not contain it, it is new, and has all keys or none.
@@ -88,6 +89,12 @@ internal sealed class RegionMachine : IStateMachine
     {
         for (var i = 0; i < commands.Length; i++)
         {
+            if (commands[i].TimeTicks >= _cut?.TimeTicks)
+            {
+                Write();
+                MaybeCut(commands[i].Position.Index - 1);
+            }
+
             context.SetResult(i, Apply(commands[i], context.IsResultWanted(i)));
             _state.AppliedIndex = commands[i].Position.Index;
             if (_pending.SizeBytes > PendingBytesMax || _pending.HasUnseen)
@@ -118,6 +125,16 @@ internal sealed class RegionMachine : IStateMachine
                 Freeze(body[sizeof(ulong)..], new ByteReader(body).UInt64()),
             _ => Freeze(query, _state.LastRow),
         });
+
+    /// <summary>Passes the keys and their index to a function, before the first command of this time.</summary>
+    public void PlanCut(long timeTicks, Action<ulong, IStorageView> receive) => _cut = (timeTicks, receive);
+
+    /// <summary>Makes a planned cut now. All commands up to this index are written, and no later one.</summary>
+    public void MaybeCut(ulong index)
+    {
+        _cut?.Receive(index, _storage.Freeze());
+        _cut = null;
+    }
 
     /// <summary>Frees the views of backups, which keep the storage open. No command may follow.</summary>
     public void Close() => _backups.FreeUntil(long.MaxValue);

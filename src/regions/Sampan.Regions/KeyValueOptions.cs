@@ -39,6 +39,9 @@ public sealed record KeyValueOptions
     /// <summary>Returns why RocksDB cannot be used in this process; null if it can.</summary>
     internal Func<string?> FindProblem { get; set; } = NativeRocksDb.FindProblem;
 
+    /// <summary>The time between two comparisons of the replicas; null for none.</summary>
+    internal TimeSpan? ComparisonInterval { get; init; } = TimeSpan.FromHours(1);
+
     /// <summary>Opens a simulated database in a folder; null for RocksDB.</summary>
     internal Func<string, IRegionStorage>? OpenStorage { get; init; }
 

@@ -169,7 +169,7 @@ internal sealed class GroupRequests(
     /// <summary>Sends the state of this store's replica, or for group 0 a backup of the cluster, in parts.</summary>
     public Task SaveAsync(SaveRequest request, Func<SaveResponse, Task> send, CancellationToken cancellation)
     {
-        Divert(host.Disk.HasDamagedKeys() ? DiskState.Low : DiskState.Stopped);
+        Divert(host.Disk.HasDamagedKeys() ? DiskState.Impaired : DiskState.Stopped);
         return request.Group == 0
             ? host.SendBackupAsync(request.Messages, SendAsync, cancellation)
             : host.Backups.SendAsync(Find(request.Group), SendAsync, cancellation);
@@ -257,14 +257,14 @@ internal sealed class GroupRequests(
             // On a full disk, a region cannot apply the writes that a read waits for.
             var isRegion = find(group) is { IsMovable: true };
             var failing = isCommand || isRegion ? DiskState.Full : DiskState.Stopped;
-            Divert(isRegion && host.Disk.HasDamagedKeys() ? DiskState.Low : failing);
+            Divert(isRegion && host.Disk.HasDamagedKeys() ? DiskState.Impaired : failing);
         }
 
         if (find(group)?.ObjectionTo(request.Span, isCommand) is { } objection)
         {
             if (objection.Code == RaftErrorCode.NoSpace)
             {
-                Divert(DiskState.Low);
+                Divert(DiskState.Impaired);
             }
 
             throw objection;

@@ -5,6 +5,7 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Server.Logging;
+using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Stores;
 using Sampan.Storage.Identity;
@@ -16,7 +17,7 @@ namespace Sampan.Server;
 /// <summary>
 /// Finds the IDs of a store that was added to a running cluster (<c>--initial-cluster-state existing</c>). The cluster
 /// chose them at the addition, so the store asks the members before its first start. Later starts use the data
-/// directory, and the settings no longer matter.
+/// directory, unless it seems to be a copy of another member's.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class JoiningMember
@@ -38,6 +39,8 @@ public sealed class JoiningMember
     /// <summary>Asks a simulated member; null for sockets.</summary>
     internal Func<ClusterMember, Task<Handshake?>>? AskAsync { get; init; }
 
+    private IEnumerable<ClusterMember> Others => _options.Members.Where(member => member != _options.Self);
+
     private string Address => AddressOf(_options.Self);
 
     /// <summary>
@@ -53,15 +56,46 @@ public sealed class JoiningMember
 
         if (ReadIdentity() is { } stored)
         {
-            return stored.Store.Value == _options.Self.Id && stored.ClusterId == _options.ClusterId
+            var self = _options.Self with { Id = stored.Store.Value };
+            var known = KnownMembers.Read(_files, _options.DataPath);
+            await RefuseCopyAsync(stored, known).WaitAsync(cancellation).ConfigureAwait(false);
+            return self == _options.Self && stored.ClusterId == _options.ClusterId
                 ? _options
-                : With(stored.ClusterId, _options.Self with { Id = stored.Store.Value }, []);
+                : With(stored.ClusterId, self, known.Where(one => one.Id != self.Id && IsListed(one)));
         }
 
-        return Choose(await AskAllAsync().WaitAsync(cancellation).ConfigureAwait(false));
+        return Choose(await AskAllAsync(Others).WaitAsync(cancellation).ConfigureAwait(false));
     }
 
     private static string AddressOf(ClusterMember member) => StoreAddress.Of(member.PeerUrl).ToString();
+
+    private bool IsListed(ClusterMember known) =>
+        Others.Select(AddressOf).Contains(AddressOf(known), StringComparer.Ordinal);
+
+    // A copy would connect to the original cluster, and vote there in place of the original. A member that has moved
+    // keeps its name and its peers, and no longer runs at its former address.
+    private async Task RefuseCopyAsync(StoreIdentity stored, ClusterMember[] known)
+    {
+        if (known.Length < 2 || Array.Find(known, one => one.Id == stored.Store.Value) is not { } former
+            || string.Equals(AddressOf(former), Address, StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        var sign = !string.Equals(former.Name, _options.Name, StringComparison.Ordinal) ? $"is named {_options.Name}"
+            : Others.Any() && !known.Any(IsListed) ? "lists none of the other members in --initial-cluster"
+            : (await AskAllAsync([former]).ConfigureAwait(false))[0].Members?.Store == stored.Store
+                ? "that member still runs"
+                : null;
+        if (sign is not null)
+        {
+            throw new ServerFailedException(
+                $"The data directory {Path.GetFullPath(_options.DataPath)} belongs to the member {former}, but this "
+                + $"node has the URL {ClusterMember.Text(_options.Self.PeerUrl)}, and {sign}. A copy of a member would "
+                + "corrupt the original cluster, so create a second cluster from a backup. To move the member, stop "
+                + "it, keep its name, and list the present members.");
+        }
+    }
 
     // Returns null if the directory has no data of a store.
     private StoreIdentity? ReadIdentity()
@@ -92,11 +126,12 @@ public sealed class JoiningMember
             FailureTexts.OfStart(exception, text.AfterDamage, text.Of) ?? exception.Message, exception);
     }
 
-    private async Task<(ClusterMember Member, Handshake? Members, string? Problem)[]> AskAllAsync()
+    private async Task<(ClusterMember Member, Handshake? Members, string? Problem)[]> AskAllAsync(
+        IEnumerable<ClusterMember> asked)
     {
         var question = StoreSettings.AskMembers(_options, _time, new StoreEvents(new Log(
             _logger, StoreSettings.Of(_options, new()).Watch, new OperatorText(_options.Members), _time)));
-        return await Task.WhenAll(_options.Members.Where(member => member != _options.Self).Select(async member =>
+        return await Task.WhenAll(asked.Select(async member =>
         {
             if (AskAsync is not null)
             {

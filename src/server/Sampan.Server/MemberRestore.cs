@@ -16,6 +16,7 @@ using Sampan.Queue.Backups;
 using Sampan.Regions.Backups;
 using Sampan.Server.Alarms;
 using Sampan.Server.Discovery;
+using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
 using Sampan.Storage.Backups;
@@ -66,6 +67,13 @@ public sealed class MemberRestore
 
     /// <summary>After a restore, sentences that say what the new cluster lacks, and what is left to do.</summary>
     public IReadOnlyList<string> Notes { get; private set; } = [];
+
+    /// <summary>Lets a recovered member start with any name and address, because it has no peers anymore.</summary>
+    public static void ForgetMembers(IFileSystem files, string dataPath)
+    {
+        files.DeleteFile(KnownMembers.PathIn(dataPath));
+        files.SyncDirectory(dataPath);
+    }
 
     /// <summary>Returns etcd's state after a recovery, with a raised revision and paused sagas.</summary>
     public static ISnapshotWriter Recover(RestoredState state, DateTimeOffset now)

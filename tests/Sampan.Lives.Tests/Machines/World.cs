@@ -13,13 +13,13 @@ internal sealed class World
 {
     private const int ComputersMax = 48;
 
-    // Revisions continue at the time after a restore, which needs a realistic date.
-    private static readonly DateTimeOffset _origin = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
     private readonly HashSet<StoreId> _cutOff = [];
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private readonly List<string> _trace = [];
     private volatile string? _failure;
+
+    // Revisions continue at the time after a restore, which needs a realistic date.
+    private DateTimeOffset _origin = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private World(ulong seed)
     {
@@ -125,6 +125,9 @@ internal sealed class World
     }
 
     public void Plan(TimeSpan delay, Action action) => Timeline.Schedule(Timeline.Now.After(delay), action);
+
+    /// <summary>Advances the date while no process runs.</summary>
+    public void Skip(TimeSpan duration) => _origin += duration;
 
     public void Pass(TimeSpan duration) => RunUntil(() => false, duration);
 

@@ -114,6 +114,12 @@ internal sealed class Cluster
         var problem = new ClusterProblems(health, member.Core.Text.NameOf).Find(survey.Members, _ => true)
             .Where(one => one.Severity > Severity.Note).ExceptBy(_memories, one => one.Code, StringComparer.Ordinal)
             .FirstOrDefault();
+        Assert.True(problem?.Code is not "keys_differ", problem?.Text);
+        if (problem?.Text.Contains("it has no keys, and `sampan region rescue`", StringComparison.Ordinal) == true)
+        {
+            await Administrator.DecideAsync(member, new BeginRescue("the list of problems advised it"));
+        }
+
         RefusedException.Unless(problem is null, $"{problem?.Code}: {problem?.Text}");
         RefusedException.Unless(health.Voters.ToHashSet().SetEquals(Members.Select(one => one.Id)), "other voters");
     });

@@ -1,4 +1,8 @@
+using Sampan.Health;
+using Sampan.Lives.Tests.Loads;
 using Sampan.Lives.Tests.Machines;
+using Sampan.Protocol.Etcd;
+using Sampan.Testing.Workers;
 
 namespace Sampan.Lives.Tests.Members;
 
@@ -43,6 +47,59 @@ internal sealed class Lifetime(World world, Administrator admin)
         lost.Computer.Wipe();
         admin.Remove(lost);
         admin.Add(world.Random.Chance(1, 2) ? lost : Cluster.CreateNode());
+    }
+
+    /// <summary>A member gets another address, with or without `sampan member update`.</summary>
+    public void Move()
+    {
+        var (old, moved) = (world.Choose(Members), Cluster.CreateNode());
+        if (world.Random.Chance(1, 2))
+        {
+            var update = new MemberUpdateRequest { ID = old.Id, PeerURLs = { moved.Url } };
+            Cluster.Do("announce an address", member => member.EtcdAsync<MemberUpdateResponse>(update));
+        }
+
+        old.Stop();
+        moved.Computer.CopyDisk(old.Computer);
+        moved.Flags["name"] = old.Name;
+        Members[Members.IndexOf(old)] = moved;
+        Administrator.List(Members, "existing");
+        moved.Start();
+    }
+
+    /// <summary>All keys with a time to live expire, and all messages reach the end of their retention.</summary>
+    public void StopForDays()
+    {
+        admin.StopAll();
+        world.Skip(TimeSpan.FromDays(2));
+        Cluster.Loads[1..].ForEach(load => load.Forget(all: true));
+        admin.Start(Members);
+        Cluster.Do("see keys expire", async member =>
+        {
+            var receipts = await member.Keys.ScanAsync("receipt/").ToListAsync();
+            RefusedException.Unless(receipts.TrueForAll(one => one.ExpiresAt > world.Now), "an old receipt is left");
+        });
+    }
+
+    public void HoldFormats()
+    {
+        Cluster.Do("hold formats", member => EtcdKeys.PutAsync(member, FeatureTable.HoldKey, []));
+        RestartAll();
+        Cluster.AssertServes(Members);
+        var release = new DeleteRangeRequest { Key = EtcdKeys.KeyOf(FeatureTable.HoldKey) };
+        Cluster.Do("release formats", member => member.EtcdAsync<DeleteRangeResponse>(release));
+    }
+
+    public void SlowOneDisk()
+    {
+        var slow = world.Choose(Members);
+        var process = slow.Computer.Process!;
+        var usual = process.Latencies;
+        process.Latencies = usual with { Sync = LatencyRange.Microseconds(500_000, 2_000_000), SlowSyncOneIn = 0 };
+        world.Repeat("take over from a slow disk", () =>
+            slow.Running!.Core.Directory.List().FirstOrDefault(group => group.Status.IsLeader)?.Id.ToString());
+        Cluster.AssertServes([.. Members.Except([slow])]);
+        process.Latencies = usual;
     }
 
     public void RestartAll()
@@ -107,17 +164,19 @@ internal sealed class Lifetime(World world, Administrator admin)
     private Action[] ListEvents()
     {
         var mistakes = new Mistakes(world, admin);
-        Action[] always = [RestartAll, HangDisks, Restore];
+        var sites = new Sites(world, admin);
+        Action[] always = [RestartAll, HangDisks, Restore, StopForDays, HoldFormats];
         Action[] ofThree =
         [
-            .. always, Shrink, Replace, RestartInTurn, CutOff, Recover, .. Environment.GetEnvironmentVariable("NOMIS") is null ? (Action[])[mistakes.StartWithWrongClock,
-            mistakes.StartCopies, mistakes.StartFencedSite, mistakes.StartWiped, mistakes.ChangeToken] : [],
+            .. always, Shrink, Replace, Move, RestartInTurn, CutOff, SlowOneDisk, Recover, sites.LoseSite,
+            mistakes.StartWithWrongClock, mistakes.StartCopies, mistakes.ChangeToken,
+            .. Cluster.Flags["defaults"] is "0.3" ? [mistakes.StartFencedSite, mistakes.StartWiped] : (Action[])[],
         ];
         return Members.Count switch
         {
-            < 3 => [.. always, .. Enumerable.Repeat<Action>(Grow, 9)],
-            < 5 => [.. ofThree, Grow, Grow, Grow],
-            _ => [.. ofThree, Shrink, .. Enumerable.Repeat<Action>(Rescue, 6)],
+            < 3 => [.. always, .. Enumerable.Repeat<Action>(Grow, 15)],
+            < 5 => [.. ofThree, sites.SwitchSites, .. Enumerable.Repeat<Action>(Grow, 5)],
+            _ => [.. ofThree, Shrink, .. Enumerable.Repeat<Action>(Rescue, 9)],
         };
     }
 

@@ -26,6 +26,7 @@ internal sealed class Node
         Flags = new(StringComparer.Ordinal)
         {
             ["name"] = $"m{number}",
+            ["corrupt-check-time"] = "10s",
             ["data-dir"] = DataPath,
             ["listen-peer-urls"] = "http://0.0.0.0:1",
             ["initial-advertise-peer-urls"] = Url,

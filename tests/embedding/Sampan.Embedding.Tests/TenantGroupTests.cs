@@ -99,7 +99,7 @@ public sealed class TenantGroupTests : IAsyncLifetime
             Configuration = Configuration.Of([members[0] with { Priority = priority }, .. members[1..3]], members[3..]),
             Failure = null,
         };
-        var moves = LeaderSpread.Plan([.. Enumerable.Repeat(status, 9)], store => store.Value != down);
+        var moves = LeaderSpread.Plan([.. Enumerable.Repeat(status, 9)], (_, one) => one.Store.Value != down);
         var gained = members[1..3].Select(member => moves.Count(move => move.Target == member));
         Assert.Equal(expected, $"{9 - moves.Count} {string.Join(' ', gained)}");
     }

@@ -35,6 +35,7 @@ internal static class EmbeddedSettings
                 SnapshotGrowthPercent = 400,
             },
             Port = options.Stores.Count == 0 ? null : PortOf(options),
+            RemembersExclusion = options.HasDefaults03,
             DataPath = options.FullDataPath,
             SegmentBytes = Math.Max(SegmentBytes, StoreBuilder.SegmentBytesOf(options.GroupsMax)),
         };

@@ -2,6 +2,7 @@ using Sampan.Backups;
 using Sampan.Base;
 using Sampan.GroupAccess;
 using Sampan.Health;
+using Sampan.Io;
 using Sampan.Members;
 using Sampan.Model;
 using Sampan.MultiRaft;
@@ -36,6 +37,7 @@ internal sealed class StoreHost : IDisposable
         _environment = environment;
         _time = environment.Time;
         Backups = new BackupSender(_time);
+        Exclusion = new Exclusion(this, _options, environment.Files);
         Jobs = new StoreJobs(events, _time);
         Disk = new DiskHealth(this, options.Store.ElectionTimeout);
         Questions = new StoreQuestions(this);
@@ -50,6 +52,9 @@ internal sealed class StoreHost : IDisposable
             Questions.Answer(Question.Clock, _ => _clocks.Answer());
         }
     }
+
+    /// <summary>Whether a recovery has excluded this store.</summary>
+    public Exclusion Exclusion { get; }
 
     /// <summary>Decides when new formats may be used.</summary>
     public FeatureTable Features { get; }
@@ -127,6 +132,7 @@ internal sealed class StoreHost : IDisposable
         foreach (var range in _declared.Ranges)
         {
             range.Open(_options.DataPath, _environment.Files, _time);
+            range.AddAnswers(this);
         }
 
         var transport = Transport?.Messages ?? new UnconnectedTransport();
@@ -134,7 +140,7 @@ internal sealed class StoreHost : IDisposable
         {
             Options = _options.Store with { Peers = [.. (_options.Port?.Peers ?? []).Select(peer => peer.Store)] },
             Threads = new StoreThreads { IsFused = _environment.Processors <= FusedProcessorsMax },
-            Files = _environment.Files,
+            Files = new TimedFileSystem(_environment.Files, Disk.Syncs.Add, _time),
             DataPath = _options.DataPath,
             SegmentBytes = _options.SegmentBytes,
             Transport = intercept?.Invoke(transport) ?? transport,
@@ -147,6 +153,7 @@ internal sealed class StoreHost : IDisposable
         });
         _events.Groups = Store.Groups;
         Store.AnswerWith(Questions.AnswerAsync);
+        Store.CountVotesIf(voter => _clocks?.MayElect(voter) != false);
     }
 
     /// <summary>Sends the file of <c>sampan backup</c> in parts, or throws a <see cref="RaftException"/>.</summary>
@@ -171,6 +178,23 @@ internal sealed class StoreHost : IDisposable
 
     /// <summary>Whether a group had removed this store before its start.</summary>
     public bool WasRemoved(GroupId group) => Store?.WasRemoved(group) == true;
+
+    /// <summary>Returns the status of this store's replica of a group; null if it has none.</summary>
+    public GroupStatus? StatusOf(GroupId group) => Groups?.TryGet(group, out var found) == true ? found.Status : null;
+
+    /// <summary>Returns the <see cref="LeaderRank"/> of a store in a group.</summary>
+    public int RankOf(GroupId group, StoreId store)
+    {
+        var isSelf = store == _options.Store.Store;
+        return LeaderRank.Of(
+            isSelf || Transport?.IsConnected(store) != false,
+            isSelf ? Disk.State : Disk.StateOf(store.Value),
+            Find(group)?.ServesClientsOn(store.Value) != false);
+    }
+
+    /// <summary>Whether a member outranks the leader of a group (positive), or the leader outranks it.</summary>
+    public int CompareWithLeader(GroupStatus status, Member member) => RankOf(status.Group, member.Store)
+        - (status.Configuration.TryGetMember(status.Leader, out var leader) ? RankOf(status.Group, leader.Store) : 0);
 
     /// <summary>Finds how a group was declared; null if it was not.</summary>
     public GroupRange? Find(GroupId group) => _declared.Find(group);
@@ -202,6 +226,8 @@ internal sealed class StoreHost : IDisposable
     {
         Jobs.StartPeriodic("watch the disk", Disk.Interval, Disk.CheckAsync);
         Jobs.StartPeriodic("note the contacts", Disk.Interval, Replicas.NoteContactsAsync);
+        Jobs.StartPeriodic("delete removed replicas", 2 * Disk.Interval, Replicas.DeleteRemovedAsync);
+        Jobs.StartPeriodic("record an exclusion", Disk.Interval, _ => Exclusion.MaybeRecordAsync());
         if (_clocks is not null)
         {
             Jobs.StartPeriodic("compare the clocks", Disk.Interval, _clocks.CheckAsync);

@@ -70,6 +70,15 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
         // The instruments of the store cover most groups.
     }
 
+    /// <summary>Sets the answers to other stores. Called once, before the store starts.</summary>
+    public virtual void AddAnswers(StoreHost host)
+    {
+        // Most groups need only the messages of the engine.
+    }
+
+    /// <summary>Whether the clients of these groups can connect to a store, so that it can lead them.</summary>
+    public Func<ulong, bool> ServesClientsOn { get; init; } = static _ => true;
+
     /// <summary>Opens the channel for requests from outside the process.</summary>
     public virtual IGroupChannel ChannelTo(GroupId group, StoreHost host) => new LocalChannel(group, host);
 

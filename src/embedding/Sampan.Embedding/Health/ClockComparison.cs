@@ -8,17 +8,39 @@ namespace Sampan.Health;
 /// Sets the <see cref="StoreClock"/> to a time on which the system clocks of a majority agree. It asks the other stores
 /// at the start, each minute, and at each check while the own system clock differs.
 /// </summary>
+/// <remarks>
+/// Until a majority agrees, the store uses the earliest clock that it has read, unless that is behind its own log. A
+/// vote counts only after the voter's clock was read. So a leader never has a time that only its own clock has reached.
+/// </remarks>
 internal sealed class ClockComparison(StoreHost host, StoreClock clock)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromMinutes(1), _roundTripMax = TimeSpan.FromSeconds(1);
 
+    // Guards the changes of the clock, and the stores whose clocks were read (true) or are being read (false).
+    private readonly Lock _gate = new();
+    private readonly Dictionary<StoreId, bool> _read = [];
     private long? _comparedAt;
     private bool _wasWrong;
 
     /// <summary>Answers <see cref="Question.Clock"/>.</summary>
     public byte[] Answer() => StoreQuestions.Encode(writer => writer.Write(clock.SystemNow.UtcTicks));
 
-    /// <summary>Compares the clocks if that is due. Without a majority that agrees, the clock is not set.</summary>
+    /// <summary>Whether the votes of a store count. If not, it begins to read that clock. Any thread.</summary>
+    public bool MayElect(StoreId voter)
+    {
+        lock (_gate)
+        {
+            if (clock.IsConfirmed || !_read.TryAdd(voter, false))
+            {
+                return clock.IsConfirmed || _read[voter];
+            }
+        }
+
+        _ = AskAsync(voter, CancellationToken.None);
+        return false;
+    }
+
+    /// <summary>Compares the clocks if that is due.</summary>
     public async Task CheckAsync(CancellationToken stopping)
     {
         if (!_wasWrong && clock.SystemError == TimeSpan.Zero
@@ -37,7 +59,7 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
         if (Array.Find(times, IsOfMajority) is { } agreed)
         {
             _comparedAt = begun;
-            if (clock.Set(agreed, begun))
+            if (Confirm(agreed, begun))
             {
                 host.Events.OnRemark(
                     $"the clock has jumped ahead by {clock.RecentJump?.TotalSeconds:0} s, and most clocks of the "
@@ -59,6 +81,14 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
             2 * times.Count(other => (other - time)?.Duration() <= StoreClock.Tolerance) > times.Length;
     }
 
+    private bool Confirm(DateTimeOffset time, long timestamp)
+    {
+        lock (_gate)
+        {
+            return clock.Set(time, timestamp, isConfirmed: true);
+        }
+    }
+
     private async Task<DateTimeOffset?> ReadAsync(StoreId store, long begun, CancellationToken stopping)
     {
         if (store != host.Store?.Identity.Store && host.Transport?.IsConnected(store) != true)
@@ -66,12 +96,44 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
             return null;
         }
 
+        var time = await AskAsync(store, stopping).ConfigureAwait(false);
+        return clock.GetElapsedTime(begun) > _roundTripMax ? null : time;
+    }
+
+    private async Task<DateTimeOffset?> AskAsync(StoreId store, CancellationToken stopping)
+    {
         var answers = await host.Questions.AskAsync([store.Value], Question.Clock, [], stopping).ConfigureAwait(false);
-        if (!answers.TryGetValue(store.Value, out var answer) || clock.GetElapsedTime(begun) > _roundTripMax)
+        var time = answers.TryGetValue(store.Value, out var answer) ? Decode(answer) : null;
+        lock (_gate)
         {
-            return null;
+            if (!clock.IsConfirmed && time is { } other && IsSafer(other))
+            {
+                clock.Set(other, clock.GetTimestamp(), isConfirmed: false);
+            }
+
+            if (answer is not null)
+            {
+                _read[store] = true;
+            }
+            else if (!_read.GetValueOrDefault(store))
+            {
+                _read.Remove(store);
+            }
         }
 
+        return time;
+    }
+
+    // A clock that is behind the log is wrong, and would shorten the lives of new keys.
+    private bool IsSafer(DateTimeOffset other)
+    {
+        var own = clock.GetUtcNow();
+        var earliestTicks = host.Store?.LogTimeTicks - StoreClock.Tolerance.Ticks;
+        return other.UtcTicks >= earliestTicks && (other < own - StoreClock.Tolerance || own.UtcTicks < earliestTicks);
+    }
+
+    private DateTimeOffset? Decode(byte[] answer)
+    {
         // An earlier release does not tell its time, and must not keep this store from a corrected clock.
         if (!BinaryPrimitives.TryReadInt64LittleEndian(answer, out var ticks))
         {

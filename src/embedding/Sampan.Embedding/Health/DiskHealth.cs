@@ -6,13 +6,16 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Health;
 
 /// <summary>
-/// Keeps a store with a hung or full disk from doing more harm than a stopped store. It transfers its leaderships and
+/// Keeps a store with a sick disk from doing more harm than a stopped store. It transfers its leaderships and
 /// sends its clients away, but only where a majority of the voters has better disks. Otherwise it serves what it can.
 /// Healthy stores exchange no messages for this. Any thread.
 /// </summary>
 internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
 {
     private const int TransfersMax = 256;
+
+    // Disks that are about equally slow must not pass their leaders around.
+    private const int FasterFactor = 4;
 
     // A sick store repeats its report at each check, which can wait for answers and transfers.
     private const int ReportChecks = 12;
@@ -25,7 +28,11 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
 
     // Only the job changes these fields. Each request reads the first one.
     private volatile Diversion? _diversion;
+    private volatile bool _isOutpaced;
     private ulong _attempts;
+
+    /// <summary>The durations of the latest syncs.</summary>
+    public SyncTimes Syncs { get; } = new(host.Time);
 
     /// <summary>The interval between two checks: half an election timeout, and at least 500 ms.</summary>
     public TimeSpan Interval { get; } = TimeSpan.FromSeconds(Math.Max(electionTimeout.TotalSeconds, 1) / 2);
@@ -53,7 +60,7 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         _ when IsStalled => DiskState.Stopped,
         { IsLogFull: true } => DiskState.Stopped,
         { IsOutOfSpace: true } => DiskState.Full,
-        _ => host.IsShortOfSpace || HasDamagedKeys() ? DiskState.Low : DiskState.Healthy,
+        _ => host.IsShortOfSpace || HasDamagedKeys() || _isOutpaced ? DiskState.Impaired : DiskState.Healthy,
     };
 
     /// <summary>
@@ -97,7 +104,8 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         lock (_gate)
         {
             _reported[store] = (state, host.Time.GetTimestamp());
-            return [(byte)(_stall.IsSlow ? DiskState.Stopped : own)];
+            own = _stall.IsSlow ? DiskState.Stopped : own;
+            return [(byte)own, .. BitConverter.GetBytes(Syncs.Range.Longest.Ticks)];
         }
     }
 
@@ -111,8 +119,11 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
             _stall.Check(openRound);
         }
 
+        var sync = Syncs.Range.Shortest;
+        var isSlow = sync >= Interval / 2;
+        _isOutpaced &= isSlow;
         var (state, self) = (State, host.Store.Identity.Store.Value);
-        if (state == DiskState.Healthy)
+        if (state == DiskState.Healthy && !isSlow)
         {
             Divert(null);
             return;
@@ -122,18 +133,28 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         byte[] report = [.. StoreQuestions.Encode(writer => writer.Write(self)), (byte)state];
         var answers = await host.Questions.AskAsync(peers, Question.Disk, report, stopping).ConfigureAwait(false);
 
+        var groups = host.Store.Groups.List();
+        var faster = answers.Where(one => IsFaster(one.Value, sync)).Select(one => one.Key).ToHashSet();
+        _isOutpaced = isSlow && (_isOutpaced || groups.Any(group => HasSuccessor(group, faster)));
+
         // An earlier release counts as healthy. It never transfers the leadership back.
         var better = answers.Where(one => one.Value.FirstOrDefault() < (byte)state).Select(one => one.Key).ToHashSet();
-        var groups = host.Store.Groups.List();
-        var isReplaceable = groups.Any(group => FindSuccessors(group.Status.Configuration, better).Length > 0);
+        var isReplaceable = groups.Any(group => HasSuccessor(group, better));
         var cause = state switch
         {
-            DiskState.Low => HasDamagedKeys() ? "has damaged files" : "is nearly full",
+            DiskState.Impaired when HasDamagedKeys() => "has damaged files",
+            DiskState.Impaired => host.IsShortOfSpace ? "is nearly full" : "is slow",
             _ => IsStalled ? "does not respond" : "is full",
         };
         Divert(isReplaceable ? new(state, $"the disk of this member {cause}, so other members take over") : null);
         await HandOverAsync(groups, better, stopping).ConfigureAwait(false);
     }
+
+    private static bool IsFaster(byte[] answer, TimeSpan own) =>
+        answer.Length > sizeof(long) && BitConverter.ToInt64(answer, 1) < own.Ticks / FasterFactor;
+
+    private static bool HasSuccessor(IRaftGroup group, HashSet<ulong> better) =>
+        FindSuccessors(group.Status.Configuration, better).Length > 0;
 
     private void Divert(Diversion? diversion)
     {
@@ -150,8 +171,10 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         _attempts++;
         var transfers =
             from led in groups
-            where led.Status.IsLeader
-            let successors = FindSuccessors(led.Status.Configuration, better)
+            let status = led.Status
+            where status.IsLeader
+            let successors = Array.FindAll(FindSuccessors(status.Configuration, better), replica =>
+                status.Configuration.TryGetMember(replica, out var next) && host.CompareWithLeader(status, next) > 0)
             where successors.Length > 0
             select (led, successors[unchecked(led.Id.Value + _attempts) % (ulong)successors.Length]);
         await LeaderHandOver.RunAsync(transfers.Take(TransfersMax), electionTimeout, host.Events, host.Time, stopping)

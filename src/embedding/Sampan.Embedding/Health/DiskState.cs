@@ -6,8 +6,8 @@ internal enum DiskState : byte
     /// <summary>The disk accepts all writes.</summary>
     Healthy = 0,
 
-    /// <summary>A part refuses new data, to keep a reserve for deletions and the log, or it has damage.</summary>
-    Low = 1,
+    /// <summary>The log works, but others should lead: the disk is nearly full, slow, or has damage.</summary>
+    Impaired = 1,
 
     /// <summary>A snapshot does not fit, so the store refuses all proposals. Its log still advances.</summary>
     Full = 2,

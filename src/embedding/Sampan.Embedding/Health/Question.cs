@@ -38,4 +38,7 @@ internal enum Question : byte
 
     /// <summary>The receiver deletes its replica of an application's dynamic group.</summary>
     Deletion = 32,
+
+    /// <summary>The receiver sends an index, and the hash of the keys that a region had there.</summary>
+    RegionHash = 40,
 }

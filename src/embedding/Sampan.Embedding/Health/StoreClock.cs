@@ -34,12 +34,16 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider
     public TimeSpan? RecentJump =>
         _jump is { } jump && GetElapsedTime(jump.Timestamp).TotalHours < 1 ? jump.Length : null;
 
+    /// <summary>Whether a majority has agreed on the time since the start.</summary>
+    public bool IsConfirmed => _checked.IsConfirmed;
+
     /// <summary>Sets the time that it was at a timestamp. Returns whether that is a <see cref="RecentJump"/>.</summary>
-    public bool Set(DateTimeOffset utc, long timestamp)
+    public bool Set(DateTimeOffset utc, long timestamp, bool isConfirmed)
     {
-        var length = utc - _checked.Utc - GetElapsedTime(_checked.Timestamp, timestamp);
-        _checked = new Reading(utc, timestamp);
-        var hasJumped = length > Tolerance && SystemError == TimeSpan.Zero;
+        var before = _checked;
+        var length = utc - before.Utc - GetElapsedTime(before.Timestamp, timestamp);
+        _checked = new Reading(utc, timestamp, isConfirmed);
+        var hasJumped = before.IsConfirmed && length > Tolerance && SystemError == TimeSpan.Zero;
         _jump = hasJumped ? new Jump(length, timestamp) : _jump;
         return hasJumped;
     }
@@ -56,12 +60,12 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider
 
     private DateTimeOffset Limit(DateTimeOffset now)
     {
-        var (utc, timestamp) = _checked;
+        var (utc, timestamp, _) = _checked;
         var expected = utc + GetElapsedTime(timestamp);
         return (now - expected).Duration() <= Tolerance ? now : expected;
     }
 
-    private sealed record Reading(DateTimeOffset Utc, long Timestamp);
+    private sealed record Reading(DateTimeOffset Utc, long Timestamp, bool IsConfirmed = false);
 
     private sealed record Jump(TimeSpan Length, long Timestamp);
 }

@@ -28,9 +28,7 @@ internal static class LeaderSpread
             await Task.Delay(interval, host.Time, stopping).ConfigureAwait(false);
             groups.RemoveAll(group => group.Status.Failure is not null);
             var all = groups.ConvertAll(group => group.Status);
-            var down = (host.Transport?.GetTraffic() ?? []).Where(peer => !peer.IsConnected)
-                .Select(peer => peer.Store).ToHashSet();
-            var moves = Plan(all, store => !down.Contains(store) && IsHealthy(host, store));
+            var moves = Plan(all, (status, member) => host.CompareWithLeader(status, member) >= 0);
             if (moves.Count == 0 && all.TrueForAll(status => LeaderOf(status) is not null))
             {
                 return;
@@ -49,7 +47,7 @@ internal static class LeaderSpread
     /// position in the list. Stores that start together plan the same transfers.
     /// </summary>
     public static IReadOnlyList<(int Group, Member Target)> Plan(
-        IReadOnlyList<GroupStatus> groups, Func<StoreId, bool> isUsable)
+        IReadOnlyList<GroupStatus> groups, Func<GroupStatus, Member, bool> isUsable)
     {
         var led = groups.Select(LeaderOf).OfType<Member>().CountBy(leader => leader.Store).ToDictionary();
         var moves = new List<(int, Member)>();
@@ -61,7 +59,7 @@ internal static class LeaderSpread
             }
 
             var target = status.Configuration.Members.ToArray()
-                .Where(member => status.Configuration.IsIncomingVoter(member.Replica) && isUsable(member.Store)
+                .Where(member => status.Configuration.IsIncomingVoter(member.Replica) && isUsable(status, member)
                     && member.Priority >= Math.Max(leader.Priority, 1))
                 .DefaultIfEmpty(leader).MinBy(member => led.GetValueOrDefault(member.Store));
             if (led.GetValueOrDefault(target.Store) + 1 < led[leader.Store])
@@ -85,7 +83,7 @@ internal static class LeaderSpread
     {
         var status = await host.Replicas.InspectAsync(group.Status, stopping).ConfigureAwait(false);
         if (!status.Members.Any(member => member.Store == target.Store && member.Lag <= LagMax)
-            || !IsHealthy(host, target.Store) || host.IsLeaving)
+            || host.CompareWithLeader(status, target) < 0 || host.IsLeaving)
         {
             return false;
         }
@@ -100,7 +98,4 @@ internal static class LeaderSpread
             return false;
         }
     }
-
-    private static bool IsHealthy(StoreHost host, StoreId store) =>
-        (store == host.Store?.Identity.Store ? host.Disk.State : host.Disk.StateOf(store.Value)) == DiskState.Healthy;
 }

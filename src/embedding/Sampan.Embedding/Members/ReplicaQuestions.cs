@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Health;
 using Sampan.Model;
@@ -12,6 +13,8 @@ namespace Sampan.Members;
 /// </summary>
 internal sealed class ReplicaQuestions
 {
+    private const int SuspectsMax = 16;
+
     // A silent member must not use up the time limit of the caller.
     private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(2);
 
@@ -94,6 +97,27 @@ internal sealed class ReplicaQuestions
         }
     }
 
+    /// <summary>
+    /// Deletes replicas of regions that were removed before they knew whom to ask. They would refuse all requests that
+    /// reach this store. The proof is a committed configuration that lacks the store, and has used the replica's ID.
+    /// </summary>
+    public async Task DeleteRemovedAsync(CancellationToken stopping)
+    {
+        Invariant.Holds(_host.Groups is not null);
+        var suspects = _host.Groups.List().Select(group => group.Status)
+            .Where(status => status.Leader == ReplicaId.None && _host.Find(status.Group)?.IsMovable == true);
+        foreach (var own in suspects.OrderBy(_ => _host.NextRandom()).Take(SuspectsMax))
+        {
+            ulong[] others = [.. (_host.Transport?.GetTraffic() ?? []).Select(peer => peer.Store.Value)];
+            var replicas = await ReadAsync(others, own.Group, stopping).ConfigureAwait(false);
+            if (replicas.Values.Any(one => one?.HighestCommitted >= own.Replica.Value && !one.Stores.Contains(_self))
+                && _host.StatusOf(own.Group)?.Replica == own.Replica)
+            {
+                await _host.Groups.AbandonAsync(own.Group, stopping).ConfigureAwait(false);
+            }
+        }
+    }
+
     private static ulong[] StoresOf(GroupStatus? status) =>
         [.. (status?.Configuration.Members.ToArray() ?? []).Select(member => member.Store.Value).Distinct()];
 
@@ -155,6 +179,8 @@ internal sealed class ReplicaQuestions
         var voters = Array.FindAll(members?.Members.ToArray() ?? [], one => members?.IsVoter(one.Replica) == true);
         writer.Write((byte)voters.Length);
         Array.ForEach(voters, voter => writer.Write(voter.Store.Value));
+        var isCertain = status is { IsLeader: true, IsConfigurationCommitted: true };
+        writer.Write(isCertain && members is not null ? members.HighestReplica.Value : 0);
     });
 
     // The value is null for a store of an earlier release.
@@ -167,7 +193,8 @@ internal sealed class ReplicaQuestions
             reader.ReadUInt64(),
             reader.ReadUInt64(),
             ReadStores(reader),
-            reader.BaseStream.Position < reader.BaseStream.Length ? ReadStores(reader) : []))); // Not in release 0.2
+            reader.BaseStream.Position < reader.BaseStream.Length ? ReadStores(reader) : [], // Not in release 0.2
+            reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadUInt64() : 0)));
     }
 
     private Task<Dictionary<ulong, byte[]>> AskAsync(
@@ -179,5 +206,6 @@ internal sealed class ReplicaQuestions
         ulong CommitIndex,
         ulong AppliedIndex,
         IReadOnlyList<ulong> Stores,
-        IReadOnlyList<ulong> Voters);
+        IReadOnlyList<ulong> Voters,
+        ulong HighestCommitted);
 }

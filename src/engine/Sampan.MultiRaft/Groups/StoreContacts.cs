@@ -72,11 +72,14 @@ internal sealed class StoreContacts
         var last = _contacts.GetValueOrDefault(from.Store);
         // Values of an earlier process run mean nothing now.
         var known = last.Boot == from.Boot ? last : default;
+
+        // The other store can still echo a stamp from before this machine was rebooted, when its clock showed more.
+        var echo = heartbeat.Echo <= now ? heartbeat.Echo : Instant.Zero;
         var contact = new Contact(
             from.Boot,
             Instant.Max(known.Stamp, heartbeat.Stamp),
             now,
-            Instant.Max(known.Echo, heartbeat.Echo),
+            Instant.Max(known.Echo, echo),
             Math.Max(known.StoppedLeaders, heartbeat.StoppedLeaders),
             IsOpen: false);
         var isOpen = LastOf(contact).After(_options.ElectionTimeout) > now;

@@ -163,6 +163,11 @@ internal sealed partial class PeerTable
             PeerKnowledge.Named or PeerKnowledge.Unknown => false,
             _ => _records.TryGetValue(store, out var record) && record.Incarnation == came,
         };
+        if (!isSame && knowsUs && known is PeerKnowledge.Committed or PeerKnowledge.Recorded && HasOnlyHistory)
+        {
+            known = PeerKnowledge.Listed;
+        }
+
         return PeerRules.For(known, isSame ? PeerClaim.Same : knowsUs ? PeerClaim.KnowsUs : PeerClaim.Other);
     }
 
@@ -183,6 +188,10 @@ internal sealed partial class PeerTable
 
     private List<Incarnation> CommittedIncarnations(StoreId store) =>
         [.. _groups.On(store).Select(member => member.Incarnation).Where(one => one.IsBound).Distinct()];
+
+    // All configurations are from before this store was added, so its leader may have been readmitted since.
+    private bool HasOnlyHistory =>
+        _groups.On(_self.Store).All(member => member.Incarnation.IsBound && member.Incarnation != _self.Incarnation);
 
     private bool HasReplica => _groups.Count > 0;
 

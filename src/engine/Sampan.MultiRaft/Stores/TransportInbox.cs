@@ -35,11 +35,21 @@ internal sealed class TransportInbox : ITransportHandler
         _remote = remote;
     }
 
+    /// <summary>Whether the votes of a store count. It is also called for pre-votes. Set before the start.</summary>
+    public Func<StoreId, bool> MayElect { get; set; } = static _ => true;
+
+    /// <summary>The handshake of the last store that has tried to connect; null if none has.</summary>
+    public Handshake? LastCaller { get; private set; }
+
     /// <inheritdoc/>
     public Handshake Introduce(StoreId to) => _identity.Introduce(to);
 
     /// <inheritdoc/>
-    public void Decide(Handshake handshake, IHandshakeReply reply) => _identity.Decide(handshake, reply);
+    public void Decide(Handshake handshake, IHandshakeReply reply)
+    {
+        LastCaller = handshake.IsQuestion ? LastCaller : handshake;
+        _identity.Decide(handshake, reply);
+    }
 
     /// <inheritdoc/>
     public void Opened(StoreConnection connection) => _identity.Opened(connection);
@@ -72,6 +82,13 @@ internal sealed class TransportInbox : ITransportHandler
         if (message.Forward is { } forward && forward.Group == RemoteRequests.Address)
         {
             _remote.Receive(from, forward);
+            return;
+        }
+
+        if (message.Raft is { Kind: MessageKind.PreVoteResponse or MessageKind.VoteResponse } ballot
+            && !MayElect(from.Store) && ballot.Kind == MessageKind.VoteResponse
+            && _identity.Membership.View.AnswersQueries(from.Store))
+        {
             return;
         }
 

@@ -40,7 +40,10 @@ internal sealed class CatalogAccess
         _time = time;
         _retries = new RequestRetries(options.RequestTimeout, time);
         var commands = CatalogCommands.CreateSet();
-        Range = new TypedRange<CatalogState>(Id.Value, Id.Value, commands, isDynamic: false, Notice);
+        Range = new TypedRange<CatalogState>(Id.Value, Id.Value, commands, isDynamic: false, Notice)
+        {
+            ServesClientsOn = store => View.FindMember(store) is not null,
+        };
         _client = new(() => new(commands, new LocalChannel(Id, host), options.RequestTimeout, time));
     }
 
@@ -87,7 +90,7 @@ internal sealed class CatalogAccess
     }
 
     /// <summary>The status of this member's replica; null if it has none.</summary>
-    public GroupStatus? Status => _host.Groups?.TryGet(Id, out var group) == true ? group.Status : null;
+    public GroupStatus? Status => _host.StatusOf(Id);
 
     /// <summary>The store that leads the catalog; 0 if none is known.</summary>
     public ulong LeaderStore =>
@@ -273,7 +276,7 @@ internal sealed class CatalogAccess
         var members = status.Configuration;
         var successors = _options.Address is not null ? [] : members.Members.ToArray()
             .Where(member => members.IsVoter(member.Replica) && View.FindMember(member.Store.Value) is not null
-                && _options.IsConnected(member.Store.Value))
+                && _host.CompareWithLeader(status, member) > 0)
             .ToArray();
         if (successors.Length > 0)
         {

@@ -26,6 +26,7 @@ internal sealed class QueueRange : GroupRange
         (_regions, _disk, _isConnected) = (regions, disk, isConnected);
         Shared = machines;
         IsMovable = true;
+        ServesClientsOn = id => regions.Replicas.State.Stores.GetValueOrDefault(id)?.Report.HasKafkaAddress != false;
     }
 
     /// <summary>Whether all members know the commands for large batches.</summary>

@@ -121,7 +121,7 @@ internal sealed class QueueStore
     public long RegionProducersMax => Math.Max(1, Options.ProducersMax / Math.Max(1, Machines.Count));
 
     /// <summary>Whether the regions are being repaired after <c>sampan recover</c>.</summary>
-    public bool IsRecovering => FindStatus(RegionNumber.Placement)?.Configuration.RecoveryGeneration
+    public bool IsRecovering => _host.StatusOf(RegionNumber.Placement)?.Configuration.RecoveryGeneration
         > Regions.Replicas.State.RecoveryGeneration;
 
     /// <summary>
@@ -171,7 +171,7 @@ internal sealed class QueueStore
     }
 
     /// <summary>Whether this member believes that it leads a region.</summary>
-    public bool Leads(GroupId region) => FindStatus(region) is { IsLeader: true, Failure: null }
+    public bool Leads(GroupId region) => _host.StatusOf(region) is { IsLeader: true, Failure: null }
         && ObjectionTo(region) is null;
 
     /// <summary>Returns a number that changes when clients write to another part on this member.</summary>
@@ -189,7 +189,7 @@ internal sealed class QueueStore
         var report = Regions.Replicas.State.Regions.GetValueOrDefault(RegionNumber.Of(region))?.Report;
         var (leader, voters) = (report?.Leader ?? 0, report?.Voters ?? []);
         var (term, generation) = (report?.Term ?? 0, report?.Version ?? 0);
-        if (FindStatus(region) is { Failure: null, Configuration: { Members.IsEmpty: false } members } status)
+        if (_host.StatusOf(region) is { Failure: null, Configuration: { Members.IsEmpty: false } members } status)
         {
             leader = members.TryGetMember(status.Leader, out var member) ? member.Store.Value : 0;
             voters = [.. members.Members.ToArray().Where(one => members.IsVoter(one.Replica)).Select(StoreOf)];
@@ -273,10 +273,10 @@ internal sealed class QueueStore
     /// </summary>
     public async ValueTask<QueueMachine> ReadLatestAsync(GroupId region, CancellationToken cancellation)
     {
-        if (FindStatus(region) is not null)
+        if (_host.StatusOf(region) is not null)
         {
             await QueryAsync(region, ReadOnlyMemory<byte>.Empty, cancellation).ConfigureAwait(false);
-            if (FindStatus(region) is not null && Machines.Find(region) is { } machine)
+            if (_host.StatusOf(region) is not null && Machines.Find(region) is { } machine)
             {
                 return machine;
             }
@@ -318,10 +318,7 @@ internal sealed class QueueStore
         }
     }
 
-    private GroupStatus? FindStatus(GroupId group) =>
-        _host.Groups?.TryGet(group, out var found) == true ? found.Status : null;
-
-    private RaftException? ObjectionTo(GroupId region) => FindStatus(RegionNumber.Placement) is { } placement
+    private RaftException? ObjectionTo(GroupId region) => _host.StatusOf(RegionNumber.Placement) is { } placement
         ? Regions.Replicas.ObjectionTo(region, placement.Configuration.RecoveryGeneration)
         : null;
 

@@ -60,6 +60,11 @@ internal sealed class MemberPlan
             SpreadOverZones();
             AddLeaderZone();
         }
+        else if (_voters.Exists(voter => _overview.Find(voter) is null))
+        {
+            // The cluster has shrunk, so no store can replace that voter.
+            Shrink(_voters, _rule.Voters);
+        }
 
         return _reason is null ? null : (Goal.OfMembers(_voters, _learners), _reason);
     }
@@ -149,8 +154,8 @@ internal sealed class MemberPlan
             members.Add(next);
         }
 
-        // A cluster with one or two stores is no mistake.
-        if (members.Count < wanted && (!isVoter || wanted > PlacementRule.Default.Voters
+        // A cluster with one or two stores is no mistake. Neither is an empty region on all four stores.
+        if (members.Count < wanted && (!isVoter || _rule.Voters > Math.Max(members.Count, PlacementRule.Default.Voters)
             || FindOthers(isVoter).Any(store => !store.Store.IsLearner)))
         {
             NoteObstacle(Reason(), isVoter);

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
@@ -38,13 +39,19 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
         for (var bytes = 0L; results.Count < steps.Length && bytes < RegionLimits.PageBytes;)
         {
             var step = steps[results.Count];
+            var revision = state.Revision;
             writer.Bytes = 0;
             results.Add(new FoundKey(default, 0, (FindRefusal(state, step) ?? Run(state, step)).Encode()));
             bytes += results[^1].Value.Length + writer.Bytes;
+            Invariant.Holds(MayChangeKeys(step) ? state.Revision >= revision : state.Revision == revision);
         }
 
         return new RegionResult { Status = RegionStatus.Done, Revision = state.Revision, Found = results };
     }
+
+    private static bool MayChangeKeys(TransactionStep step) =>
+        step.Kind is TransactionStepKind.Write or TransactionStepKind.Decide
+        || step is { Kind: TransactionStepKind.Resolve, Revision: > 0 };
 
     private static RegionResult? FindRefusal(RegionState state, TransactionStep step)
     {
@@ -99,6 +106,7 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
                 table.Remove(earlier);
             }
 
+            AssertNoConflict(change.Key, isChange: kind != RowKind.Check);
             table.Add(state, new TransactionRow(kind, step.Id, change.Key)
             {
                 Home = step.Home,
@@ -121,6 +129,15 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
         };
     }
 
+    // A key has either one intent that changes it, or any number of intents that only check it.
+    private void AssertNoConflict(ReadOnlyMemory<byte> key, bool isChange)
+    {
+        foreach (var row in table.On(key))
+        {
+            Invariant.Holds(row.Kind == RowKind.Reservation || !(isChange || row.IsChange));
+        }
+    }
+
     private RegionResult? FindAbort(RegionState state, TransactionStep step)
     {
         var timeTicks = Math.Max(state.TimeTicks, state.FenceTicks);
@@ -132,8 +149,16 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
     // All keys of the write get one revision, which is above the previous one of each.
     private RegionResult Decide(RegionState state, TransactionStep step)
     {
+        Invariant.Holds(table.FindRecord(step.Id) is null);
+        Invariant.Holds(step.DeadlineTicks > Math.Max(state.TimeTicks, state.FenceTicks));
+        foreach (var operation in step.Operations)
+        {
+            AssertNoConflict(operation.Key, isChange: operation.Kind != OperationKind.Check);
+        }
+
         var revision = Math.Max(state.Revision, step.Revision) + 1;
         var result = writer.Execute(state, step.Operations, revision, step.Bytes) ?? RegionResult.OfRevision(revision);
+        Invariant.Holds(result.Status == RegionStatus.Done ? state.Revision == revision : state.Revision < revision);
         if (result.Status == RegionStatus.Done && step.Keys.Count > 0)
         {
             table.Add(state, new(RowKind.Committed, step.Id, step.Home) { Revision = revision, Keys = step.Keys });
@@ -151,6 +176,7 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
                 table.Remove(intent);
                 if (intent.IsChange && step.Revision > 0)
                 {
+                    AssertNoConflict(intent.Key, isChange: true);
                     writer.Apply(state, intent, step.Revision);
                 }
             }
@@ -167,6 +193,8 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
             table.Add(state, new(RowKind.Aborted, step.Id, step.Home) { DeadlineTicks = step.DeadlineTicks });
         }
 
+        Invariant.Holds(table.FindRecord(step.Id) is { Kind: RowKind.Aborted, Revision: 0 }
+            or { Kind: RowKind.Committed, Revision: > 0 });
         return new RegionResult { Status = RegionStatus.Done, Revision = record?.Revision ?? 0 };
     }
 

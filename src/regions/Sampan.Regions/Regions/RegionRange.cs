@@ -37,7 +37,10 @@ internal sealed class RegionRange : GroupRange
     public override string? Refusal => _store.Space.Refusal;
 
     /// <inheritdoc/>
-    public override string? Warning => _store.Abandoned?.Warning;
+    public override string? Warning => _store.Abandoned?.Warning ?? _store.Comparison?.Warning;
+
+    /// <inheritdoc/>
+    public override void AddAnswers(StoreHost host) => _store.AddAnswers(host);
 
     /// <inheritdoc/>
     public override void Open(string dataPath, IFileSystem files, TimeProvider time) =>

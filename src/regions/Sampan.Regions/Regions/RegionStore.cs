@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Health;
 using Sampan.Io;
@@ -5,6 +6,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions.Agents;
 using Sampan.Regions.Backups;
+using Sampan.Regions.Health;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Storage;
 using Sampan.Regions.Transactions;
@@ -87,6 +89,9 @@ internal sealed class RegionStore : IDisposable
     /// <summary>Completes the writes of callers that have crashed; null before the store runs.</summary>
     public AbandonedWrites? Abandoned { get; private set; }
 
+    /// <summary>Finds replicas that differ; null before the store is open.</summary>
+    public RegionComparison? Comparison { get; private set; }
+
     /// <summary>Says when the goals of regions change.</summary>
     public GoalSignal Goals { get; } = new();
 
@@ -110,6 +115,13 @@ internal sealed class RegionStore : IDisposable
         Database.Locate(Path.Combine(dataPath, Folder), files, time, opens: Problem is null);
     }
 
+    /// <summary>Lets other stores ask for the hashes of regions.</summary>
+    public void AddAnswers(StoreHost host)
+    {
+        Comparison = new RegionComparison(host, this);
+        host.Questions.AnswerLater(Question.RegionHash, Comparison.AnswerAsync);
+    }
+
     /// <summary>Returns why the disk has no space for a command of a client; null if it can be proposed.</summary>
     public RaftException? ObjectionTo(ReadOnlySpan<byte> command) =>
         Space.Objection() is { } objection && RegionFormat.NeedsSpace(command)
@@ -129,10 +141,12 @@ internal sealed class RegionStore : IDisposable
         var regions = new RegionDirectory(group => new RegionChannel(group, host), _requestTimeout, host.Time);
         Abandoned = new AbandonedWrites(new RegionRouter(regions, _requestTimeout, host.Time), host.Time);
         var timers = new RegionTimers(host, this, _requestTimeout);
+        Invariant.Holds(Comparison is not null);
         Task[] parts =
         [
             FlushAsync(host, ended.Token), agent.RunAsync(ended.Token), timers.RunAsync(ended.Token),
             timers.CheckWritesAsync(Abandoned, ended.Token), SpaceRecovery.RunAsync(this, host, ended.Token),
+            Comparison.RunAsync(_options.ComparisonInterval, ended.Token),
         ];
         var first = await Task.WhenAny(parts).ConfigureAwait(false);
         await ended.CancelAsync().ConfigureAwait(false);

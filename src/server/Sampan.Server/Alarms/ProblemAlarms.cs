@@ -28,9 +28,10 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
         new("cluster.limits", ["limit"]) { Delay = _delay },
         new("cluster.clock", ["clock", "clock_jumped", "expiry_paused"]) { Delay = _delay },
         new("cluster.roots", ["root_unwatched"]) { Delay = _delay },
+        new("cluster.jobs", ["job_failing"]) { IsOwn = true, Delay = _delay },
         new("cluster.memory", ["memory"]) { IsOwn = true },
         new("cluster.disk", ["disk_stalled", "disk_full", "disk_low"]) { IsOwn = true },
-        new("cluster.damage", ["messages_damaged", "keys_damaged", "file_damaged", "replica_stopped"])
+        new("cluster.damage", ["messages_damaged", "keys_damaged", "keys_differ", "file_damaged", "replica_stopped"])
         {
             IsOwn = true,
             Delay = _delay,

@@ -53,7 +53,7 @@ internal sealed class DamageHosting : ServerPart
         _host.Jobs.StartPeriodic("repair keys", KeyRepair.Interval, _keys.CheckAsync);
         if (_options.FileCheckInterval is var interval && interval > TimeSpan.Zero)
         {
-            _ = _host.Jobs.Start("check files", stopping => Checks.RunAsync(interval, stopping));
+            _ = _host.Jobs.Start("check files", stopping => Checks.RunAsync(interval, stopping), isOptional: true);
         }
 
         return Task.CompletedTask;

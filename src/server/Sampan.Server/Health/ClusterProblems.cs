@@ -14,7 +14,8 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
         .. health.HasMajority ? FindOfRemoved(isConnected) : [],
         .. members.Where(member => !health.Reports.ContainsKey(member.Store.Value))
             .Select(member => DescribeAbsent(member) with { MayPass = isConnected(member.Store) }),
-        .. health.Reports.Values.SelectMany(report => report.Problems),
+        .. health.Reports.Values.SelectMany(report => report.Problems)
+            .Where(problem => health.HasMajority || problem.Code is not "job_failing"),
         .. FindOfVersions(),
     ];
 

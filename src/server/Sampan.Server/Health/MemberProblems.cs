@@ -40,6 +40,14 @@ internal sealed class MemberProblems(StoreHost host, string name, DurationHistog
                 "Free space on the disk, or enlarge it. The member then continues without a restart.");
         }
 
+        if (host.Jobs.Failing.ToArray() is [_, ..] jobs)
+        {
+            yield return new(
+                "job_failing", Severity.Warning, name,
+                $"On member {name}, these jobs have failed for over a minute: {string.Join(", ", jobs)}.",
+                "Solve the other problems first. The log of the member has the errors.");
+        }
+
         if (host.Events.Damages > 0)
         {
             yield return new(

@@ -109,6 +109,13 @@ internal sealed class KeyValueGroups(MemberCore member, EtcdHosting etcd, QueueG
                 + "`sampan region rescue`.");
         }
 
+        if (Store.Comparison?.Warning is { } difference)
+        {
+            yield return new(
+                "keys_differ", Severity.Critical, name, $"Member {name} has found that {difference}.",
+                "Stop the member that differs from the majority, move its folder regions away, and start it again.");
+        }
+
         if (Store.Database.IsOutOfSpace && host.Disk.State < DiskState.Full)
         {
             yield return new(

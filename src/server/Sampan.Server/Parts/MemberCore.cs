@@ -47,8 +47,13 @@ internal sealed class MemberCore
             IsConnected = member => Host.Transport?.IsConnected(new StoreId(member)) == true,
             NextRandom = machine.NextRandom,
         };
-        Regions = new RegionStore(
-            keys with { MemoryBytes = Memory.RegionBytes, StoreName = options.Name, Zone = options.Zone });
+        Regions = new RegionStore(keys with
+        {
+            MemoryBytes = Memory.RegionBytes,
+            StoreName = options.Name,
+            Zone = options.Zone,
+            ComparisonInterval = options.HashInterval,
+        });
         Regions.Database.FailsAlone = true;
         var queue = QueueGroups.OptionsOf(options, Services, new QueueLog(Logger, Time));
         Queue = new QueueStore(queue, Regions, Files, options.DataPath, Host, Time);

@@ -11,8 +11,10 @@ using Sampan.Server.Discovery;
 using Sampan.Server.Health;
 using Sampan.Server.KeyValues;
 using Sampan.Server.Members;
+using Sampan.Server.Options;
 using Sampan.Server.Queue;
 using Sampan.Server.Stores;
+using Sampan.Store;
 
 namespace Sampan.Server.Parts;
 
@@ -22,6 +24,9 @@ namespace Sampan.Server.Parts;
 /// </summary>
 internal sealed class ServerMember : IAsyncDisposable
 {
+    // A member dials a missing peer about once a second.
+    private static readonly TimeSpan _dialTime = TimeSpan.FromSeconds(2.5);
+
     /// <summary>Declares the groups, and then creates each part after those that it needs. Opens nothing.</summary>
     public ServerMember(MemberCore core, IReadOnlyList<HostedGroup> moreGroups)
     {
@@ -77,9 +82,15 @@ internal sealed class ServerMember : IAsyncDisposable
             throw new ServerFailedException(Removal.Explain(Core.Options)) { IsRemoved = true };
         }
 
+        if (Core.Host.Exclusion.Refusal is { } excluded)
+        {
+            throw new ServerFailedException(excluded) { IsRemoved = true };
+        }
+
         store.Start();
         if (Core.Options.IsNewCluster && !wasRemoved)
         {
+            await RequireFirstStartAsync(store, cancellation).ConfigureAwait(false);
             var members = StoreHost.VotersOn(Core.Options.Members.Select(member => member.Id));
             await store.Groups.CreateAsync(EtcdGroup.Id, members, cancellation).ConfigureAwait(false);
         }
@@ -131,6 +142,26 @@ internal sealed class ServerMember : IAsyncDisposable
             {
                 await owner.DisposeAsync().ConfigureAwait(false);
             }
+        }
+    }
+
+    // No other founder has recorded the disk of the only one. But the members that it has added keep dialing it.
+    private async Task RequireFirstStartAsync(BuiltStore store, CancellationToken cancellation)
+    {
+        if (Core.Options.Members is not [{ PeerUrl.IsLoopback: false } self] || store.Groups.List().Count > 0
+            || StoreSettings.AddressOf(Core.Options) is null)
+        {
+            return;
+        }
+
+        await Task.Delay(_dialTime, Core.Time, cancellation).ConfigureAwait(false);
+        if (store.LastCaller is { HoldsNothing: false } caller
+            && (caller.ClusterId == Core.Options.ClusterId || Core.Options.HasDefaults03))
+        {
+            throw new ServerFailedException(
+                $"This node has no data, but member {caller.Store} of a running cluster expects a member at "
+                + $"{ClusterMember.Text(self.PeerUrl)}. If the data is lost, run `sampan member replace {self.Name}` "
+                + "on another node, and empty the data directory. To found a new cluster, stop the old one first.");
         }
     }
 

@@ -68,7 +68,7 @@ internal sealed class QueueGroups : ServerPart, IDisposable
     {
         new QueueJobs(Store, _member.Host, new ExpiryAlarms(_alarms, _member.Logger).ReportAsync).Start();
         _ = _member.Host.Jobs.Start("deliver delayed messages", new DelayJob(Store, _member.Logger).RunAsync);
-        _ = _member.Host.Jobs.Start("compact topics", _compaction.RunAsync);
+        _ = _member.Host.Jobs.Start("compact topics", _compaction.RunAsync, isOptional: true);
         _kafka?.Start(_member.Host);
         return Task.CompletedTask;
     }

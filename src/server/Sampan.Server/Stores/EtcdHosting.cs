@@ -15,6 +15,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
 using Sampan.Regions.Backups;
 using Sampan.Server.Health;
+using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
 
@@ -127,7 +128,17 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
             Quota = Observers.Quota,
         };
         _problems = new EtcdProblems(Observers, _member.Options, () => watch.DataBytes);
-        jobs.StartPeriodic("watch the store", StoreWatch.Interval, watch.CheckAsync);
+        jobs.StartPeriodic("watch the store", StoreWatch.Interval, async stopping =>
+        {
+            var exclusion = _member.Host.Exclusion;
+            if (await exclusion.MaybeRecordAsync().ConfigureAwait(false) && exclusion.Refusal is { } excluded)
+            {
+                _member.Host.Events.FailRemoved(excluded);
+            }
+
+            await watch.CheckAsync(stopping).ConfigureAwait(false);
+        });
+        _ = jobs.Start("record the members", RecordMembersAsync, isOptional: true);
         jobs.StartPeriodic(
             "end expired leases", LeaseExpiry.Interval, stopping => Expiry.CheckAsync(directory, stopping));
         if (_member.Options.Retention is { } retention)
@@ -195,6 +206,34 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
         LeaderLossTimeout = 3 * options.ElectionTimeout,
         LeaseTtlMin = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds),
     };
+
+    private async Task RecordMembersAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var published = Records.Next;
+            var records = (await ReadRecordsAsync(stopping).ConfigureAwait(false)).Members;
+            var present = _member.Cluster.Survey.Members;
+            ClusterMember[] members =
+            [
+                .. from id in present.Select(member => member.Store.Value).Order()
+                   let record = records.FirstOrDefault(one => one.ID == id && one.Name.Length > 0)
+                   let known = record?.PeerURLs is [var url, ..]
+                       ? new ClusterMember { Id = id, Name = record.Name, PeerUrl = new Uri(url) }
+                       : _member.Options.Members.FirstOrDefault(one => one.Id == id)
+                   where known is not null
+                   select known,
+            ];
+            await _member.Host.RunBlockingAsync("members", Write).ConfigureAwait(false);
+            while (!published.IsCompleted && present.SequenceEqual(_member.Cluster.Survey.Members))
+            {
+                await ChangeSignal.WaitAsync(published, MemberWatch.Interval, _member.Time, stopping)
+                    .ConfigureAwait(false);
+            }
+
+            bool Write() => KnownMembers.MaybeWrite(_member.Files, _member.Options.DataPath, members);
+        }
+    }
 
     private async Task<MemberListResponse> ReadRecordsAsync(CancellationToken cancellation)
     {

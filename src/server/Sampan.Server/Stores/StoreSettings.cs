@@ -29,6 +29,7 @@ internal static class StoreSettings
             AdvertisedAddress = AddressOf(options),
             Peers = PeersOf(options, static _ => true),
         },
+        RemembersExclusion = options.HasDefaults03,
         DataPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataPath)),
         SegmentBytes = options.SegmentBytes,
     };

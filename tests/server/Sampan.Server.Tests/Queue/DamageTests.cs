@@ -85,7 +85,7 @@ public sealed class DamageTests : IDisposable
         Assert.Equal([DamageKind.Log, DamageKind.Keys], checks.Damaged.Select(one => one.Kind).Order());
         Assert.True(OperatingSystem.IsWindows() || Directory.GetDirectories(snapshots).Length > 1);
         await HealthCalls.UntilAsync(member, "/problems", "file_damaged");
-        Assert.Equal(Sampan.Health.DiskState.Low, member.Server.Host.Disk.State);
+        Assert.Equal(Sampan.Health.DiskState.Impaired, member.Server.Host.Disk.State);
 
         string? FindSnapshot() => Directory.GetDirectories(snapshots).FirstOrDefault(path => !Path.HasExtension(path));
     }

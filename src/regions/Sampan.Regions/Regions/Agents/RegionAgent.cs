@@ -296,8 +296,8 @@ internal sealed class RegionAgent
                 // The region would refuse writes until the attempt ends.
                 return false;
             case StepKind.TransferLeadership when present.Members.TryGetMember(step.NextLeader, out var sick)
-                && _host.Disk.StateOf(sick.Store.Value) > _host.Disk.State:
-                var reason = $"the disk of {state.NameOf(sick.Store.Value)} is nearly full, damaged or hung";
+                && _host.CompareWithLeader(found.Status, sick) < 0 && _host.Disk.StateOf(sick.Store.Value) > 0:
+                var reason = $"the disk of {state.NameOf(sick.Store.Value)} is nearly full, damaged, slow or hung";
                 await EndAsync(region, state, reason, stopping).ConfigureAwait(false);
                 return false;
             case StepKind.TransferLeadership:

@@ -27,6 +27,9 @@ internal sealed class DurableRegion : IDurableStateMachine
         (_report, _deadlines, _timeTicks) = (machine.Report, machine.Deadlines, machine.TimeTicks);
     }
 
+    /// <summary>The state, on the thread that applies commands.</summary>
+    public RegionMachine Machine => _machine;
+
     /// <inheritdoc/>
     public ulong AppliedIndex => _machine.AppliedIndex;
 
