@@ -16,9 +16,11 @@ while (!File.Exists(Path.Combine(root, "Sampan.slnx")))
     root = Path.GetDirectoryName(root) ?? throw new InvalidOperationException("Run this inside the repository.");
 }
 
-var isMore = args.Contains("--more");
-var folder = Path.Combine(root, "eng", "faults", "seeded-bugs", isMore ? "more" : string.Empty);
-var tree = Path.Combine(root, "artifacts", isMore ? "seeded-bugs-more" : "seeded-bugs");
+var set = args.Contains("--more") ? "more" : args.Contains("--lives") ? "lives" : "";
+var isLives = set is "lives";
+var folder = Path.Combine(root, "eng", "faults", "seeded-bugs", set);
+var tree = Path.Combine(root, "artifacts", $"seeded-bugs-{set}".TrimEnd('-'));
+var runner = Path.Combine(tree, isLives ? "tests/Sampan.Lives.Tests" : "runner");
 var bugs = Directory.GetFiles(folder, "*.bug").Order(StringComparer.Ordinal)
     .Select(Bug.Read).ToArray();
 var stamp = Path.Combine(tree, "built");
@@ -37,7 +39,7 @@ void Build()
         sources[file] = File.ReadAllText(Path.Combine(root, file));
     }
 
-    foreach (var file in FilesOf(Path.Combine(root, "src")))
+    foreach (var file in FilesOf(Path.Combine(root, "src")).Concat(LivesFiles()))
     {
         sources[Path.GetRelativePath(root, file)] = File.ReadAllText(file);
     }
@@ -60,8 +62,8 @@ void Build()
     sources["runner/Program.cs"] = string.Join('\n', File.ReadAllLines(Path.Combine(root, "eng", "faults", "sim.cs"))
         .Where(line => !line.StartsWith("#:"))
         .Select(line => line.StartsWith("var seed = ") ? Sources.Hunt + line : line));
+    sources["tests/Sampan.Lives.Tests/Program.cs"] = Sources.LivesHunter;
     Update(sources);
-    var runner = Path.Combine(tree, "runner");
     var build = Start(
         "dotnet", ["build", "-c", "Release", "-v", "quiet", "-m:2", "--nologo", .. Sources.Quiet], runner);
     var output = build.StandardOutput.ReadToEnd();
@@ -85,7 +87,7 @@ int Find()
     var next = -1;
     Parallel.For(0, (int)Read("--jobs", 2), _ =>
     {
-        using var hunter = Start("dotnet", [Path.Combine(tree, "runner/bin/Release/net10.0/runner.dll"), "hunt"], tree);
+        using var hunter = Start("dotnet", [$"bin/Release/net10.0/{Path.GetFileName(runner)}.dll", "hunt"], runner);
         while (Interlocked.Increment(ref next) is var i && i < chosen.Length)
         {
             findings[i] = Look(hunter, chosen[i].Bug, chosen[i].Number);
@@ -129,6 +131,7 @@ static int WorkloadOf(string bug) => bug switch
     ['Q', ..] => 6,
     ['V', ..] => 8,
     ['T', ..] => 20,
+    ['M', ..] => 30,
     _ => 0,
 };
 
@@ -138,12 +141,13 @@ Finding Look(Process hunter, Bug bug, int number)
 {
     var first = Read("--base", 1);
     var events = Read("--events", bug.Name.StartsWith('V') ? 30_000 : 10_000);
-    hunter.StandardInput.WriteLine($"{number} {first} {Read("--seeds", 2000)} {events} {WorkloadOf(bug.Name)}");
+    var seeds = Read("--seeds", isLives ? 200 : 2000);
+    hunter.StandardInput.WriteLine($"{number} {first} {seeds} {events} {WorkloadOf(bug.Name)}");
     var answer = hunter.StandardOutput.ReadLine()
         ?? throw new InvalidOperationException($"{bug.Name}: the search process crashed, see above");
     return answer.Length == 0
         ? new Finding(bug, 0, $"repeat with: eng/sim --seeded-bugs --bugs {bug.Name} --base {first}"
-            + (isMore ? " --more" : ""))
+            + (set is "" ? "" : $" --{set}"))
         : new Finding(bug, long.Parse(answer.Split(' ', ',')[1], CultureInfo.InvariantCulture) - first + 1, answer);
 }
 
@@ -152,7 +156,7 @@ string Fingerprint()
 {
     var files = Directory.EnumerateFiles(Path.Combine(root, "src"), "*.*", SearchOption.AllDirectories)
         .Where(path => !IsBuilt(path))
-        .Concat(Directory.EnumerateFiles(folder)).Concat(PlacementFiles()).Concat(RestoreFiles())
+        .Concat(Directory.EnumerateFiles(folder)).Concat(PlacementFiles()).Concat(RestoreFiles()).Concat(LivesFiles())
         .Append(Path.Combine(root, "eng/faults/sim.cs")).Append(Path.Combine(root, "eng/faults/seeded-bugs.cs"));
     using var sha = System.Security.Cryptography.IncrementalHash.CreateHash(
         System.Security.Cryptography.HashAlgorithmName.SHA256);
@@ -164,6 +168,14 @@ string Fingerprint()
 
     return Convert.ToHexString(sha.GetHashAndReset());
 }
+
+IEnumerable<string> LivesFiles() => !isLives ? [] :
+[
+    .. FilesOf(Path.Combine(root, "tests/Sampan.Lives.Tests")).Where(path => !path.EndsWith("Tests.cs")),
+    .. FilesOf(Path.Combine(root, "tests/Sampan.TestSupport")),
+    Path.Combine(root, "tests/server/Sampan.Server.Tests/Queue/KafkaFrames.cs"),
+    Path.Combine(root, "eng/packaging/icon.svg"),
+];
 
 // The simulator has no placement group. A simulation of its own finds the bugs of placement.
 IEnumerable<string> PlacementFiles() =>
@@ -329,6 +341,30 @@ internal static class Sources
         """;
 
     public const string Hunt = "if (args is [\"hunt\"]) { return Hunter.Run(); }\n";
+
+    // Like Hunter, for the lives of members and of embedded stores.
+    public const string LivesHunter = """
+        using Sampan.Lives.Tests.Machines;
+
+        CapturedPool.Capture();
+        while (Console.ReadLine()?.Split(' ').Select(int.Parse).ToArray() is [var bug, var first, var count, _, var kind])
+        {
+            Console.WriteLine(Enumerable.Range(first, count)
+                .Select(seed => Try(bug, seed) is { } sign && Try(0, seed) is null
+                    ? $"seed {seed}, a life{sign[sign.IndexOf(':')..]}"
+                    : null)
+                .FirstOrDefault(sign => sign is not null));
+
+            string? Try(int active, int seed)
+            {
+                Sampan.Base.SeededBug.Number = active;
+                Action<World> life = kind == 30
+                    ? Sampan.Lives.Tests.Members.Lifetime.Run
+                    : Sampan.Lives.Tests.Embedded.Operator.Run;
+                return World.Run((ulong)seed, life).Failure;
+            }
+        }
+        """;
 
     // Reads one bug per line and prints the message of the first seed that finds it, or an empty line. One process
     // looks for many bugs, because most of a short run is spent in the JIT compiler.

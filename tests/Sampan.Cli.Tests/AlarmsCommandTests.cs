@@ -13,7 +13,9 @@ public sealed class AlarmsCommandTests(SharedClusters clusters)
     [OnServer(ServerKind.Etcd)]
     public async Task An_alarm_is_raised_shown_acknowledged_and_ended(ServerKind kind)
     {
-        var endpoint = (await clusters.GetAsync(kind)).Addresses[0].Authority;
+        // The records of other tests raise alarms on the shared cluster after a minute.
+        await using var cluster = await Cluster.StartAsync(kind);
+        var endpoint = cluster.Addresses[0].Authority;
         Assert.Equal("There is no alarm.\n", await RunAsync());
         Assert.Equal(
             "Raised backup. To resolve it, run `sampan alarms end "

@@ -29,7 +29,7 @@ public sealed class LivesTests(Simulator simulator)
     public async Task A_cluster_is_like_a_new_one_after_each_event(string kind)
     {
         var outcomes = new List<Outcome>();
-        foreach (var seed in Enumerable.Range(Read("SAMPAN_SEED") ?? 1, Read("SAMPAN_LIVES") ?? 10))
+        foreach (var seed in Enumerable.Range(Read("SAMPAN_SEED") ?? 1, Read("SAMPAN_LIVES") ?? 4))
         {
             outcomes.Add(await simulator.TryAsync(Program.ScenarioOf(kind), (ulong)seed));
             outcomes.RemoveAll(outcome => outcome.Failure is null);

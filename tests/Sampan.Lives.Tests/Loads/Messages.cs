@@ -12,6 +12,19 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
 {
     private readonly long[] _ends = new long[partitions];
 
+    public static void Require(KafkaReader response, KafkaError tolerated = KafkaError.None)
+    {
+        var error = (KafkaError)response.ReadInt16();
+        RefusedException.Unless(error == KafkaError.None || error == tolerated, $"{error}");
+    }
+
+    public static KafkaReader EnterPartition(KafkaReader response)
+    {
+        _ = (response.ReadInt32(), response.ReadString(), response.ReadInt32(), response.ReadInt32());
+        Require(response);
+        return response;
+    }
+
     public async Task CreateAsync(Clients member)
     {
         var retention = (long)Cluster.Retention.TotalMilliseconds;
@@ -65,19 +78,6 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
         }
 
         return found;
-    }
-
-    private static void Require(KafkaReader response, KafkaError tolerated = KafkaError.None)
-    {
-        var error = (KafkaError)response.ReadInt16();
-        RefusedException.Unless(error == KafkaError.None || error == tolerated, $"{error}");
-    }
-
-    private static KafkaReader EnterPartition(KafkaReader response)
-    {
-        _ = (response.ReadInt32(), response.ReadString(), response.ReadInt32(), response.ReadInt32());
-        Require(response);
-        return response;
     }
 
     private async Task<long> ListOffsetAsync(Clients leader, int partition, int time)

@@ -24,6 +24,20 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
     /// <summary>How far the system clock is ahead.</summary>
     public TimeSpan ClockError { get; set; }
 
+    /// <summary>How long the disk takes for a sync.</summary>
+    public LatencyRange Sync
+    {
+        get;
+        set
+        {
+            field = value;
+            Process?.Latencies = Process.Latencies with { Sync = value };
+        }
+    } = new SimulatedLatencies().Sync;
+
+    /// <summary>Whether the disk has lost acknowledged entries, so that correct messages look impossible.</summary>
+    public bool MayExpel { get; set; }
+
     /// <summary>Gives the key-value store a database on the simulated disk.</summary>
     public KeyValueOptions Keys => new()
     {
@@ -40,7 +54,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
     public StoreEnvironment Launch()
     {
         Assert.Null(Process);
-        var latencies = new SimulatedLatencies { SlowSyncOneIn = world.Choose([0U, 100U]) };
+        var latencies = new SimulatedLatencies { Sync = Sync, SlowSyncOneIn = world.Choose([0U, 100U]) };
         var watch = new WorkerThreadOptions
         {
             SlowCallLimit = TimeSpan.FromMilliseconds(50), StallLimit = TimeSpan.FromSeconds(1),

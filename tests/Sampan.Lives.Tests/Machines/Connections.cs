@@ -13,6 +13,7 @@ namespace Sampan.Lives.Tests.Machines;
 internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
 {
     private readonly World _world;
+    private readonly Computer _computer;
     private readonly PeerTransportOptions _options;
     private readonly SimulatedTransport _wire;
     private readonly IPeerEvents _events;
@@ -29,6 +30,7 @@ internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
     public Connections(World world, Computer computer, PeerTransportOptions options, IPeerEvents events)
     {
         _world = world;
+        _computer = computer;
         _options = options;
         _events = events;
         _listed = options.Peers;
@@ -111,7 +113,14 @@ internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
         _wire.Answer(() => _world.Network.ReportDropped(_wire, nowhere, message));
     }
 
-    public void Expel(StoreConnection from, string reason) => _world.Fail($"{Endpoint} expels {from.Store}: {reason}");
+    public void Expel(StoreConnection from, string reason)
+    {
+        Disconnect(from.Store, from.Boot, reason);
+        if (!_computer.MayExpel)
+        {
+            _world.Fail($"{Endpoint} expels {from.Store}: {reason}");
+        }
+    }
 
     public void Disconnect(StoreId store, BootId boot, string reason) =>
         _wire.Disconnect(_routes.GetValueOrDefault(store).Store, boot, reason);

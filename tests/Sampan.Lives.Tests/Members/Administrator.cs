@@ -126,7 +126,8 @@ internal sealed class Administrator(World world)
     {
         world.Note("  rescue");
         var begun = world.Now;
-        Cluster.Loads[1..].ForEach(load => load.Forget(all: false));
+        Cluster.Transfers.Forget(all: false);
+        Cluster.Messages.Forget(all: false);
         Cluster.Do("rescue the regions", member => DecideAsync(member, new BeginRescue("the test requested it")));
         AcceptLosses(begun);
     }

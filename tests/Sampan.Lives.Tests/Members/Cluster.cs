@@ -27,7 +27,7 @@ internal sealed class Cluster
         _world = world;
         Transfers = new Transfers(world);
         Messages = new Messages(world, this, "orders", partitions: 4);
-        Loads = [new EtcdKeys(), Transfers, Messages];
+        Loads = [new EtcdKeys(), Transfers, Messages, new Commits(this)];
         world.Describe = () => _all.SelectMany(Describe);
     }
 
@@ -100,11 +100,18 @@ internal sealed class Cluster
         }
     }
 
-    public void AwaitProblem(string code) => Do($"see the problem {code}", async member =>
+    /// <summary>Waits until a member lists a problem, and returns its text.</summary>
+    public string? AwaitProblem(string code)
     {
-        var codes = (await member.Core.Cluster.ReadProblemsAsync(default)).Select(one => one.Code).ToArray();
-        RefusedException.Unless(codes.Contains(code, StringComparer.Ordinal), $"[{string.Join(' ', codes)}]");
-    });
+        Problem? found = null;
+        Do($"see the problem {code}", async member =>
+        {
+            var problems = await member.Core.Cluster.ReadProblemsAsync(default);
+            found = problems.FirstOrDefault(one => string.Equals(one.Code, code, StringComparison.Ordinal));
+            RefusedException.Unless(found is not null, $"[{string.Join(' ', problems.Select(one => one.Code))}]");
+        });
+        return found?.Text;
+    }
 
     // Unlike the list for people, this one includes the problems that have only just begun.
     public void AwaitNoProblem() => Do("become healthy", async member =>

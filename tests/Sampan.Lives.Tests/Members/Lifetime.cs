@@ -19,12 +19,16 @@ internal sealed class Lifetime(World world, Administrator admin)
     {
         var admin = new Administrator(world);
         admin.Cluster.Flags["defaults"] = world.Choose(["0.2", "0.3", "0.3"]);
+        world.Network.Profile.LatencyMicroseconds = world.Choose([100, 100, 1000, 10_000]);
+        world.Network.Profile.DropPerMille = world.Choose([0U, 0U, 5U]);
         var lifetime = new Lifetime(world, admin.Found(world.Choose([1, 3])).UseAllParts());
         for (var i = 0; i < Events; i++)
         {
             var next = world.Choose(lifetime.ListEvents());
             world.Note(next.Method.Name);
+            lifetime.PlanFault();
             next();
+            lifetime.PlanFault();
             admin.Cluster.AssertLikeNew();
         }
     }
@@ -93,13 +97,11 @@ internal sealed class Lifetime(World world, Administrator admin)
     public void SlowOneDisk()
     {
         var slow = world.Choose(Members);
-        var process = slow.Computer.Process!;
-        var usual = process.Latencies;
-        process.Latencies = usual with { Sync = LatencyRange.Microseconds(500_000, 2_000_000), SlowSyncOneIn = 0 };
+        slow.Computer.Sync = LatencyRange.Microseconds(500_000, 2_000_000);
         world.Repeat("take over from a slow disk", () =>
-            slow.Running!.Core.Directory.List().FirstOrDefault(group => group.Status.IsLeader)?.Id.ToString());
+            slow.Running?.Core.Directory.List().FirstOrDefault(group => group.Status.IsLeader)?.Id.ToString());
         Cluster.AssertServes([.. Members.Except([slow])]);
-        process.Latencies = usual;
+        slow.Computer.Sync = new SimulatedLatencies().Sync;
     }
 
     public void RestartAll()
@@ -169,7 +171,7 @@ internal sealed class Lifetime(World world, Administrator admin)
         Action[] ofThree =
         [
             .. always, Shrink, Replace, Move, RestartInTurn, CutOff, SlowOneDisk, Recover, sites.LoseSite,
-            mistakes.StartWithWrongClock, mistakes.StartCopies, mistakes.ChangeToken,
+            mistakes.StartWithWrongClock, mistakes.StartCopies, mistakes.StartOldDisk, mistakes.ChangeToken,
             .. Cluster.Flags["defaults"] is "0.3" ? [mistakes.StartFencedSite, mistakes.StartWiped] : (Action[])[],
         ];
         return Members.Count switch
@@ -179,6 +181,31 @@ internal sealed class Lifetime(World world, Administrator admin)
             _ => [.. ofThree, Shrink, .. Enumerable.Repeat<Action>(Rescue, 9)],
         };
     }
+
+    // Interrupts an event, or the repairs after it.
+    private void PlanFault() => world.Plan(world.UpTo(world.Choose([0.1, 1, 3])), () =>
+    {
+        if (world.Choose(Members) is not { Running: not null, Computer: { Process: { } process } computer } victim)
+        {
+            return;
+        }
+
+        switch (world.Random.NextBelow(5))
+        {
+            case 0 or 1:
+                victim.Kill();
+                victim.Start();
+                break;
+            case 2:
+                world.Network.Break(computer.Number);
+                break;
+            case 3:
+                process.DiskHangsUntil = world.Timeline.Now.After(world.UpTo(2));
+                break;
+            default:
+                break;
+        }
+    });
 
     private void LoseAll()
     {

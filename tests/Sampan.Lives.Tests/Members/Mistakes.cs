@@ -81,6 +81,31 @@ internal sealed class Mistakes(World world, Administrator admin)
         admin.Add(wiped);
     }
 
+    /// <summary>One member returns to an earlier state of its disk. The others have all writes, and replace it.</summary>
+    public void StartOldDisk()
+    {
+        var (node, image) = (world.Choose(Members), Cluster.CreateNode().Computer);
+        node.Stop();
+        image.CopyDisk(node.Computer);
+        node.Start();
+        Cluster.AssertServes(Members);
+        node.Stop();
+        Members.Remove(node);
+        Cluster.AssertServes(Members);
+
+        node.Computer.CopyDisk(image);
+        node.MayFail = node.Computer.MayExpel = true;
+        node.Start();
+        world.Pass(world.UpTo(5));
+        Cluster.AssertServes(Members);
+
+        node.Kill();
+        node.Computer.Wipe();
+        node.Computer.MayExpel = false;
+        admin.Remove(node);
+        admin.Add(node);
+    }
+
     public void ChangeToken()
     {
         admin.StopAll();

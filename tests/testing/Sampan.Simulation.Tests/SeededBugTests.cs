@@ -40,7 +40,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     [Fact]
     public void Every_seeded_bug_has_its_place_in_the_code()
     {
-        foreach (var file in Files().Concat(Files("more")))
+        foreach (var file in Files().Concat(Files("more")).Concat(Files("lives")))
         {
             var text = File.ReadAllText(file).ReplaceLineEndings("\n");
             Assert.StartsWith(NameOf(file) + " ", text, StringComparison.Ordinal);

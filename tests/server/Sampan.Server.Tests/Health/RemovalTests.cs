@@ -1,6 +1,5 @@
 using System.Net;
 using Grpc.Core;
-using Sampan.Grpc;
 using Sampan.Server.Tests.Fixture;
 using Sampan.Server.Tests.Queue;
 using Sampan.TestClusters;
@@ -47,21 +46,6 @@ public sealed class RemovalTests : IDisposable
 
         static int CountReplicas(TestStore member) => member.Server.Host.Groups!.List().Select(group => group.Status)
             .Count(status => status.Configuration.IsVoter(status.Replica));
-    }
-
-    [Fact]
-    public async Task A_removal_in_progress_counts_on_other_members_and_a_refused_one_does_not()
-    {
-        var options = TestStore.OptionsOf(3, _folder);
-        await using var cluster = await TestCluster.StartAsync(options);
-        var (one, other) = (cluster.Stores[0].Server.Cluster.Removals, cluster.Stores[1].Server.Cluster.Removals);
-        await Task.WhenAll(cluster.Stores.Select(store => store.Server.Published));
-        await one.RunAsync(
-            options[2].Self.Id,
-            () => Assert.ThrowsAsync<GrpcException>(
-                () => other.RunAsync(options[0].Self.Id, () => Task.CompletedTask, CancellationToken.None)),
-            CancellationToken.None);
-        await QueueMembers.UntilAsync(() => one.GetLeaving().SequenceEqual([options[2].Self.Id]));
     }
 
     [Theory]

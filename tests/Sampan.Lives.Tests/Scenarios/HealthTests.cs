@@ -1,0 +1,143 @@
+using Sampan.Engine;
+using Sampan.Grpc;
+using Sampan.Lives.Tests.Machines;
+using Sampan.Lives.Tests.Members;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Queue.Hosting;
+using Sampan.Testing.Workers;
+
+namespace Sampan.Lives.Tests.Scenarios;
+
+/// <summary>Members find their own faults, report them, and work around them.</summary>
+[Collection(Simulator.Shared)]
+[Trait("Level", "Slow")]
+public sealed class HealthTests(Simulator simulator)
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_replica_with_another_value_is_named_and_can_be_replaced(bool isBusy) => simulator.RunAsync(world =>
+    {
+        var cluster = new Administrator(world).Found(members: 3).Cluster;
+        var wrong = cluster.Members[1];
+        cluster.Do("put", async member => await member.Keys.PutAsync("balance", "100"));
+        cluster.AwaitNoProblem();
+        KeepWriting();
+
+        byte[] key = [0, 0, 0, 1, 0, 0, 0, 1, 4, .. "balance"u8];
+        var (database, batch) = (wrong.Running!.Core.Regions.Database, new StorageBatch());
+        Assert.True(database.TryRead(key, out var stored));
+        batch.Put(key, (byte[])[.. stored.Span[..^1], (byte)'1']);
+        database.Write(batch);
+
+        Assert.Contains("region 1 on m2 differ from", cluster.AwaitProblem("keys_differ"), StringComparison.Ordinal);
+        wrong.Stop();
+        wrong.Computer.Files.DeleteDirectory(Path.Combine(Node.DataPath, "regions"));
+        wrong.Start();
+        world.Pass(TimeSpan.FromSeconds(40));
+        cluster.AwaitNoProblem();
+        Assert.Null(wrong.Call(async member => Assert.Equal("100", $"{(await member.Keys.GetAsync("balance"))?.Value}")));
+
+        void KeepWriting()
+        {
+            if (isBusy)
+            {
+                _ = cluster.Members[0].Running!.Keys.AddAsync("count", 1).AsTask();
+                world.Plan(world.UpTo(0.1), KeepWriting);
+            }
+        }
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_job_that_keeps_failing_is_a_problem_until_it_succeeds(bool isOptional) => simulator.RunAsync(world =>
+    {
+        var cluster = new Administrator(world).Found(members: 1).Cluster;
+        Exception? failure = isOptional
+            ? new InvalidDataException("secret")
+            : new RaftException(RaftErrorCode.NoLeader, RequestOutcome.NotApplied, "secret");
+        var jobs = cluster.Members[0].Running!.Core.Host.Jobs;
+        _ = jobs.Start("tidy up", _ => failure is null ? Task.CompletedTask : throw failure, isOptional);
+
+        world.Pass(TimeSpan.FromSeconds(50));
+        Assert.Empty(jobs.Failing);
+        Assert.EndsWith("for over a minute: tidy up.", cluster.AwaitProblem("job_failing"), StringComparison.Ordinal);
+
+        failure = null;
+        cluster.AwaitNoProblem();
+    });
+
+    [Fact]
+    public Task Faster_members_take_over_from_a_slow_disk() => simulator.RunAsync(
+        world => new Lifetime(world, new Administrator(world).Found(members: 3).UseAllParts()).SlowOneDisk());
+
+    [Fact]
+    public Task Equally_slow_disks_keep_their_leaders() => simulator.RunAsync(world =>
+    {
+        var cluster = new Administrator(world).Found(members: 3).UseAllParts().Cluster;
+        var host = cluster.Members[0].Running!.Core.Host;
+        var term = host.StatusOf(RegionNumber.Placement)!.Term;
+
+        cluster.Members.ForEach(member => member.Computer.Sync = LatencyRange.Microseconds(300_000, 900_000));
+        world.Pass(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(term, host.StatusOf(RegionNumber.Placement)!.Term);
+    });
+
+    [Fact]
+    public Task The_only_member_for_Kafka_keeps_the_catalog_with_a_nearly_full_disk() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 3).UseAllParts();
+        foreach (var other in admin.Cluster.Members[1..])
+        {
+            other.Stop();
+            other.Flags.Remove("listen-kafka-address");
+            other.Flags.Remove("advertise-kafka-address");
+            other.Start();
+        }
+
+        world.Pass(TimeSpan.FromSeconds(10));
+        var core = admin.Cluster.Members[0].Running!.Core;
+        var before = core.Host.StatusOf(CatalogAccess.Id)!;
+        Assert.True(before.IsLeader);
+
+        core.Regions.Space = new(_ => 0.04);
+        world.Pass(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(before.Term, core.Host.StatusOf(CatalogAccess.Id)!.Term);
+        Assert.False(core.Host.StatusOf(RegionNumber.Placement)!.IsLeader);
+    });
+
+    [Fact]
+    public Task A_removal_in_progress_counts_on_other_members_and_a_refused_one_does_not() => simulator.RunAsync(world =>
+    {
+        var members = new Administrator(world).Found(members: 3).Cluster.Members;
+        var guards = members.ConvertAll(member => member.Running!.Core.Cluster.Removals);
+
+        Assert.Null(members[0].Call(_ => guards[0].RunAsync(members[2].Id, RemoveAnotherAsync, default)));
+
+        Assert.Equal([members[2].Id], guards[0].GetLeaving());
+
+        Task RemoveAnotherAsync() =>
+            Assert.ThrowsAsync<GrpcException>(() => guards[1].RunAsync(members[0].Id, () => Task.CompletedTask, default));
+    });
+
+    // A restore gives the empty first region a voter on each member.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task An_empty_region_shrinks_with_its_cluster(bool isLost) => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 5).UseAllParts();
+        new Lifetime(world, admin).Restore();
+        admin.Cluster.AwaitNoProblem();
+
+        admin.Cluster.Members[..(isLost ? 1 : 0)].ForEach(member => member.Kill());
+        admin.Remove(admin.Cluster.Members[0]);
+        world.Pass(TimeSpan.FromSeconds(15));
+
+        admin.Cluster.AwaitNoProblem();
+    });
+}

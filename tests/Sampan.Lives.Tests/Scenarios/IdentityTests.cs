@@ -1,0 +1,110 @@
+using System.Text;
+using Sampan.Io;
+using Sampan.Lives.Tests.Machines;
+using Sampan.Lives.Tests.Members;
+using Sampan.Server.Members;
+using Sampan.Server.Options;
+
+namespace Sampan.Lives.Tests.Scenarios;
+
+/// <summary>A starting member never becomes a second cluster or a second copy of a member.</summary>
+[Collection(Simulator.Shared)]
+[Trait("Level", "Slow")]
+public sealed class IdentityTests(Simulator simulator)
+{
+    private static readonly TimeSpan _moment = TimeSpan.FromSeconds(5);
+
+    [Theory]
+    [InlineData("test", "store-2", false, "and is named test.")]
+    [InlineData("m1", "store-9", false, "and lists none of the other members")]
+    [InlineData("m1", "store-2", true, "and that member still runs.")]
+    [InlineData("m1", "store-2", false, null)]
+    public Task A_copy_is_refused_and_a_moved_member_is_not(string name, string peer, bool runs, string? refusal) =>
+        simulator.RunAsync(world =>
+        {
+            var admin = new Administrator(world).Found(members: 3);
+            var (original, copy) = (admin.Cluster.Members[0], admin.Cluster.CreateNode());
+            world.Pass(_moment);
+            original.Stop();
+            copy.Computer.CopyDisk(original.Computer);
+            admin.Start(runs ? [original] : []);
+            world.Pass(_moment);
+            copy.Flags["name"] = name;
+            copy.Flags[Node.State] = "existing";
+            copy.Flags[Node.Peers] = $"{name}={copy.Url},m2=http://{peer}:1";
+
+            copy.Start();
+            world.Pass(_moment);
+
+            var answer = copy.Call(admin.Cluster.Loads[0].CheckAsync);
+            Assert.Contains(refusal ?? "serves", answer ?? "serves", StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task A_cluster_with_only_etcd_keys_keeps_its_addresses_with_another_token() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 3);
+        world.Pass(_moment);
+
+        new Mistakes(world, admin).ChangeToken();
+
+        admin.Cluster.Do("read", admin.Cluster.Loads[0].CheckAsync);
+    });
+
+    [Fact]
+    public Task The_only_founder_does_not_found_its_cluster_again() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 1);
+        admin.Add(admin.Cluster.CreateNode());
+        admin.Add(admin.Cluster.CreateNode());
+        admin.Cluster.AwaitNoProblem();
+
+        new Mistakes(world, admin).StartWiped();
+
+        admin.UseAllParts();
+    });
+
+    [Theory]
+    [InlineData("0.2", false)]
+    [InlineData("0.3", true)]
+    public Task Undoing_a_recovery_takes_a_step_with_the_new_defaults(string defaults, bool isRefused) =>
+        simulator.RunAsync(world =>
+        {
+            var admin = new Administrator(world);
+            admin.Cluster.Flags["defaults"] = defaults;
+            var (survivor, old) = (admin.Found(members: 3).Cluster.Members[0], admin.Cluster.Members[1..]);
+            old.ForEach(member => member.MayFail = true);
+            admin.Recover(survivor);
+            world.Repeat("fence the old site", () => old.Find(member => member.Exit is null)?.Name);
+            survivor.Kill();
+
+            admin.Start(old);
+            world.Pass(_moment);
+            Assert.All(old, member => Assert.Equal(isRefused, member.Running is null));
+
+            old.ForEach(member => member.Kill());
+            old.ForEach(member => member.Computer.Files.DeleteFile(Path.Combine(Node.DataPath, "excluded")));
+            admin.Start(old);
+            world.Repeat("read", () => old[0].Call(admin.Cluster.Loads[0].CheckAsync));
+        });
+
+    [Theory]
+    [InlineData("sampan members 1\n2a https://[::1]:2380 a%20b\n", true)]
+    [InlineData("sampan members 2\n2a https://[::1]:2380 a%20b\n", false)]
+    [InlineData("sampan members 1\n2a https://[::1]:23", false)]
+    [InlineData("sampan members 1\n2a /path a\n", false)]
+    public Task The_list_of_members_has_format_1_and_any_other_is_replaced(string text, bool isValid) =>
+        simulator.RunAsync(world =>
+        {
+            var files = new Computer(world, number: 1).Files;
+            ClusterMember[] members = [new() { Id = 42, Name = "a b", PeerUrl = new("https://[::1]:2380") }];
+            using (var file = files.Open(KnownMembers.PathIn("/"), FileOpenMode.CreateNew))
+            {
+                file.Write(0, Encoding.UTF8.GetBytes(text));
+            }
+
+            Assert.Equal(isValid ? members : [], KnownMembers.Read(files, "/"));
+            Assert.Equal(!isValid, KnownMembers.MaybeWrite(files, "/", members));
+            Assert.Equal(members, KnownMembers.Read(files, "/"));
+        });
+}
