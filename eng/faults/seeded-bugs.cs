@@ -347,7 +347,8 @@ internal static class Sources
         using Sampan.Lives.Tests.Machines;
 
         CapturedPool.Capture();
-        while (Console.ReadLine()?.Split(' ').Select(int.Parse).ToArray() is [var bug, var first, var count, _, var kind])
+        while (Console.ReadLine()?.Split(' ').Select(int.Parse).ToArray()
+            is [var bug, var first, var count, _, var kind])
         {
             Console.WriteLine(Enumerable.Range(first, count)
                 .Select(seed => Try(bug, seed) is { } sign && Try(0, seed) is null

@@ -82,8 +82,10 @@ public sealed class JoiningMember
             return;
         }
 
-        var sign = !string.Equals(former.Name, _options.Name, StringComparison.Ordinal) ? $"is named {_options.Name}"
-            : Others.Any() && !known.Any(IsListed) ? "lists none of the other members in --initial-cluster"
+        var isRenamed = !string.Equals(former.Name, _options.Name, StringComparison.Ordinal);
+        var listsPeer = known.Any(IsListed);
+        var sign = isRenamed && (_options.HasDefaults03 || !listsPeer) ? $"is named {_options.Name}"
+            : Others.Any() && !listsPeer ? "lists none of the other members in --initial-cluster"
             : (await AskAllAsync([former]).ConfigureAwait(false))[0].Members?.Store == stored.Store
                 ? "that member still runs"
                 : null;

@@ -99,8 +99,9 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
     {
         var response = await member.KafkaAsync($"3 4 #1 '{topic} b0");
         _ = response.ReadInt32();
-        var brokers = response.ReadValues(() =>
-            (Id: response.ReadInt32(), Host: response.ReadString(), response.ReadInt32(), response.ReadNullableString()));
+        var brokers = response.ReadValues(() => (
+            Id: response.ReadInt32(), Host: response.ReadString(),
+            response.ReadInt32(), response.ReadNullableString()));
         _ = (response.ReadNullableString(), response.ReadInt32(), response.ReadInt32());
         Require(response);
         _ = (response.ReadString(), response.ReadBool());

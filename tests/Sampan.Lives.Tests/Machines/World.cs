@@ -11,7 +11,7 @@ namespace Sampan.Lives.Tests.Machines;
 /// <summary>The time and the network of simulated machines. Everything runs on the thread that created it.</summary>
 internal sealed class World
 {
-    private const int ComputersMax = 48;
+    private const int ComputersMax = 48, EventsMax = 5_000_000;
 
     private readonly HashSet<StoreId> _cutOff = [];
     private readonly int _thread = Environment.CurrentManagedThreadId;
@@ -144,6 +144,7 @@ internal sealed class World
             }
 
             Timeline.Step();
+            _failure ??= Timeline.EventCount > EventsMax ? "The life has too many events: something spins." : null;
         }
 
         return _failure is null ? condition() : throw new SimulationFailedException(_failure);

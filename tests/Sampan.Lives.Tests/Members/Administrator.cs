@@ -84,8 +84,9 @@ internal sealed class Administrator(World world)
 
     public Node Add(Node node, bool isLearner = false)
     {
+        var request = new MemberAddRequest { PeerURLs = { node.Url }, IsLearner = isLearner };
         Change($"add {node.Name}", list => list.Any(one => one.PeerURLs.Contains(node.Url)), member =>
-            member.EtcdAsync<MemberAddResponse>(new MemberAddRequest { PeerURLs = { node.Url }, IsLearner = isLearner }));
+            member.EtcdAsync<MemberAddResponse>(request));
         node.Flags[Node.Peers] = string.Join(',', Members.Append(node).Select(one => $"{one.Name}={one.Url}"));
         node.Flags[Node.State] = "existing";
         node.MayFail = false;
@@ -194,7 +195,8 @@ internal sealed class Administrator(World world)
     // Old records may be missing only if `sampan region history` says so.
     private void AcceptLosses(DateTimeOffset begun) => Cluster.Do("read the history", async member =>
     {
-        var reasons = (await ReadHistoryAsync(member)).Where(one => one.Time >= begun).Select(one => one.Reason).ToList();
+        var history = await ReadHistoryAsync(member);
+        var reasons = history.Where(one => one.Time >= begun).Select(one => one.Reason).ToList();
         Cluster.Transfers.Total = null;
         foreach (var (load, loss) in Cluster.Loads[1..].Zip(["values are lost", "messages are lost"]))
         {

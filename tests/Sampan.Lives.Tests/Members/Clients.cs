@@ -29,6 +29,7 @@ internal sealed class Clients
     private readonly GrpcServiceDefinition[] _services;
     private readonly RequestDelegate _grpc;
     private readonly KafkaService _kafka;
+    private readonly TaskCompletionSource<string?> _died = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Clients(ServerMember member)
     {
@@ -52,6 +53,9 @@ internal sealed class Clients
     public KeyValueStore Keys { get; }
 
     public CommandClient<PlacementState> Placement { get; }
+
+    /// <summary>Closes the connections of Kafka clients, which other members have sent here.</summary>
+    public void Close() => _died.SetResult("the process has ended");
 
     /// <summary>Calls the gRPC method that takes this request.</summary>
     public async Task<TResponse> EtcdAsync<TResponse>(IMessage request)
@@ -85,7 +89,9 @@ internal sealed class Clients
     public async Task<KafkaReader> KafkaAsync(string request, byte[]? bytes = null)
     {
         using var stream = new Exchange(WithSize(KafkaFrames.Request(request, bytes)));
-        var reason = await _kafka.ServeAsync(stream, new KafkaFrames.Root(), "client", CancellationToken.None);
+        RefusedException.Unless(!_died.Task.IsCompleted, "the connection was refused");
+        var serving = _kafka.ServeAsync(stream, new KafkaFrames.Root(), "client", CancellationToken.None);
+        var reason = await await Task.WhenAny(serving, _died.Task);
         RefusedException.Unless(stream.Response.Count > 0, $"the connection was closed: {reason}");
         return new KafkaReader(stream.Response.ToArray().AsMemory(8), isFlexible: false);
     }

@@ -6,6 +6,7 @@ using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.State;
 using Sampan.Server.Health;
+using Sampan.Server.Parts;
 
 namespace Sampan.Lives.Tests.Members;
 
@@ -140,9 +141,11 @@ internal sealed class Cluster
            let region = RegionNumber.Of(status.Group)
            select $"  {(region > 0 ? $"region {RegionNumber.NameOf(region)}" : status.Group)}: term {status.Term}, "
                + $"applied {status.AppliedIndex} of {status.LastIndex}, [{string.Join(' ', members)}] {status.Failure}",
-        .. core.Regions.Replicas.State.Decisions.TakeLast(6).Select(one =>
+        .. core.Regions.Replicas.State.Decisions.TakeLast(IsPlacing(core) ? 200 : 0).Select(one =>
             $"  {one.Time:T} to {one.EndTime:T}: {RegionNumber.NameOf(one.Region)} {one.Text}. {one.Failure}"),
     ];
+
+    private static bool IsPlacing(MemberCore core) => core.Host.StatusOf(RegionNumber.Placement)?.IsLeader == true;
 
     private async Task ChangeRegionAsync(Clients member)
     {

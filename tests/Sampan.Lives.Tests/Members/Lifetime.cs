@@ -1,3 +1,4 @@
+using System.Text;
 using Sampan.Health;
 using Sampan.Lives.Tests.Loads;
 using Sampan.Lives.Tests.Machines;
@@ -20,6 +21,7 @@ internal sealed class Lifetime(World world, Administrator admin)
         var admin = new Administrator(world);
         admin.Cluster.Flags["defaults"] = world.Choose(["0.2", "0.3", "0.3"]);
         world.Network.Profile.LatencyMicroseconds = world.Choose([100, 100, 1000, 10_000]);
+        world.Network.Profile.TailPerMille = world.Network.Profile.LatencyMicroseconds > 100 ? 0U : 5U;
         world.Network.Profile.DropPerMille = world.Choose([0U, 0U, 5U]);
         var lifetime = new Lifetime(world, admin.Found(world.Choose([1, 3])).UseAllParts());
         for (var i = 0; i < Events; i++)
@@ -87,7 +89,8 @@ internal sealed class Lifetime(World world, Administrator admin)
 
     public void HoldFormats()
     {
-        Cluster.Do("hold formats", member => EtcdKeys.PutAsync(member, FeatureTable.HoldKey, []));
+        var used = string.Join(',', Feature.All.Except([Feature.IfPresent]).Select(feature => feature.Name));
+        Cluster.Do("hold", member => EtcdKeys.PutAsync(member, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(used)));
         RestartAll();
         Cluster.AssertServes(Members);
         var release = new DeleteRangeRequest { Key = EtcdKeys.KeyOf(FeatureTable.HoldKey) };

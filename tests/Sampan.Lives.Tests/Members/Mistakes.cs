@@ -44,7 +44,7 @@ internal sealed class Mistakes(World world, Administrator admin)
         copies.ForEach(copy => copy.Kill());
     }
 
-    /// <summary>Members have learned of a recovery that excludes them, and restart while they cannot reach it.</summary>
+    /// <summary>Members learn of a recovery that excludes them, and restart while they cannot reach it.</summary>
     public void StartFencedSite()
     {
         var survivor = world.Choose(Members);
@@ -81,7 +81,7 @@ internal sealed class Mistakes(World world, Administrator admin)
         admin.Add(wiped);
     }
 
-    /// <summary>One member returns to an earlier state of its disk. The others have all writes, and replace it.</summary>
+    /// <summary>One member returns to an old copy of its disk. The others have all writes, and replace it.</summary>
     public void StartOldDisk()
     {
         var (node, image) = (world.Choose(Members), Cluster.CreateNode().Computer);

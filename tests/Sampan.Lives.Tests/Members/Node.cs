@@ -78,6 +78,7 @@ internal sealed class Node
                 await member.DisposeAsync();
             }) is null)
         {
+            Running?.Close();
             Running = null;
             Computer.Join(member.Core.Host.Dispose);
         }
@@ -91,6 +92,7 @@ internal sealed class Node
         {
             _world.Note($"  stop {Name}");
             Computer.Kill(losesPower: _world.Random.Chance(1, 2));
+            Running?.Close();
             Running = null;
         }
     }

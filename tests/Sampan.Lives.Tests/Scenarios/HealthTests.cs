@@ -37,7 +37,8 @@ public sealed class HealthTests(Simulator simulator)
         wrong.Start();
         world.Pass(TimeSpan.FromSeconds(40));
         cluster.AwaitNoProblem();
-        Assert.Null(wrong.Call(async member => Assert.Equal("100", $"{(await member.Keys.GetAsync("balance"))?.Value}")));
+        Assert.Null(wrong.Call(
+            async member => Assert.Equal("100", $"{(await member.Keys.GetAsync("balance"))?.Value}")));
 
         void KeepWriting()
         {
@@ -111,7 +112,7 @@ public sealed class HealthTests(Simulator simulator)
     });
 
     [Fact]
-    public Task A_removal_in_progress_counts_on_other_members_and_a_refused_one_does_not() => simulator.RunAsync(world =>
+    public Task An_open_removal_counts_on_other_members_and_a_refused_one_does_not() => simulator.RunAsync(world =>
     {
         var members = new Administrator(world).Found(members: 3).Cluster.Members;
         var guards = members.ConvertAll(member => member.Running!.Core.Cluster.Removals);
@@ -120,8 +121,8 @@ public sealed class HealthTests(Simulator simulator)
 
         Assert.Equal([members[2].Id], guards[0].GetLeaving());
 
-        Task RemoveAnotherAsync() =>
-            Assert.ThrowsAsync<GrpcException>(() => guards[1].RunAsync(members[0].Id, () => Task.CompletedTask, default));
+        Task RemoveAnotherAsync() => Assert.ThrowsAsync<GrpcException>(
+            () => guards[1].RunAsync(members[0].Id, () => Task.CompletedTask, default));
     });
 
     // A restore gives the empty first region a voter on each member.

@@ -15,7 +15,8 @@ public sealed class IdentityTests(Simulator simulator)
     private static readonly TimeSpan _moment = TimeSpan.FromSeconds(5);
 
     [Theory]
-    [InlineData("test", "store-2", false, "and is named test.")]
+    [InlineData("test", "store-9", false, "and is named test.")]
+    [InlineData("test", "store-2", false, null)]
     [InlineData("m1", "store-9", false, "and lists none of the other members")]
     [InlineData("m1", "store-2", true, "and that member still runs.")]
     [InlineData("m1", "store-2", false, null)]

@@ -42,7 +42,7 @@ internal static class ProjectTable
         new("Mvcc", ProjectKind.Pure, ["Base", "Engine"]),
         new("MultiRaft.Abstractions", ProjectKind.Worker, ["Base", "Model"])
         {
-            Friends = ["Commands", "Embedding", "KeyValues", "Lives.Tests", "Queue"],
+            Friends = ["Commands", "Embedding", "KeyValues", "Queue"],
         },
         new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000)
         {
@@ -91,6 +91,7 @@ internal static class ProjectTable
             MayLock = true,
             Friends =
             [
+                "Lives.Tests",
                 "Answers", "AspNetCore", "Client", "ClusterTesting", "Embedding", "KeyValues", "Regions",
                 "Regions.Machine", "Regions.Tests", "Server", "Simulation", Workloads, "Queue", "Queue.Tests",
                 "Messages", "Sagas",
@@ -143,14 +144,14 @@ internal static class ProjectTable
             ])
         {
             Namespace = Embedded, MayLock = true,
-            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
+            Friends = ["Lives.Tests", "Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
         },
         new(
             "Queue.Catalog",
             ProjectKind.Pure,
             ["Base", "Commands", "Model"])
         {
-            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
+            Friends = ["Lives.Tests", "Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
         },
         new(
             "Queue.Machine",
@@ -159,7 +160,7 @@ internal static class ProjectTable
         {
             // Fetches read the files on their own threads, so that they do not delay commands.
             MayLock = true,
-            Friends = ["Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
+            Friends = ["Lives.Tests", "Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
         },
         new(
             "Queue",
@@ -170,7 +171,7 @@ internal static class ProjectTable
             ],
             FirstEventId: 22000)
         {
-            IsWeb = true, MayLock = true, Friends = ["Cli", "Fuzz.Tests", "Server", "Server.Tests"],
+            IsWeb = true, MayLock = true, Friends = ["Lives.Tests", "Cli", "Fuzz.Tests", "Server", "Server.Tests"],
             Packages = ["K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
         },
         new(
@@ -388,7 +389,7 @@ internal static class ProjectTable
             ],
             FirstEventId: 8000)
         {
-            Packages = [Protobuf, "YamlDotNet"], IsWeb = true, MayLock = true, MayInject = true,
+            Friends = ["Lives.Tests"], Packages = [Protobuf, "YamlDotNet"], IsWeb = true, MayLock = true, MayInject = true,
         },
         new(
             "Simulation",
@@ -432,7 +433,7 @@ internal static class ProjectTable
             ],
             IsWeb = true,
             MayLock = true,
-            Friends = ["Kubernetes.Tests", "Npgsql.Tests", "Server.Tests"],
+            Friends = ["Lives.Tests", "Kubernetes.Tests", "Npgsql.Tests", "Server.Tests"],
         },
         new("Aspire.Hosting", ProjectKind.Async, ["Cli"])
         {

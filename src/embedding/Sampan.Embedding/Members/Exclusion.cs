@@ -18,7 +18,8 @@ internal sealed class Exclusion(StoreHost host, HostOptions options, IFileSystem
     /// <summary>Why the store must not start; null if it may.</summary>
     public string? Refusal => !files.FileExists(_path) ? null
         : "`sampan recover` has excluded this store from its cluster. To let it join the recovered cluster, empty its "
-            + $"data directory, and add it again. To undo the recovery, stop the recovered cluster, and delete {_path}.";
+            + "data directory, and add it again. To undo the recovery, stop the recovered cluster, and delete the "
+            + $"file {_path}.";
 
     /// <summary>Writes the file if the store has learned of its exclusion. Returns whether it is written.</summary>
     public async Task<bool> MaybeRecordAsync() => _isRecorded

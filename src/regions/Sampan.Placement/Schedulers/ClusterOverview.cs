@@ -299,7 +299,7 @@ public sealed class ClusterOverview
         return coming.Any(id => Find(id) is not { } store || IsSilent(store));
 
         IEnumerable<ulong> Others(ulong[]? voters, ulong[]? learners) =>
-            (voters ?? []).Concat(learners ?? []).Except(region.Voters).Except(region.Learners);
+            (voters ?? []).Concat((learners ?? []).Except(region.Learners)).Except(region.Voters);
     }
 
     private bool LacksCopy(ReportedRegion region) =>

@@ -289,8 +289,7 @@ internal sealed class RegionAgent
         switch (step.Kind)
         {
             case StepKind.ChangeMembers when step.Change is { } change:
-                await found.ChangeMembershipAsync(change, stopping).ConfigureAwait(false);
-                return true;
+                return await TryChangeAsync(found, change, stopping).ConfigureAwait(false);
             case StepKind.TransferLeadership when present.Members.TryGetMember(step.NextLeader, out var next)
                 && _host.Transport?.IsConnected(next.Store) == false:
                 // The region would refuse writes until the attempt ends.
@@ -329,6 +328,26 @@ internal sealed class RegionAgent
             default:
                 return false;
         }
+    }
+
+    // The group would wait for minutes for a new member whose store has been removed, and the next goal with it.
+    private async Task<bool> TryChangeAsync(IRaftGroup group, MembershipChange change, CancellationToken stopping)
+    {
+        for (Task? changing = null; !change.Steps.Any(AddsRemovedStore);)
+        {
+            changing ??= group.ChangeMembershipAsync(change, stopping).AsTask();
+            await ChangeSignal.WaitAsync(changing, _idleInterval, _host.Time, stopping).ConfigureAwait(false);
+            if (changing.IsCompleted)
+            {
+                await changing.ConfigureAwait(false);
+                return true;
+            }
+        }
+
+        return false;
+
+        bool AddsRemovedStore(MemberChange step) => step.Kind != MemberChangeKind.Remove
+            && _replicas.State.Stores.GetValueOrDefault(step.Member.Store.Value)?.IsRemoved == true;
     }
 
     private Task<bool> MoveAsync(GroupId source, RegionStep step, MoveSeries series, CancellationToken stopping)
