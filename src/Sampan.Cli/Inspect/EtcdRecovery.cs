@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using Sampan.Cli.Commands;
 using Sampan.Etcd.Machine.Backup;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;

@@ -3,7 +3,6 @@ using Sampan.Cli.Commands;
 using Sampan.Cli.Output;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
-using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Hosting;

@@ -10,7 +10,6 @@ using Sampan.Server.Options;
 using Sampan.Server.Stores;
 using Sampan.Storage.Identity;
 using Sampan.Store;
-using Sampan.Transport;
 
 namespace Sampan.Server;
 

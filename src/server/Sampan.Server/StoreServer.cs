@@ -12,8 +12,6 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Server.Endpoints;
-using Sampan.Server.Health;
-using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Page;
 using Sampan.Server.Parts;

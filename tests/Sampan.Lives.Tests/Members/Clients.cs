@@ -9,8 +9,6 @@ using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
 using Sampan.Grpc;
 using Sampan.Placement;
-using Sampan.Placement.Commands;
-using Sampan.Placement.State;
 using Sampan.Queue.Kafka;
 using Sampan.Queue.Kafka.Connections;
 using Sampan.Queue.Kafka.Requests;

@@ -38,7 +38,7 @@ public sealed class PowerLossTests
     public Task What_was_acknowledged_survives_power_cuts_on_ext4() => RunAsync("ext4");
 
     [PowerFact("xfs")]
-    [Trait("Level", "Nightly")]
+    [Trait("Level", "Nightly"), Trait("Part", "power")]
     public Task What_was_acknowledged_survives_power_cuts_on_xfs() => RunAsync("xfs");
 
     private async Task RunAsync(string kind)

@@ -30,7 +30,7 @@ public sealed class QueuePowerTests(ITestOutputHelper output)
     public Task Messages_and_offsets_survive_power_cuts_on_ext4() => RunAsync("ext4");
 
     [PowerFact("xfs")]
-    [Trait("Level", "Nightly")]
+    [Trait("Level", "Nightly"), Trait("Part", "power")]
     public Task Messages_and_offsets_survive_power_cuts_on_xfs() => RunAsync("xfs");
 
     private async Task RunAsync(string kind)

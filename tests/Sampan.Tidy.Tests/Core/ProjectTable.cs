@@ -389,7 +389,8 @@ internal static class ProjectTable
             ],
             FirstEventId: 8000)
         {
-            Friends = ["Lives.Tests"], Packages = [Protobuf, "YamlDotNet"], IsWeb = true, MayLock = true, MayInject = true,
+            Friends = ["Lives.Tests"],
+            Packages = [Protobuf, "YamlDotNet"], IsWeb = true, MayLock = true, MayInject = true,
         },
         new(
             "Simulation",

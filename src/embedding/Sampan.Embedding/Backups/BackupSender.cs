@@ -1,6 +1,5 @@
 using System.Threading.Channels;
 using Sampan.Io;
-using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Storage.Backups;
 

@@ -28,7 +28,7 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
 
     // Only the job changes these fields. Each request reads the first one.
     private volatile Diversion? _diversion;
-    private volatile bool _isOutpaced;
+    private bool _isOutpaced;
     private ulong _attempts;
 
     /// <summary>The durations of the latest syncs.</summary>

@@ -13,7 +13,9 @@ internal sealed class Exclusion(StoreHost host, HostOptions options, IFileSystem
 
     // Guards the creation of the file.
     private readonly Lock _gate = new();
-    private volatile bool _isRecorded;
+
+    // A thread that sees this flag late only syncs the file again.
+    private bool _isRecorded;
 
     /// <summary>Why the store must not start; null if it may.</summary>
     public string? Refusal => !files.FileExists(_path) ? null

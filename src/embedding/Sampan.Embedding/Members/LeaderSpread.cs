@@ -1,5 +1,4 @@
 using Sampan.Composition;
-using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 

@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 

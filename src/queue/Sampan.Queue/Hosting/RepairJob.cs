@@ -5,7 +5,6 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Machine.Repairs;
-using Sampan.Regions.Storage;
 
 namespace Sampan.Queue.Hosting;
 

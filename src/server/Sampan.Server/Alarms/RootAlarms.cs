@@ -3,7 +3,6 @@ using Sampan.Composition;
 using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
-using Sampan.MultiRaft.Abstractions;
 using Sampan.Receivers;
 using Sampan.Sending;
 using Sampan.Server.Discovery;

@@ -1,7 +1,6 @@
 using Sampan.Composition;
 using Sampan.Grpc;
 using Sampan.Health;
-using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Hosting;

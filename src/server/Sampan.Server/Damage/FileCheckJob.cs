@@ -4,7 +4,6 @@ using Sampan.Composition;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
-using Sampan.Regions.Storage;
 using Sampan.Storage;
 
 namespace Sampan.Server.Damage;

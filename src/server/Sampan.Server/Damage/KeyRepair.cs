@@ -1,4 +1,3 @@
-using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Regions.Storage;

@@ -1,13 +1,9 @@
-using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
-using Sampan.Server.Logging;
-using Sampan.Server.Options;
 using Sampan.Server.Parts;
 using Sampan.Server.Stores;
-using Sampan.Transport;
 using Member = Sampan.Protocol.Etcd.Member;
 
 namespace Sampan.Server.Members;

@@ -1,7 +1,6 @@
 using Sampan.Etcd;
 using Sampan.Grpc;
 using Sampan.Health;
-using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Backups;

@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Storage;
-using Sampan.Server.KeyValues;
 using Sampan.Server.Tests.Queue;
 using Sampan.TestClusters;
 

@@ -1,5 +1,6 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
+using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -295,7 +296,8 @@ internal sealed class RegionAgent
                 // The region would refuse writes until the attempt ends.
                 return false;
             case StepKind.TransferLeadership when present.Members.TryGetMember(step.NextLeader, out var sick)
-                && _host.CompareWithLeader(found.Status, sick) < 0 && _host.Disk.StateOf(sick.Store.Value) > 0:
+                && _host.CompareWithLeader(found.Status, sick) < 0
+                && _host.Disk.StateOf(sick.Store.Value) != DiskState.Healthy:
                 var reason = $"the disk of {state.NameOf(sick.Store.Value)} is nearly full, damaged, slow or hung";
                 await EndAsync(region, state, reason, stopping).ConfigureAwait(false);
                 return false;

@@ -1,6 +1,5 @@
 using Sampan.Base;
 using Sampan.Composition;
-using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;

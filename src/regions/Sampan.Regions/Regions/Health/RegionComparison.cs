@@ -144,9 +144,17 @@ internal sealed class RegionComparison(StoreHost host, RegionStore store)
                 .ConfigureAwait(false);
             return isComplete ? [.. BitConverter.GetBytes(cut.Index), .. hash.GetHashAndReset()] : [];
         }
-        catch (Exception failure) when (failure is RaftException or FileSystemException or OperationCanceledException)
+        catch (RaftException)
         {
-            // The replica has ended, or its database has reported damage.
+            return [];
+        }
+        catch (FileSystemException)
+        {
+            // The database has reported its damage.
+            return [];
+        }
+        catch (OperationCanceledException)
+        {
             return [];
         }
     }
