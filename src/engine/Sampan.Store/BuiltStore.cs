@@ -23,7 +23,7 @@ public sealed class BuiltStore : IDisposable
                 .Select(group => group.Group),
         ];
         HadEntries = recovered.Groups.Any(group => group.LastIndex > group.Base.Index);
-        LogTimeTicks = recovered.Groups.Select(group => group.TimeTicks).DefaultIfEmpty().Max();
+        LogTimes = [.. recovered.Groups.Select(group => (group.Group, group.TimeTicks))];
         _store = store;
         _log = log;
         _directory = directory;
@@ -49,8 +49,8 @@ public sealed class BuiltStore : IDisposable
     /// <inheritdoc cref="MultiRaftStore.Disk"/>
     internal (int OpenRound, bool IsLogFull, bool IsOutOfSpace) Disk => _store.Disk;
 
-    /// <summary>The time of the latest entry before the start; 0 if there was none.</summary>
-    internal long LogTimeTicks { get; }
+    /// <summary>The time of each group's latest entry before the start; 0 if there was none.</summary>
+    internal IReadOnlyList<(GroupId Group, long TimeTicks)> LogTimes { get; }
 
     /// <inheritdoc cref="MultiRaftStore.IsFenced"/>
     internal bool IsFenced => _store.IsFenced;

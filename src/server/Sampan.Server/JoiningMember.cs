@@ -48,6 +48,7 @@ public sealed class JoiningMember
     /// </summary>
     public async Task<ServerOptions> FitAsync(CancellationToken cancellation)
     {
+        await RefuseCloneAsync(cancellation).ConfigureAwait(false);
         if (_options.IsNewCluster)
         {
             return _options;
@@ -71,6 +72,25 @@ public sealed class JoiningMember
     private bool IsListed(ClusterMember known) =>
         Others.Select(AddressOf).Contains(AddressOf(known), StringComparer.Ordinal);
 
+    // The clone of a machine has the same settings. This node does not listen yet, so only the original can answer.
+    private async Task RefuseCloneAsync(CancellationToken cancellation)
+    {
+        if (KnownMembers.Read(_files, _options.DataPath).Length < 2
+            || StoredStore.IdentityIn(_options.DataPath, _files) is not { } stored)
+        {
+            return;
+        }
+
+        var asking = AskAllAsync([_options.Self]);
+        await ChangeSignal.WaitAsync(asking, TimeSpan.FromSeconds(1), _time, cancellation).ConfigureAwait(false);
+        if (asking.IsCompletedSuccessfully && (await asking.ConfigureAwait(false))[0].Members?.Store == stored.Store)
+        {
+            throw new ServerFailedException(
+                $"The member {_options.Self} already runs, so {Path.GetFullPath(_options.DataPath)} is a copy of its "
+                + "data directory. A copy would corrupt the cluster, so create a second cluster from a backup.");
+        }
+    }
+
     // A copy would connect to the original cluster, and vote there in place of the original. A member that has moved
     // keeps its name and its peers, and no longer runs at its former address.
     private async Task RefuseCopyAsync(StoreIdentity stored, ClusterMember[] known)
@@ -84,7 +104,7 @@ public sealed class JoiningMember
         var isRenamed = !string.Equals(former.Name, _options.Name, StringComparison.Ordinal);
         var listsPeer = known.Any(IsListed);
         var sign = isRenamed && (_options.HasDefaults03 || !listsPeer) ? $"is named {_options.Name}"
-            : Others.Any() && !listsPeer ? "lists none of the other members in --initial-cluster"
+            : !listsPeer ? "lists none of the other members in --initial-cluster"
             : (await AskAllAsync([former]).ConfigureAwait(false))[0].Members?.Store == stored.Store
                 ? "that member still runs"
                 : null;

@@ -14,10 +14,18 @@ internal sealed class Mistakes(World world, Administrator admin)
     {
         var (wrong, late) = world.Shuffle(Members) is [var first, var second, ..] ? (first, second) : default;
         admin.StopAll();
-        wrong.Computer.ClockError = TimeSpan.FromHours(world.Choose([8, 8, -8]));
+        if (world.Random.Chance(1, 3))
+        {
+            // A clock that has stood still during a long stop is not behind the log.
+            world.Skip(TimeSpan.FromHours(8));
+            Cluster.Loads[1..].ForEach(load => load.Forget(all: true));
+        }
+
+        wrong.Computer.ClockError = TimeSpan.FromHours(world.Choose([8, -8]));
         admin.Start(Members.Except([late]));
         world.Pass(world.UpTo(20));
-        Cluster.AssertServes([.. Members.Except([late])]);
+        Cluster.Do("write etcd keys", Cluster.Loads[0].WriteAsync);
+        Cluster.Loads.ForEach(load => Cluster.Do("read with a wrong clock", load.CheckAsync));
         Cluster.AwaitProblem("clock");
         late.Start();
         world.Pass(world.UpTo(5));
@@ -75,9 +83,13 @@ internal sealed class Mistakes(World world, Administrator admin)
         AssertAcceptsNothing(wiped);
 
         wiped.Kill();
-        wiped.Computer.Wipe();
         wiped.Id = id;
         admin.Remove(wiped);
+        wiped.Start();
+        AssertAcceptsNothing(wiped);
+
+        wiped.Kill();
+        wiped.Computer.Wipe();
         admin.Add(wiped);
     }
 

@@ -10,22 +10,29 @@ namespace Sampan.Lives.Tests.Scenarios;
 public sealed class ClockTests(Simulator simulator)
 {
     [Theory]
-    [InlineData(8)]
-    [InlineData(-8)]
-    public Task Two_members_agree_on_a_safe_time_if_one_starts_with_a_wrong_clock(int hours) =>
+    [InlineData(8, 0, false)]
+    [InlineData(-8, 0, true)]
+    [InlineData(-8, 8, false)]
+    public Task A_start_with_one_wrong_clock_of_two_expires_nothing(int errorHours, int stopHours, bool acceptsAll) =>
         simulator.RunAsync(world =>
         {
             var admin = new Administrator(world).Found(members: 3).UseAllParts();
-            var started = admin.Cluster.Members[..2];
+            var cluster = admin.Cluster;
             admin.StopAll();
+            world.Skip(TimeSpan.FromHours(stopHours));
+            cluster.Loads.ForEach(load => load.Forget(all: stopHours > 0));
 
-            started[0].Computer.ClockError = TimeSpan.FromHours(hours);
-            admin.Start(started);
+            cluster.Members[0].Computer.ClockError = TimeSpan.FromHours(errorHours);
+            admin.Start(cluster.Members[..2]);
+            world.Pass(TimeSpan.FromSeconds(20));
 
-            admin.Cluster.AssertServes(started);
-            admin.Cluster.AwaitProblem("clock");
-            Assert.All(
-                started, one => Assert.Equal(world.Now, one.Running!.Core.Time.GetUtcNow(), TimeSpan.FromSeconds(1)));
+            cluster.AwaitProblem("clock");
+            Assert.Null(cluster.Members[1].Call(async member => await member.Keys.PutAsync("lasting", "1")));
+            Assert.Equal(acceptsAll, cluster.Members[1].Call(cluster.Transfers.WriteAsync) is null);
+            Assert.Equal(acceptsAll, cluster.Members[1].Call(cluster.Messages.WriteAsync) is null);
+            cluster.Members[2].Start();
+            world.Pass(TimeSpan.FromSeconds(20));
+            cluster.AssertServes(cluster.Members);
         });
 
     [Fact]

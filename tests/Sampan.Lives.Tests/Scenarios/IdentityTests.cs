@@ -41,6 +41,32 @@ public sealed class IdentityTests(Simulator simulator)
             Assert.Contains(refusal ?? "serves", answer ?? "serves", StringComparison.Ordinal);
         });
 
+    [Theory]
+    [InlineData(true, "already runs")]
+    [InlineData(false, "lists none")]
+    public Task A_clone_is_refused_with_the_same_settings_or_alone(bool keepsUrl, string refusal) =>
+        simulator.RunAsync(world =>
+        {
+            var admin = new Administrator(world).Found(members: 3);
+            var (original, copy) = (admin.Cluster.Members[0], admin.Cluster.CreateNode());
+            world.Pass(_moment);
+            original.Stop();
+            copy.Computer.CopyDisk(original.Computer);
+            copy.Flags["name"] = original.Name;
+            Administrator.List([copy], "existing");
+            if (keepsUrl)
+            {
+                original.Flags.ToList().ForEach(flag => copy.Flags[flag.Key] = flag.Value);
+                original.Start();
+                world.Pass(_moment);
+            }
+
+            copy.Start();
+            world.Pass(_moment);
+
+            Assert.Contains(refusal, copy.Exit, StringComparison.Ordinal);
+        });
+
     [Fact]
     public Task A_cluster_with_only_etcd_keys_keeps_its_addresses_with_another_token() => simulator.RunAsync(world =>
     {

@@ -23,7 +23,11 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
     private bool _wasWrong;
 
     /// <summary>Answers <see cref="Question.Clock"/>.</summary>
-    public byte[] Answer() => StoreQuestions.Encode(writer => writer.Write(clock.SystemNow.UtcTicks));
+    public byte[] Answer() => StoreQuestions.Encode(writer =>
+    {
+        writer.Write(clock.SystemNow.UtcTicks);
+        writer.Write(clock.IsConfirmed ? clock.GetUtcNow().UtcTicks : 0);
+    });
 
     /// <summary>Whether the votes of a store count. If not, it begins to read that clock. Any thread.</summary>
     public bool MayElect(StoreId voter)
@@ -106,9 +110,9 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
         var time = answers.TryGetValue(store.Value, out var answer) ? Decode(answer) : null;
         lock (_gate)
         {
-            if (!clock.IsConfirmed && time is { } other && IsSafer(other))
+            if (!clock.IsConfirmed && time is { } other)
             {
-                clock.Set(other, clock.GetTimestamp(), isConfirmed: false);
+                Consider(other, confirmed: answer?.Length >= 2 * sizeof(long) ? Decode(answer[sizeof(long)..]) : null);
             }
 
             if (answer is not null)
@@ -124,12 +128,26 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
         return time;
     }
 
-    // A clock that is behind the log is wrong, and would shorten the lives of new keys.
-    private bool IsSafer(DateTimeOffset other)
+    private void Consider(DateTimeOffset other, DateTimeOffset? confirmed)
     {
+        // A clock that is behind a log is wrong. But nobody has checked the times in the log of an only voter.
+        var logTicks = host.Store?.LogTimes.Where(log => host.StatusOf(log.Group)?.Configuration.Voters.Length > 1)
+            .Max(log => (long?)log.TimeTicks);
+        var earliestTicks = (logTicks ?? 0) - StoreClock.Tolerance.Ticks;
         var own = clock.GetUtcNow();
-        var earliestTicks = host.Store?.LogTimeTicks - StoreClock.Tolerance.Ticks;
-        return other.UtcTicks >= earliestTicks && (other < own - StoreClock.Tolerance || own.UtcTicks < earliestTicks);
+        if (confirmed is not null || (own.UtcTicks < earliestTicks && other.UtcTicks >= earliestTicks))
+        {
+            clock.Set(confirmed ?? other, clock.GetTimestamp(), isConfirmed: confirmed is not null);
+        }
+        else if (other.UtcTicks >= earliestTicks && other < own - StoreClock.Tolerance)
+        {
+            clock.Doubt += own - other;
+            clock.Set(other, clock.GetTimestamp(), isConfirmed: false);
+        }
+        else if (other - own > clock.Doubt)
+        {
+            clock.Doubt = other - own;
+        }
     }
 
     private DateTimeOffset? Decode(byte[] answer)

@@ -1,3 +1,5 @@
+using Sampan.MultiRaft.Abstractions;
+
 namespace Sampan.Health;
 
 /// <summary>
@@ -36,6 +38,22 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider
 
     /// <summary>Whether a majority has agreed on the time since the start.</summary>
     public bool IsConfirmed => _checked.IsConfirmed;
+
+    /// <summary>How far the latest clock of a running store is ahead of this one, until a majority agrees.</summary>
+    public TimeSpan Doubt { get => IsConfirmed ? TimeSpan.Zero : field; set; }
+
+    /// <summary>
+    /// Returns why data with this life must be refused; null if not. If the later clock turns out to be right, the data
+    /// would expire early by <see cref="Doubt"/>.
+    /// </summary>
+    public RaftException? ObjectionTo(long lifeMilliseconds) =>
+        Doubt is { TotalMinutes: > 1 } doubt && lifeMilliseconds > 0 && lifeMilliseconds < 10 * doubt.TotalMilliseconds
+            ? new(
+                RaftErrorCode.Unavailable,
+                RequestOutcome.NotApplied,
+                $"the clocks of the members differ by {doubt.TotalSeconds:0} s, so the data could expire early: "
+                + "correct the wrong clock, or start the other members")
+            : null;
 
     /// <summary>Sets the time that it was at a timestamp. Returns whether that is a <see cref="RecentJump"/>.</summary>
     public bool Set(DateTimeOffset utc, long timestamp, bool isConfirmed)

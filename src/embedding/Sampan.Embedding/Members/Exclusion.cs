@@ -4,8 +4,8 @@ using Sampan.Io;
 namespace Sampan.Members;
 
 /// <summary>
-/// Remembers on disk that a recovery has excluded this store. Otherwise, it would serve clients as a second cluster
-/// when it starts while it cannot reach the recovered store. Any thread.
+/// Remembers on disk that its cluster has excluded this store. Otherwise, it would serve clients as a second cluster
+/// when it starts while it cannot reach that cluster. Any thread.
 /// </summary>
 internal sealed class Exclusion(StoreHost host, HostOptions options, IFileSystem files)
 {
@@ -19,14 +19,16 @@ internal sealed class Exclusion(StoreHost host, HostOptions options, IFileSystem
 
     /// <summary>Why the store must not start; null if it may.</summary>
     public string? Refusal => !files.FileExists(_path) ? null
-        : "`sampan recover` has excluded this store from its cluster. To let it join the recovered cluster, empty its "
-            + "data directory, and add it again. To undo the recovery, stop the recovered cluster, and delete the "
-            + $"file {_path}.";
+        : "This store is excluded from its cluster, after `sampan recover` on another store or after the loss of its "
+            + "disk. If that cluster runs, move the data directory away, and add the store again. If you have stopped "
+            + $"that cluster for good, delete the file {_path} to start this store.";
 
     /// <summary>Writes the file if the store has learned of its exclusion. Returns whether it is written.</summary>
     public async Task<bool> MaybeRecordAsync() => _isRecorded
-        || (options.RemembersExclusion && host.Store?.IsFenced == true
-            && await host.RunBlockingAsync("exclusion", Record).ConfigureAwait(false));
+        || (options.RemembersExclusion && host.Store?.IsFenced == true && await RecordAsync().ConfigureAwait(false));
+
+    /// <summary>Writes the file.</summary>
+    public Task<bool> RecordAsync() => host.RunBlockingAsync("exclusion", Record);
 
     private bool Record()
     {

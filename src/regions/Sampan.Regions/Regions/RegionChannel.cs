@@ -40,6 +40,11 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
 
         RequireLibrary(needsMajority: true);
         await EnsureAsync(needsMajority: true, cancellation).ConfigureAwait(false);
+        if (_store is not null && host.Time is StoreClock { IsConfirmed: false } clock)
+        {
+            RequireTime(clock, command);
+        }
+
         if (_store is not null && RegionFormat.NeedsUpgrade(command))
         {
             await _store.Upgrade.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
@@ -80,6 +85,17 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         {
             // Another store can have an intact copy.
             throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, cause.Message, cause);
+        }
+    }
+
+    private static void RequireTime(StoreClock clock, ReadOnlyMemory<byte> command)
+    {
+        foreach (var operation in RegionFormat.OperationsOf(command) ?? [])
+        {
+            if (clock.ObjectionTo(operation.LifeMilliseconds) is { } objection)
+            {
+                throw objection;
+            }
         }
     }
 

@@ -10,7 +10,14 @@ internal sealed class ClockProblems(StoreHost host, RegionStore regions, string 
     /// <summary>Returns the problems.</summary>
     public IEnumerable<Problem> Find()
     {
-        if (host.Time is StoreClock { SystemError: { Ticks: not 0 } error })
+        if (host.Time is StoreClock { Doubt: var doubt } && doubt > StoreClock.Tolerance)
+        {
+            yield return new(
+                "clock", Severity.Warning, "cluster",
+                $"The clocks of the members differ by {doubt.TotalSeconds:0} s, and no majority agrees on the time.",
+                "Correct the wrong clock, or start all members. Data that could expire early is refused until then.");
+        }
+        else if (host.Time is StoreClock { SystemError: { Ticks: not 0 } error })
         {
             yield return new(
                 "clock", Severity.Warning, name,

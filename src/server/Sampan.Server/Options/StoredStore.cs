@@ -61,8 +61,8 @@ public static class StoredStore
         }
     }
 
-    // Also null if the directory cannot be read or is in use. The start reports that.
-    private static StoreIdentity? IdentityIn(string path, IFileSystem files)
+    /// <summary>Also null if the directory cannot be read or is in use. The start reports that.</summary>
+    internal static StoreIdentity? IdentityIn(string path, IFileSystem files)
     {
         try
         {

@@ -158,10 +158,13 @@ internal sealed class ServerMember : IAsyncDisposable
         if (store.LastCaller is { HoldsNothing: false } caller
             && (caller.ClusterId == Core.Options.ClusterId || Core.Options.HasDefaults03))
         {
+            // The members stop dialing when this one is replaced, and a service manager would try again.
+            await Core.Host.Exclusion.RecordAsync().ConfigureAwait(false);
             throw new ServerFailedException(
                 $"This node has no data, but member {caller.Store} of a running cluster expects a member at "
                 + $"{ClusterMember.Text(self.PeerUrl)}. If the data is lost, run `sampan member replace {self.Name}` "
-                + "on another node, and empty the data directory. To found a new cluster, stop the old one first.");
+                + "on another node, and empty the data directory. To found a new cluster, stop the old one first.")
+            { IsRemoved = true };
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Sampan.Health;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Delays;
@@ -236,6 +237,11 @@ internal sealed class ProduceRequest(QueueStore store)
 
         try
         {
+            if ((store.Time as StoreClock)?.ObjectionTo(topic.RetentionMs ?? 0) is { } objection)
+            {
+                throw objection;
+            }
+
             await store.Skips.BeginAsync(topic, batch.Number, cancellation).ConfigureAwait(false);
             SetTimestamp(batch);
             CheckTimestamps(topic, batch);
