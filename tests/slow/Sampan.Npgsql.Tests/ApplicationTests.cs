@@ -160,10 +160,14 @@ public sealed class ApplicationTests(Site site) : IDisposable
         await Assert.ThrowsAsync<ShardsException>(
             () => ShardedDataSource.CreateMapAsync(connection, map, servers, default));
         Assert.Equal(1, await SampanAsync(cluster, "grant", "wallet"));
+
+        // The first topic creates the queue, which can exceed the time limit of the command on a busy disk.
+        await Poll.UntilAsync(async () => await SampanAsync(cluster, "topics", "create", "payments") == 0
+            || await SampanAsync(cluster, "topics", "read", "payments") == 0);
         await EnableUsersAsync(cluster);
         string[][] commands =
         [
-            ["topics", "create", "payments"], ["topics", "create", "sampan.delayed"],
+            ["topics", "create", "sampan.delayed"],
             ["grant", "wallet", "--send=payments"],
             ["grant", "wallet", "--handle=payments", "--keys=cache/", $"--tenants={map}"],
         ];

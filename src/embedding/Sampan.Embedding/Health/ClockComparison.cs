@@ -25,6 +25,12 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
     /// <summary>Answers <see cref="Question.Clock"/>.</summary>
     public byte[] Answer() => StoreQuestions.Encode(writer =>
     {
+        // The sender may be about to lead, and this store must know of a dispute before it forwards requests.
+        foreach (var peer in clock.IsConfirmed ? [] : host.Transport?.GetTraffic() ?? [])
+        {
+            _ = peer.IsConnected && MayElect(peer.Store);
+        }
+
         writer.Write(clock.SystemNow.UtcTicks);
         writer.Write(clock.IsConfirmed ? clock.GetUtcNow().UtcTicks : 0);
     });

@@ -12,9 +12,13 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider
     /// <summary>Clocks that differ by at most this much agree.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
 
+    // The other stores learn of a majority with their next checks, and one of them may lead.
+    private static readonly TimeSpan _settling = TimeSpan.FromSeconds(2);
+
     // Only the comparison replaces them.
     private volatile Reading _checked = new(system.GetUtcNow(), system.GetTimestamp());
     private volatile Jump? _jump;
+    private long _doubtedAt;
 
     /// <summary>The time of the system clock.</summary>
     public DateTimeOffset SystemNow => system.GetUtcNow();
@@ -40,7 +44,11 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider
     public bool IsConfirmed => _checked.IsConfirmed;
 
     /// <summary>How far the latest clock of a running store is ahead of this one, until a majority agrees.</summary>
-    public TimeSpan Doubt { get => IsConfirmed ? TimeSpan.Zero : field; set; }
+    public TimeSpan Doubt
+    {
+        get => field <= Tolerance || (IsConfirmed && GetElapsedTime(_doubtedAt) > _settling) ? TimeSpan.Zero : field;
+        set;
+    }
 
     /// <summary>
     /// Returns why data with this life must be refused; null if not. If the later clock turns out to be right, the data
@@ -59,6 +67,7 @@ internal sealed class StoreClock(TimeProvider system) : TimeProvider
     public bool Set(DateTimeOffset utc, long timestamp, bool isConfirmed)
     {
         var before = _checked;
+        _doubtedAt = before.IsConfirmed ? _doubtedAt : timestamp;
         var length = utc - before.Utc - GetElapsedTime(before.Timestamp, timestamp);
         _checked = new Reading(utc, timestamp, isConfirmed);
         var hasJumped = before.IsConfirmed && length > Tolerance && SystemError == TimeSpan.Zero;

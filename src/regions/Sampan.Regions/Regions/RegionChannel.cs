@@ -40,7 +40,7 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
 
         RequireLibrary(needsMajority: true);
         await EnsureAsync(needsMajority: true, cancellation).ConfigureAwait(false);
-        if (_store is not null && host.Time is StoreClock { IsConfirmed: false } clock)
+        if (_store is not null && host.Time is StoreClock { Doubt.Ticks: > 0 } clock)
         {
             RequireTime(clock, command);
         }
