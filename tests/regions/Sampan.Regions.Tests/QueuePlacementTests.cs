@@ -153,6 +153,8 @@ public sealed class QueuePlacementTests
         : GroupRange(RegionNumber.ToGroup(_first).Value, ulong.MaxValue, new EmptyMachine(), isDynamic: true)
     {
         public override RaftException? ObjectionTo(ReadOnlySpan<byte> request, bool isCommand) => null;
+
+        public override void AddAnswers(StoreHost host) => (Shared as RegionStore)?.AddAnswers(host);
     }
 
     /// <summary>Like the machine of a queue region, it answers the empty query of a rescue.</summary>
