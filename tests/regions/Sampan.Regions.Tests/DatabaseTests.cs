@@ -51,7 +51,7 @@ public sealed class DatabaseTests : IDisposable
     public async Task Flush_has_a_thread_of_its_own()
     {
         var regions = new DurableRegions(_storage);
-        Assert.True(await BlockingCall.RunAsync("flush", regions.TryFlush, _time));
+        Assert.True(await BlockingCall.RunAsync("region-flush", regions.TryFlush, _time));
         Assert.Equal("region-flush", _storage.FlushingThread);
 
         _storage.Failures.Enqueue(FileFailure.NoSpace);
