@@ -58,6 +58,8 @@ public sealed class StepTests
     [InlineData("1", "2", "1 2", "2", "Impossible: region 1 would have no majority without b")]
     [InlineData("1 2 3", "", "1 2", "3", "ChangeMembers Remove 3")]
     [InlineData("1 2 3", "", "1 2 4", "2 4", "ChangeMembers Remove 3, AddVoter 4")]
+    [InlineData("1 2 3", "", "2 4 5", "2", "ChangeMembers Remove 3, AddVoter 4, AddVoter 5")]
+    [InlineData("1 2 3 4", "", "2 3 5", "2", "TransferLeadership 3")]
     public void Members_change_only_if_a_majority_of_the_new_voters_can_answer(
         string voters, string learners, string wanted, string disconnected, string step)
     {

@@ -61,7 +61,7 @@ public static class GoalSteps
         // The leader leaves last. If all other voters stay, the group knows best which one is alive and has the log.
         return present.Voters.All(store => store == region.Store || voters.Contains(store)) && present.Voters.Length > 1
             ? new RegionStep { Kind = StepKind.TransferLeadership }
-            : present.Voters.FirstOrDefault(voters.Contains) is var next and > 0
+            : present.Voters.Where(voters.Contains).FirstOrDefault(region.IsConnected) is var next and > 0
                 ? Transfer(region, next)
                 : Change(state, region, [.. voters, region.Store], [.. learners.Where(store => store != region.Store)]);
     }
