@@ -136,7 +136,7 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
 
     private void Consider(DateTimeOffset other, DateTimeOffset? confirmed)
     {
-        // A clock that is behind a log is wrong. But nobody has checked the times in the log of an only voter.
+        // A clock that is behind a log is wrong. But no peer has checked the times in the log of an only voter.
         var logTicks = host.Store?.LogTimes.Where(log => host.StatusOf(log.Group)?.Configuration.Voters.Length > 1)
             .Max(log => (long?)log.TimeTicks);
         var earliestTicks = (logTicks ?? 0) - StoreClock.Tolerance.Ticks;
