@@ -104,7 +104,8 @@ public sealed class JoiningMember
         var isRenamed = !string.Equals(former.Name, _options.Name, StringComparison.Ordinal);
         var listsPeer = known.Any(IsListed);
         var sign = isRenamed && (_options.HasDefaults03 || !listsPeer) ? $"is named {_options.Name}"
-            : !listsPeer ? "lists none of the other members in --initial-cluster"
+            : !listsPeer && (_options.HasDefaults03 || Others.Any())
+                ? "lists none of the other members in --initial-cluster"
             : (await AskAllAsync([former]).ConfigureAwait(false))[0].Members?.Store == stored.Store
                 ? "that member still runs"
                 : null;

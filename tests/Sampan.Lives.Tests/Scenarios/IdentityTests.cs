@@ -42,9 +42,10 @@ public sealed class IdentityTests(Simulator simulator)
         });
 
     [Theory]
-    [InlineData(true, "already runs")]
-    [InlineData(false, "lists none")]
-    public Task A_clone_is_refused_with_the_same_settings_or_alone(bool keepsUrl, string refusal) =>
+    [InlineData(true, "0.2", "already runs")]
+    [InlineData(false, "0.3", "lists none")]
+    [InlineData(false, "0.2", "starts")]
+    public Task A_clone_is_refused_with_the_same_settings_or_alone(bool keepsUrl, string defaults, string outcome) =>
         simulator.RunAsync(world =>
         {
             var admin = new Administrator(world).Found(members: 3);
@@ -53,6 +54,7 @@ public sealed class IdentityTests(Simulator simulator)
             original.Stop();
             copy.Computer.CopyDisk(original.Computer);
             copy.Flags["name"] = original.Name;
+            copy.Flags["defaults"] = defaults;
             Administrator.List([copy], "existing");
             if (keepsUrl)
             {
@@ -64,7 +66,7 @@ public sealed class IdentityTests(Simulator simulator)
             copy.Start();
             world.Pass(_moment);
 
-            Assert.Contains(refusal, copy.Exit, StringComparison.Ordinal);
+            Assert.Contains(outcome, copy.Exit ?? "starts", StringComparison.Ordinal);
         });
 
     [Fact]
