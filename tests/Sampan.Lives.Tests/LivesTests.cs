@@ -23,13 +23,13 @@ public sealed class LivesTests(Simulator simulator)
     }
 
     [Theory]
-    [InlineData("embedded")]
-    [InlineData("members")]
+    [InlineData("embedded", 20)]
+    [InlineData("members", 4)]
     [Trait("Part", "seeds")]
-    public async Task A_cluster_is_like_a_new_one_after_each_event(string kind)
+    public async Task A_cluster_is_like_a_new_one_after_each_event(string kind, int lives)
     {
         var outcomes = new List<Outcome>();
-        foreach (var seed in Enumerable.Range(Read("SAMPAN_SEED") ?? 1, Read("SAMPAN_LIVES") ?? 4))
+        foreach (var seed in Enumerable.Range(Read("SAMPAN_SEED") ?? 1, Read("SAMPAN_LIVES") ?? lives))
         {
             outcomes.Add(await simulator.TryAsync(Program.ScenarioOf(kind), (ulong)seed));
             outcomes.RemoveAll(outcome => outcome.Failure is null);
