@@ -51,7 +51,8 @@ internal static class SagaRates
             var rate = Median(peer, result => result.Calls.Rate);
             figures.Add(new Figure(
                 $"Sagas per second, as a multiple of DTM's {rate:N0}",
-                Median(own, result => result.Calls.Rate) / rate, 5, "x") { IsMinimum = true });
+                Median(own, result => result.Calls.Rate) / rate, 5, "x")
+            { IsMinimum = true });
             figures.Add(new Figure(
                 "CPU time of the members, as a multiple of DTM's",
                 servers / Median(peer, result => result.Servers.TotalMilliseconds), 1, "x"));

@@ -41,7 +41,8 @@ internal static class DevStoreCommand
                 parsed.GetValue(port),
                 parsed.GetValue(data) ?? string.Empty,
                 parsed.GetValue(nodes),
-                parsed.GetValue(kafka)) with { AlarmFilePath = parsed.GetValue(alarms) ?? string.Empty },
+                parsed.GetValue(kafka)) with
+            { AlarmFilePath = parsed.GetValue(alarms) ?? string.Empty },
             parsed.GetValue(level),
             parsed.InvocationConfiguration,
             stop));

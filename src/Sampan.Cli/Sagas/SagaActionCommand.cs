@@ -24,7 +24,8 @@ internal static class SagaActionCommand
         var saga = new Argument<string[]>("ID")
         {
             Description = "The ID of the saga. If several sagas have this ID, write the name before "
-                + "it.", Arity = new ArgumentArity(0, 2),
+                + "it.",
+            Arity = new ArgumentArity(0, 2),
         };
         var reason = ReasonOption("--reason", "The reason, which is stored with the saga.");
         reason.Required = kind.Action == SagaAction.Resolve || kind.NoEffect;

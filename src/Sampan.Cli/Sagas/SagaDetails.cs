@@ -15,7 +15,8 @@ internal static class SagaDetails
     // People read the input, so letters are not escaped.
     private static readonly JsonWriterOptions _readable = new()
     {
-        Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        Indented = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
     /// <summary>Writes the saga as tables or as JSON.</summary>

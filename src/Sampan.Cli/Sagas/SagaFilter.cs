@@ -19,7 +19,9 @@ internal sealed class SagaFilter
     /// <summary>The name of the sagas.</summary>
     public Option<string?> Name { get; } = new("--name")
     {
-        Description = "Selects the open sagas with this name, instead of one ID.", HelpName = "name", Recursive = true,
+        Description = "Selects the open sagas with this name, instead of one ID.",
+        HelpName = "name",
+        Recursive = true,
     };
 
     /// <summary>Their current step or undo.</summary>

@@ -99,7 +99,9 @@ internal static class GrantCommand
                 one => one.Key.Equals(range.Begin) && one.RangeEnd.Equals(range.End) && one.PermType != type);
             var permission = new Permission
             {
-                Key = range.Begin, RangeEnd = range.End, PermType = isOther ? Permission.Types.Type.Readwrite : type,
+                Key = range.Begin,
+                RangeEnd = range.End,
+                PermType = isOther ? Permission.Types.Type.Readwrite : type,
             };
             var grant = new AuthRoleGrantPermissionRequest { Name = role, Perm = permission };
             await CallAsync("RoleGrantPermission", grant, AuthRoleGrantPermissionResponse.Parser);

@@ -159,7 +159,8 @@ internal sealed class ShardsCommand
     {
         var map = new Argument<string?>("MAP")
         {
-            Description = "The name of the shard map. [default: all maps]", Arity = ArgumentArity.ZeroOrOne,
+            Description = "The name of the shard map. [default: all maps]",
+            Arity = ArgumentArity.ZeroOrOne,
         };
         var format = new Option<string>("--write-out", "-w")
         {
@@ -201,7 +202,9 @@ internal sealed class ShardsCommand
     {
         var to = new Option<string>("--to")
         {
-            Description = "The target server.", HelpName = "server", Required = true,
+            Description = "The target server.",
+            HelpName = "server",
+            Required = true,
         };
         var command = new ExplainedCommand(
             "move",

@@ -121,11 +121,16 @@ internal static class SnapshotRestoreCommand
     // Two restores of a file with the same settings have the same IDs, so their members would accept each other.
     private static string? FindReusedToken(Settings settings, InitialMember member) =>
         !DefaultsVersion.IsValid(settings["defaults"]) ? settings.Wrong("defaults", DefaultsVersion.Allowed).Message
-        : DefaultsVersion.Includes03(settings["defaults"]) && member.Members.Count > 1
-        && !(settings.IsGiven(Token) && settings.SourceOf(Token) is $"--{Token}")
+        : HasDefaults03(settings) && member.Members.Count > 1 && !IsFlag(settings, Token)
             ? $"--{Token} is missing. Choose a token that no earlier restore has used, such as the date and time. "
                 + "Pass it to the restore of each member, and put it into their settings."
             : null;
+
+    private static bool HasDefaults03(Settings settings) =>
+        DefaultsVersion.IsValid(settings["defaults"]) && DefaultsVersion.Includes03(settings["defaults"]);
+
+    private static bool IsFlag(Settings settings, string name) =>
+        settings.IsGiven(name) && string.Equals(settings.SourceOf(name), $"--{name}", StringComparison.Ordinal);
 
     private static Option<string?> FlagOf(string name)
     {
@@ -148,7 +153,10 @@ internal static class SnapshotRestoreCommand
         try
         {
             var settings = read();
-            var restore = new MemberRestore(new OsFileSystem(), InitialMember.From(settings));
+            var restore = new MemberRestore(new OsFileSystem(), InitialMember.From(settings))
+            {
+                RequiresSavedMembers = !from.IsOnce && HasDefaults03(settings) && !IsFlag(settings, "initial-cluster"),
+            };
             var (done, failure) = (string.Empty, DirectoryFailures.Of(from.Path, restore.Check));
 
             // A member that has lost its data must get the data of the others, and not that of an old backup.

@@ -14,7 +14,7 @@ namespace Sampan;
 public sealed class SampanGroups
 {
     private readonly SortedDictionary<ulong, GroupRange> _ranges = [];
-    private readonly List<StoreJob> _jobs = [];
+    private readonly List<Func<StoreHost, IEnumerable<StoreJob>>> _jobs = [];
 
     /// <summary>
     /// Adds a group whose state is a plain class. Its public members are the content of snapshots.
@@ -65,15 +65,14 @@ public sealed class SampanGroups
     /// <summary>All entries, by ascending group.</summary>
     internal IEnumerable<GroupRange> Ranges => _ranges.Values;
 
-    /// <summary>The jobs of the store.</summary>
-    internal IReadOnlyList<StoreJob> Jobs => _jobs;
+    /// <summary>Reads the value of <see cref="Health.FeatureTable.HoldKey"/>; null without a hold.</summary>
+    internal Func<CancellationToken, Task<string?>> ReadHoldAsync { get; set; } = _ => Task.FromResult<string?>(null);
 
-    /// <summary>
-    /// Adds a job that begins when the store has started, and is canceled and awaited before it stops. If it fails, the
-    /// store stops, but after a <see cref="RaftException"/> it is repeated.
-    /// </summary>
-    internal void AddJob(string name, Func<StoreHost, CancellationToken, Task> run) =>
-        _jobs.Add(new StoreJob(name, run));
+    /// <summary>The functions that declare the jobs of these groups, when the store has started.</summary>
+    internal IReadOnlyList<Func<StoreHost, IEnumerable<StoreJob>>> Jobs => _jobs;
+
+    /// <summary>Adds to <see cref="Jobs"/>.</summary>
+    internal void AddJobs(Func<StoreHost, IEnumerable<StoreJob>> declare) => _jobs.Add(declare);
 
     /// <summary>Adds a group with one of Sampan's own states, which needs no guard.</summary>
     internal void AddOwn<TState>(TypedRange<TState> group)

@@ -106,14 +106,10 @@ public sealed class SampanStore : IAsyncDisposable
     public string? Obstacle => Creation.Obstacle ?? _events.Obstacle;
 
     /// <summary>The lower-level API of all groups on this store.</summary>
-    public IGroupDirectory Raft =>
-        Directory ?? throw new InvalidOperationException("The store has not started.");
+    public IGroupDirectory Raft => Host.Groups;
 
     /// <summary>Whether the store runs.</summary>
-    internal bool IsStarted => Directory is not null && !_isStopped;
-
-    /// <summary>The groups; null before the start.</summary>
-    internal IGroupDirectory? Directory => Host.Groups;
+    internal bool IsStarted => Host.IsOpen && !_isStopped;
 
     /// <summary>The parts of the store.</summary>
     internal StoreHost Host { get; }
@@ -254,7 +250,6 @@ public sealed class SampanStore : IAsyncDisposable
     /// <summary>Starts the store and creates its groups, if this store is one of their founders.</summary>
     internal async Task StartAsync(CancellationToken cancellation)
     {
-        Invariant.Holds(Host.Store is not null);
         Host.Store.Start();
         try
         {
@@ -276,17 +271,17 @@ public sealed class SampanStore : IAsyncDisposable
         }
 
         Host.StartJobs();
-        Guards.Start();
+        Host.Jobs.Start(Guards.DeclareJobs());
         if (Options.SpreadLeaders)
         {
-            _ = Host.Jobs.Start(
-                "spread the leaders", stopping => LeaderSpread.RunAsync(Host, Options.ElectionTimeout, stopping));
+            _ = Host.Jobs.Start(new StoreJob(
+                "spread the leaders", stopping => LeaderSpread.RunAsync(Host, Options.ElectionTimeout, stopping)));
         }
 
         if (Options.Priorities.TryGetValue(Options.Store, out var priority))
         {
             var own = new OwnPriority(Host, priority, isHighest: priority == Options.Priorities.Values.Max());
-            Host.Jobs.StartPeriodic("set the priority", Options.ElectionTimeout, own.RunAsync);
+            _ = Host.Jobs.Start(StoreJob.Every(Options.ElectionTimeout, "set the priority", own.RunAsync));
         }
     }
 

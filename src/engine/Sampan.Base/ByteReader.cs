@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 
 namespace Sampan.Base;
 
@@ -73,6 +74,22 @@ internal ref struct ByteReader
 
     /// <summary>Reads a count (4), which must not be above a limit.</summary>
     public int Count(int max) => (int)Limit(Int32(), max);
+
+    /// <summary>Reads a <see cref="ByteWriter.ShortCount"/> of items that need at least one byte each.</summary>
+    public int ShortCount()
+    {
+        var value = 0L;
+        for (int shift = 0, next = 0x80; next >= 0x80 && shift < 35; shift += 7)
+        {
+            next = Byte();
+            value |= (long)(next & 0x7F) << shift;
+        }
+
+        return (int)Limit(value, Left);
+    }
+
+    /// <summary>Reads a <see cref="ByteWriter.Text"/>.</summary>
+    public string Text() => Encoding.UTF8.GetString(Raw(ShortCount()));
 
     /// <summary>Reads what <see cref="ByteWriter.List"/> wrote.</summary>
     public ReadOnlyMemory<byte>[] List()

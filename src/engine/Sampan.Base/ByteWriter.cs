@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 
 namespace Sampan.Base;
 
@@ -19,6 +20,28 @@ internal sealed class ByteWriter(int capacity = 64)
 
     /// <summary>Writes bytes without a length.</summary>
     public void Raw(ReadOnlySpan<byte> value) => value.CopyTo(Take(value.Length));
+
+    /// <summary>Writes a number that is not negative, with seven bits in each byte.</summary>
+    public void ShortCount(int value)
+    {
+        for (; value > sbyte.MaxValue; value >>= 7)
+        {
+            Byte(unchecked((byte)(value | 0x80)));
+        }
+
+        Byte((byte)value);
+    }
+
+    /// <summary>Writes a text as UTF-8, after its length as a <see cref="ShortCount"/>.</summary>
+    public void Text(string value)
+    {
+        var length = Encoding.UTF8.GetByteCount(value);
+        ShortCount(length);
+        Encoding.UTF8.GetBytes(value, Take(length));
+    }
+
+    /// <summary>Writes a byte with 1 or 0.</summary>
+    public void Flag(bool value) => Byte(value ? (byte)1 : (byte)0);
 
     /// <summary>Writes one byte.</summary>
     public void Byte(byte value) => Take(1)[0] = value;

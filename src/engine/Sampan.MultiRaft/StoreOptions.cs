@@ -168,6 +168,11 @@ public sealed record StoreOptions
     /// </summary>
     public int SnapshotStallElectionTimeouts { get; init; } = 30;
 
+    /// <summary>
+    /// Whether the store keeps its ID after it has lost its disk. A member of a server gets a new one.
+    /// </summary>
+    internal bool MayBeReadmitted { get; init; }
+
     /// <summary>One transfer's share of the window.</summary>
     internal int SnapshotShareBytes => SnapshotWindowBytes / SnapshotSendsPerStoreMax;
 

@@ -39,14 +39,17 @@ public sealed record KeyValueOptions
     /// <summary>Returns why RocksDB cannot be used in this process; null if it can.</summary>
     internal Func<string?> FindProblem { get; set; } = NativeRocksDb.FindProblem;
 
+    /// <inheritdoc cref="Regions.Storage.RegionDatabase.FailsAlone"/>
+    internal bool FailsAlone { get; init; }
+
     /// <summary>The time between two comparisons of the replicas; null for none.</summary>
     internal TimeSpan? ComparisonInterval { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>Opens a simulated database in a folder; null for RocksDB.</summary>
-    internal Func<string, IRegionStorage>? OpenStorage { get; init; }
+    internal Func<string, IRegionStorage>? OpenStorage { get; set; }
 
     /// <summary>Reads the space of the disk that has a folder.</summary>
-    internal Func<string, DiskUsage> ReadUsage { get; init; } = DiskUsage.Read;
+    internal Func<string, DiskUsage> ReadUsage { get; set; } = DiskUsage.Read;
 
     /// <summary>
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.

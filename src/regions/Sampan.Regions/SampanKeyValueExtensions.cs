@@ -28,10 +28,9 @@ public static class SampanKeyValueExtensions
             OpenChannel = RegionChannel.Open,
         });
         groups.Add(new RegionRange(store));
-        groups.AddJob("manage regions", store.ManageAsync);
-        groups.AddJob("decide on regions", store.DecideAsync);
         var rules = new DeclaredRules([.. options.Rules.Select(rule => rule.ToStored(nameof(configure)))]);
-        groups.AddJob("set rules", rules.SetAsync);
+        groups.AddJobs(host =>
+            [.. store.DeclareJobs(host, queue: null), new("set rules", stopping => rules.SetAsync(host, stopping))]);
         groups.Registry?.AddService(KeyValues);
         return groups;
     }

@@ -31,6 +31,10 @@ internal sealed class GroupRequests(
     // keeps a group without a leader from delaying others.
     private static readonly TimeSpan _answerDelayMax = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>Sends a backup of the cluster, with all messages of its queue if the flag is set.</summary>
+    public Func<bool, Func<ReadOnlyMemory<byte>, Task>, CancellationToken, Task> SendBackupAsync { get; init; } =
+        (_, receive, cancellation) => host.SendBackupAsync(receive, cancellation);
+
     /// <summary>Proposes a command once.</summary>
     public async Task<ProposeResponse> ProposeAsync(ProposeRequest request, CancellationToken cancellation)
     {
@@ -169,9 +173,9 @@ internal sealed class GroupRequests(
     /// <summary>Sends the state of this store's replica, or for group 0 a backup of the cluster, in parts.</summary>
     public Task SaveAsync(SaveRequest request, Func<SaveResponse, Task> send, CancellationToken cancellation)
     {
-        Divert(host.Disk.HasDamagedKeys() ? DiskState.Impaired : DiskState.Stopped);
+        Divert(host.IsDamaged ? DiskState.Impaired : DiskState.Stopped);
         return request.Group == 0
-            ? host.SendBackupAsync(request.Messages, SendAsync, cancellation)
+            ? SendBackupAsync(request.Messages, SendAsync, cancellation)
             : host.Backups.SendAsync(Find(request.Group), SendAsync, cancellation);
 
         Task SendAsync(ReadOnlyMemory<byte> part) => send(new() { Part = UnsafeByteOperations.UnsafeWrap(part) });
@@ -244,8 +248,7 @@ internal sealed class GroupRequests(
     private IRaftGroup Find(ulong group) => new LocalChannel(new GroupId(group), host).Group;
 
     private StoreId LeaderOf(GroupId group) =>
-        host.Groups is { } groups && groups.TryGet(group, out var found) && found.Status is var status
-        && status.Configuration.TryGetMember(status.Leader, out var leader)
+        host.StatusOf(group) is { } status && status.Configuration.TryGetMember(status.Leader, out var leader)
             ? leader.Store
             : default;
 
@@ -257,7 +260,7 @@ internal sealed class GroupRequests(
             // On a full disk, a region cannot apply the writes that a read waits for.
             var isRegion = find(group) is { IsMovable: true };
             var failing = isCommand || isRegion ? DiskState.Full : DiskState.Stopped;
-            Divert(isRegion && host.Disk.HasDamagedKeys() ? DiskState.Impaired : failing);
+            Divert(isRegion && host.IsDamaged ? DiskState.Impaired : failing);
         }
 
         if (find(group)?.ObjectionTo(request.Span, isCommand) is { } objection)

@@ -71,10 +71,4 @@ public sealed record HostedGroup
     /// Why this member cannot run these groups; null if it can. Its replicas are stopped, and the member continues.
     /// </summary>
     internal string? Problem { get; init; }
-
-    /// <summary>Called when this store has got its replica, so that jobs need no timer to wait for it.</summary>
-    internal Action? Appeared { get; init; }
-
-    /// <summary>Runs from the start of the store until it is canceled, before the store stops.</summary>
-    internal Func<StoreHost, CancellationToken, Task>? StoreJob { get; init; }
 }

@@ -65,6 +65,11 @@ public sealed class MemberRestore
     /// <summary>The member.</summary>
     public InitialMember Member { get; }
 
+    /// <summary>
+    /// Whether a member of the saved cluster must list the same members as the backup. Otherwise it gets a note.
+    /// </summary>
+    public bool RequiresSavedMembers { get; init; }
+
     /// <summary>After a restore, sentences that say what the new cluster lacks, and what is left to do.</summary>
     public IReadOnlyList<string> Notes { get; private set; } = [];
 
@@ -123,7 +128,7 @@ public sealed class MemberRestore
         var messages = backup is null ? null : new SavedMessages(backup);
         var contents = messages?.Describe()
             ?? ["The key-value store and the message queue begin empty: a snapshot contains neither."];
-        Notes = [.. contents, .. RestoreNotes.Of(state, raisedBy)];
+        Notes = [.. contents, .. RestoreNotes.Of(state, raisedBy), .. CompareMembers(backup)];
         var mark = Mark(state, backup, messages);
         var origin = string.Create(
             CultureInfo.InvariantCulture, $"{Convert.ToHexStringLower(hash)} {raisedBy}{mark}{Describe(groups)}\n");
@@ -174,6 +179,24 @@ public sealed class MemberRestore
         return first.Identity;
 
         bool IsOwn(Configuration group) => group.IsVoter(new ReplicaId(members.Self.Id));
+    }
+
+    // After members were added or removed, their settings have different lists, which would create several clusters.
+    private string[] CompareMembers(BackupArchive? backup)
+    {
+        var saved = Encoding.UTF8.GetString(backup?.Read(RecordKind.Members) ?? []);
+        var members = saved.Split(',').ToHashSet(StringComparer.Ordinal);
+        if (!members.Contains($"{Member.Self}") || members.SetEquals(Member.Members.Select(one => $"{one}")))
+        {
+            return [];
+        }
+
+        var difference = $"initial-cluster is {string.Join(',', Member.Members)}, but the saved cluster had {saved}.";
+        return RequiresSavedMembers
+            ? throw new SampanException(
+                $"{difference} Put that list into the settings of all members. To restore other members on purpose, "
+                + "also pass their list with --initial-cluster")
+            : [$"{difference} Unless all members have the same list, they form several clusters."];
     }
 
     // Members that an earlier release has restored lack this data, so their IDs must differ.

@@ -35,12 +35,10 @@ public sealed class StoreServer : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly StoreEvents _events;
     private readonly StoreHost _host;
-    private readonly StoreJobs _jobs;
     private readonly ServerInstruments _instruments = new();
     private readonly GrpcHealth _health = new();
     private readonly ClientSockets _clients = new();
     private ClientTls? _tls;
-    private CertificateWarnings? _certificates;
     private PeerRoundTrips? _roundTrips;
     private WebApplication? _web;
     private WebApplication? _metricsWeb;
@@ -69,8 +67,11 @@ public sealed class StoreServer : IAsyncDisposable
         options.Validate();
         Core = new MemberCore(options, new StoreEnvironment { Files = files, Time = time }, new(), logs);
         Member = new ServerMember(Core, moreGroups ?? []);
-        (_options, _time, _logger) = (options, time, Core.Logger);
-        (_host, _events, _jobs) = (Core.Host, Core.Host.Events, Core.Host.Jobs);
+        _options = options;
+        _time = time;
+        _logger = Core.Logger;
+        _host = Core.Host;
+        _events = Core.Host.Events;
     }
 
     /// <summary>The options of the server.</summary>
@@ -115,8 +116,7 @@ public sealed class StoreServer : IAsyncDisposable
     internal ServerMember Member { get; }
 
     /// <summary>The status of etcd's group; null if the group does not exist yet.</summary>
-    public GroupStatus? Status =>
-        _host.Groups?.TryGet(EtcdGroup.Id, out var group) == true ? group.Status : null;
+    public GroupStatus? Status => _host.StatusOf(EtcdGroup.Id);
 
     /// <summary>
     /// Completes when the cluster has stored this member's name and URLs, which requires a leader, or when the store
@@ -156,7 +156,6 @@ public sealed class StoreServer : IAsyncDisposable
 
         Invariant.Holds(Sockets is not null);
         _roundTrips = new PeerRoundTrips(Sockets);
-        _certificates = new CertificateWarnings(_tls?.Certificates, Sockets.Certificates, _time, _logger);
         _clients.Listen(_options.ClientEndpoints, "client", "listen-client-urls");
         _clients.Listen(_options.MetricsEndpoints, "metrics client", "listen-metrics-urls");
         foreach (var part in Member.Parts)
@@ -179,7 +178,7 @@ public sealed class StoreServer : IAsyncDisposable
             _host.Open();
             _tls?.Keep();
             await Member.StartStoreAsync(cancellation).ConfigureAwait(false);
-            (_web, _metricsWeb) = BuildPorts(Core.Directory);
+            (_web, _metricsWeb) = BuildPorts(_host.Groups);
             await _web.StartAsync(cancellation).ConfigureAwait(false);
             if (_metricsWeb is not null)
             {
@@ -204,7 +203,7 @@ public sealed class StoreServer : IAsyncDisposable
             endpoint => _options.TlsClientEndpoints.Contains(endpoint) ? $"{endpoint} (TLS)" : $"{endpoint}");
         Log.Serving(_logger, string.Join(", ", endpoints), _options.Self.Id, path);
         Member.StartJobs();
-        StartProcessJobs();
+        _host.Jobs.Start(DeclareProcessJobs());
     }
 
     /// <summary>Returns the metrics in the format of Prometheus; none before the server has started.</summary>
@@ -256,18 +255,16 @@ public sealed class StoreServer : IAsyncDisposable
 
     private (WebApplication Clients, WebApplication? Metrics) BuildPorts(IGroupDirectory directory)
     {
-        Invariant.Holds(_roundTrips is not null && _certificates is not null);
+        Invariant.Holds(_roundTrips is not null);
         var services = Member.BuildServices();
-        _metrics = new ServerMetrics(Member, services, _roundTrips, _certificates);
+        _metrics = new ServerMetrics(Member, services, _roundTrips);
         var health = new StoreHealth(_events, directory, _options.QuotaBytes, _time)
         {
             Quota = Member.Etcd.Observers.Quota,
             Memory = Member.Etcd.Observers.Memory,
             FindRefusal = () => _host.Refusal,
             FindDiversion = () => _host.Disk.FindDiversion(DiskState.Full),
-            FindLost = store => store.Value == _options.Self.Id || _host.Transport?.IsConnected(store) == true
-                ? null
-                : Core.Text.Of(store.Value),
+            FindLost = store => _host.CanReach(store) ? null : Core.Text.Of(store.Value),
         };
         var cluster = new ClusterEndpoints(Core.Cluster, _options.Self.Id);
         var http = new HttpEndpoints(_metrics, health, cluster, Member.Etcd.Options.RequestTimeout);
@@ -279,26 +276,21 @@ public sealed class StoreServer : IAsyncDisposable
             MetricsPort.Build(_options, _clients, _tls, http.AnswerAsync, Core.Logs));
     }
 
-    private void StartProcessJobs()
+    private IEnumerable<StoreJob> DeclareProcessJobs()
     {
-        Invariant.Holds(_roundTrips is not null && _certificates is not null);
-        _jobs.StartPeriodic("measure round trips", PeerRoundTrips.Interval, _roundTrips.SampleAsync);
-        _jobs.StartPeriodic("watch certificates", CertificateWarnings.Interval, _certificates.CheckAsync);
-        Core.Cluster.Add(() => _certificates.FindProblems(_options.Name));
+        Invariant.Holds(_roundTrips is not null && _metrics is not null);
         var memory = new MemoryWatch(Core.Memory, Memory, Member.Etcd.Observers.Memory, _time, _logger);
-        _jobs.StartPeriodic("watch the memory", MemoryWatch.Interval, memory.CheckAsync);
         var idle = new IdleMemory(Memory, _options.ElectionTimeout);
-        _jobs.StartPeriodic("return unused memory", IdleMemory.Interval, idle.CheckAsync);
+        yield return StoreJob.Every(PeerRoundTrips.Interval, "measure round trips", _roundTrips.SampleAsync);
+        yield return StoreJob.Every(MemoryWatch.Interval, "watch the memory", memory.CheckAsync);
+        yield return StoreJob.Every(IdleMemory.Interval, "return unused memory", idle.CheckAsync);
         if (OwnsProcess)
         {
-            _jobs.StartPeriodic("limit the heap", HeapPacer.Interval, new HeapPacer(Memory).CheckAsync);
             var pauses = new PauseWatch(Memory, _options.ElectionTimeout, _time, _logger);
-            _jobs.StartPeriodic("report pauses", PauseWatch.Interval, pauses.CheckAsync);
-            Invariant.Holds(_metrics is not null);
-            _jobs.StartPeriodic(
-                "publish metrics",
-                ServerInstruments.Interval,
-                stopping => _instruments.UpdateAsync(text => _metrics.WriteAsync(text, stopping)));
+            yield return StoreJob.Every(HeapPacer.Interval, "limit the heap", new HeapPacer(Memory).CheckAsync);
+            yield return StoreJob.Every(PauseWatch.Interval, "report pauses", pauses.CheckAsync);
+            yield return StoreJob.Every(ServerInstruments.Interval, "publish metrics", stopping =>
+                _instruments.UpdateAsync(text => _metrics.WriteAsync(text, stopping)));
         }
     }
 }

@@ -140,7 +140,8 @@ public sealed partial class SagaBuilder<T>
         where TStep : ISagaStep<T> => Step<TStep>(name)
         .Change(nameof(Finally), step => step with
         {
-            Record = new SagaStepRecord { Name = name, Finally = true }, HasConfirm = false,
+            Record = new SagaStepRecord { Name = name, Finally = true },
+            HasConfirm = false,
         });
 
     /// <summary>

@@ -49,6 +49,30 @@ public sealed class BackupCommandTests : IDisposable
 
     [Fact]
     [Trait("Level", "Slow")]
+    public async Task Settings_with_other_members_than_the_backup_are_refused_or_reported()
+    {
+        var options = TestStore.OptionsOf(1, _folder)[0];
+        await using (var old = await new TestStore(options).StartAsync())
+        {
+            await RunAsync("backup", "save", FilePath, "--endpoints", options.ClientUrls[0]);
+        }
+
+        var self = options.Members.Single();
+        var (settings, outdated) = (Path.Combine(_folder, "sampan.yaml"), $"{self},gone=http://localhost:1");
+        await File.WriteAllLinesAsync(
+            settings,
+            [$"name: {self.Name}", $"initial-advertise-peer-urls: {self.PeerUrl}", $"initial-cluster: {outdated}"]);
+        string[] restore = ["backup", "restore", FilePath, "--config-file", settings, "--initial-cluster-token=new"];
+
+        var refused = await CommandRun.OfAsync([.. restore, "--defaults=0.3", $"--data-dir={DataPath}"]);
+        Assert.Contains($"but the saved cluster had {self}. Put that list", refused.Error);
+        Assert.False(Directory.Exists(DataPath));
+        Assert.Contains("they form several clusters", await RunAsync([.. restore, $"--data-dir={DataPath}"]));
+        await RunAsync([.. restore, "--defaults=0.3", $"--data-dir={DataPath}2", $"--initial-cluster={outdated}"]);
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
     public async Task The_revision_can_be_raised_for_many_restores()
     {
         await using var member = await RestoreAsync(_stored, "--bump-revision", "5000000000");

@@ -64,15 +64,14 @@ internal sealed class Application(World world)
     /// <summary>Starts an instance. If it refuses to be a founder, the operator corrects that setting.</summary>
     public void Start(Instance instance)
     {
-        var excluded = SettingsOf(instance) with { Founders = [.. Ids.Except([instance.Id])] };
         try
         {
-            instance.Start(instance.IsExcludedFromFounders ? excluded : SettingsOf(instance), Version);
+            instance.Start(SettingsOf(instance), Version);
         }
         catch (Exception refusal) when (refusal.Message.StartsWith("Founders ", StringComparison.Ordinal))
         {
             instance.Kill();
-            instance.Start(excluded, Version);
+            instance.Start(SettingsOf(instance) with { Founders = [.. Ids.Except([instance.Id])] }, Version);
         }
     }
 

@@ -46,6 +46,22 @@ public sealed class CreationTests(Simulator simulator)
         });
 
     [Fact]
+    public Task A_founder_of_a_recovered_cluster_is_readmitted_with_its_settings() => simulator.RunAsync(world =>
+    {
+        var cluster = Application.In(world);
+        var admin = new Operator(world, cluster);
+        admin.Found(members: 3);
+        admin.Recover();
+        admin.Grow();
+        admin.Grow();
+        cluster.Settings.Founders = cluster.Ids;
+
+        admin.Readmit(cluster.Members[0], restartsAll: false);
+
+        cluster.AssertLikeNew();
+    });
+
+    [Fact]
     public Task A_recovered_cluster_creates_new_groups_but_no_old_one() => simulator.RunAsync(world =>
     {
         var cluster = Application.In(world);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Sampan.Hosts;
 using Sampan.Lives.Tests.Machines;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 
 namespace Sampan.Lives.Tests.Embedded;
 
@@ -20,8 +21,8 @@ internal sealed class Instance(World world, ulong id)
 
     public Computer Computer { get; } = new(world, id);
 
-    /// <summary>The manual asks for this while a store of a recovered cluster is readmitted.</summary>
-    public bool IsExcludedFromFounders { get; set; }
+    /// <summary>The settings of its key-value store; null if it has none.</summary>
+    public PlacementOptions? Placement { get; init; }
 
     /// <summary>The store, after its start has returned.</summary>
     public SampanStore? Running { get; private set; }
@@ -35,6 +36,14 @@ internal sealed class Instance(World world, ulong id)
         for (var group = 1UL; group <= version; group++)
         {
             groups.AddGroup<Journal>(group).Command<Journal.Append>("append");
+        }
+
+        if (Placement is { } placement)
+        {
+            var keys = Computer.Keys;
+            groups.AddKeyValues(own =>
+                (own.FindProblem, own.OpenStorage, own.ReadUsage, own.Placement) =
+                (keys.FindProblem, keys.OpenStorage, keys.ReadUsage, placement));
         }
 
         var store = new SampanStore(options, groups, Computer.Launch(), new LoggerFactory([Computer]));

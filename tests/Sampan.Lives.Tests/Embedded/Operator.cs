@@ -60,7 +60,6 @@ internal sealed class Operator(World world, Application application)
 
     public void Readmit(Instance wiped, bool restartsAll)
     {
-        wiped.IsExcludedFromFounders = wiped.Running?.Raft.List()[0].Status.Configuration.RecoveryGeneration > 0;
         wiped.Kill();
         wiped.Computer.Wipe();
         if (restartsAll)
@@ -74,7 +73,6 @@ internal sealed class Operator(World world, Application application)
 
         world.Pass(world.UpTo(5));
         ChangeAll(MembershipChange.Replace(new(wiped.Id), new(wiped.Id)), members => Votes(wiped, members));
-        wiped.IsExcludedFromFounders = false;
     }
 
     public void Recover()
@@ -90,7 +88,7 @@ internal sealed class Operator(World world, Application application)
     }
 
     private static bool Votes(Instance instance, Configuration members) => members.Members.ToArray().Any(member =>
-        member.Incarnation == instance.Running?.Host.Store?.Identity.Incarnation && members.IsVoter(member.Replica));
+        member.Incarnation == instance.Running?.Host.Store.Identity.Incarnation && members.IsVoter(member.Replica));
 
     private static bool Has(Instance instance, Configuration members) =>
         members.Members.ToArray().Any(member => member.Store.Value == instance.Id);
@@ -137,7 +135,7 @@ internal sealed class Operator(World world, Application application)
         var duration = world.UpTo(10);
         foreach (var member in world.Random.Chance(1, 3) ? Members : [world.Choose(Members)])
         {
-            member.Computer.Process!.DiskHangsUntil = world.Timeline.Now.After(duration);
+            member.Computer.Hang(duration);
         }
 
         world.Pass(duration);

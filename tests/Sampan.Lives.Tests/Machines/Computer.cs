@@ -4,8 +4,8 @@ using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Io;
 using Sampan.Model;
+using Sampan.Queue.Hosting;
 using Sampan.Testing.Files;
-using Sampan.Testing.Regions;
 using Sampan.Testing.Workers;
 
 namespace Sampan.Lives.Tests.Machines;
@@ -14,7 +14,7 @@ namespace Sampan.Lives.Tests.Machines;
 internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILoggerProvider, ILogger
 {
     private Connections? _connections;
-    private SimulatedRegionStorage _regions = new();
+    private (Instant Until, long CapacityBytes) _full;
 
     /// <summary>Its place in the simulated network.</summary>
     public StoreId Number => new(number);
@@ -41,12 +41,26 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
     /// <summary>Gives the key-value store a database on the simulated disk.</summary>
     public KeyValueOptions Keys => new()
     {
-        FindProblem = () => null, OpenStorage = OpenRegions, ReadUsage = _ => new DiskUsage(1L << 40, 1L << 39),
+        FindProblem = () => null,
+        OpenStorage = OpenRegions,
+        ReadUsage = _ => Usage,
     };
+
+    public KeyDatabase Database { get; private set; } = new(new());
+
+    /// <summary>The free part of the disk, unless it is full.</summary>
+    public double FreePart { get; set; } = 0.5;
+
+    /// <summary>Calls of the disk return only after this time, also in a later process.</summary>
+    public Instant HangsUntil { get; private set; }
 
     public SimulatedFileSystem Files { get; private set; } = new(world.Random.Fork());
 
     public SimulatedProcess? Process { get; private set; }
+
+    private bool IsFull => (Process?.Now ?? world.Timeline.Now) < _full.Until;
+
+    private DiskUsage Usage => new(1L << 40, IsFull ? 0 : (long)(FreePart * (1L << 40)));
 
     public static StoreId NumberOf(string host) => new(ulong.Parse(host.Split('-')[1], CultureInfo.InvariantCulture));
 
@@ -57,11 +71,14 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
         var latencies = new SimulatedLatencies { Sync = Sync, SlowSyncOneIn = world.Choose([0U, 100U]) };
         var watch = new WorkerThreadOptions
         {
-            SlowCallLimit = TimeSpan.FromMilliseconds(50), StallLimit = TimeSpan.FromSeconds(1),
+            SlowCallLimit = TimeSpan.FromMilliseconds(50),
+            StallLimit = TimeSpan.FromSeconds(1),
         };
         var process = Process = world.Timeline.Launch(Host, latencies, watch, this);
         var entries = (ulong)world.Choose([10, 100, 10_000]);
+        process.DiskHangsUntil = HangsUntil;
         Files.Time = process.FileTime;
+        Files.Calling = _ => Files.CapacityBytes = IsFull ? _full.CapacityBytes : long.MaxValue;
         return new StoreEnvironment
         {
             Files = Files,
@@ -73,11 +90,18 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
                 SegmentBytes = 512 * 1024,
                 Store = options.Store with
                 {
-                    CommandBytesMax = 16 * 1024, SnapshotEntries = entries, CompactionMarginEntries = entries / 5,
+                    CommandBytesMax = 16 * 1024,
+                    SnapshotEntries = entries,
+                    CompactionMarginEntries = entries / 5,
                 },
             },
             Listen = (options, _, events) => _connections = new Connections(world, this, options, events),
             RunBlockingAsync = (_, call, _) => RunBlockingAsync(process, call),
+
+            // A simulated round runs at once, and its thread is then busy for the time that the round has taken.
+            FindOpenRound = _ => process.SlotOf("log-writer")?.EndedAt is { } end && end > world.Timeline.Now
+                ? end.GetHashCode() | 1
+                : 0,
             CreateRunner = (_, _, _) => process.Runner,
             CreateCompletions = () => process.Completions,
         };
@@ -109,17 +133,27 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
     {
         Process!.Run("stop", () =>
         {
-            Process.WaitUntil(Process.BusyUntil);
+            Process.WaitUntil(Process.LastRoundEnd);
             close();
         });
         world.Pass(Process.BusyUntil.Since(world.Timeline.Now));
     }
 
+    /// <summary>Lets all calls of the disk wait. A round that has begun to wait cannot be continued earlier.</summary>
+    public void Hang(TimeSpan duration)
+    {
+        HangsUntil = Instant.Max(HangsUntil, world.Timeline.Now.After(duration));
+        Process?.DiskHangsUntil = HangsUntil;
+    }
+
+    /// <summary>Lets another program take the free space of the disk for some time.</summary>
+    public void Fill(TimeSpan duration) => _full = (world.Timeline.Now.After(duration), Files.UsedBytes);
+
     public void CopyDisk(Computer stopped)
     {
         Assert.Null(Process ?? stopped.Process);
         Files = stopped.Files.Clone();
-        _regions = stopped._regions.Crash(world.Random.Fork());
+        Database = stopped.Database.Crash(world.Random.Fork());
     }
 
     public void Kill(bool losesPower)
@@ -129,7 +163,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
             process.Crash();
             _connections?.Dispose();
             Files = losesPower ? Files.Crash(world.Random.Fork(), process.DiedAt) : Files.Kill(process.DiedAt);
-            _regions = _regions.Crash(world.Random.Fork());
+            Database = Database.Crash(world.Random.Fork());
             Process = null;
         }
     }
@@ -138,7 +172,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
     {
         Assert.Null(Process);
         Files = new SimulatedFileSystem(world.Random.Fork());
-        _regions = new();
+        Database = new(new());
     }
 
     public void WorkerFailed(string worker, Exception cause) => world.Fail($"{worker} of {Host} has failed: {cause}");
@@ -168,16 +202,16 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
 
     public void Dispose() => Kill(losesPower: false);
 
-    private SimulatedRegionStorage OpenRegions(string folder)
+    private KeyDatabase OpenRegions(string folder)
     {
         if (!Files.DirectoryExists(folder))
         {
-            _regions = new();
+            Database = new(new());
             Files.CreateDirectory(folder);
             Files.SyncDirectory(Path.GetDirectoryName(folder)!);
         }
 
-        return _regions;
+        return Database;
     }
 
     // The call shares memory with the workers, so it runs at a moment at which none of them is ahead in time.
@@ -187,7 +221,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
         {
             await Task.Delay(TimeSpan.FromMilliseconds(1) + world.UpTo(0.05), process.Clock);
         }
-        while (Instant.Max(process.BusyUntil, process.DiskHangsUntil) > world.Timeline.Now);
+        while (Instant.Max(process.LastRoundEnd, process.DiskHangsUntil) > world.Timeline.Now);
         return call();
     }
 
@@ -211,6 +245,14 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
+            if (callback.Method.DeclaringType?.DeclaringType == typeof(DiskWait))
+            {
+                // The worker blocks until this timer fires, so its round takes that time.
+                process.WaitUntil(process.Now.After(dueTime));
+                callback(state);
+                dueTime = Timeout.InfiniteTimeSpan;
+            }
+
             if (period > TimeSpan.Zero && state is not null)
             {
                 world.PeriodicTimers.Add(state);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Simulation;
@@ -148,6 +149,29 @@ internal sealed class World
         }
 
         return _failure is null ? condition() : throw new SimulationFailedException(_failure);
+    }
+
+    /// <summary>Stops at the first event after which the condition holds, within three minutes.</summary>
+    public void Await(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>
+        Assert.True(RunUntil(condition, TimeSpan.FromMinutes(3)), $"This never holds: {what}");
+
+    /// <summary>Runs asynchronous code of a test until it ends.</summary>
+    public void Await(Task task)
+    {
+        Assert.True(RunUntil(() => task.IsCompleted, TimeSpan.FromMinutes(10)), "The scenario hangs.");
+        task.GetAwaiter().GetResult();
+    }
+
+    /// <summary>Waits in asynchronous code of a test, for at most three minutes.</summary>
+    public async Task UntilAsync(Func<Task<bool>> isTrue, [CallerArgumentExpression(nameof(isTrue))] string what = "")
+    {
+        for (var end = Timeline.Now.After(TimeSpan.FromMinutes(3)); !await isTrue();)
+        {
+            Assert.True(Timeline.Now < end, $"This never holds: {what}");
+            var paused = new TaskCompletionSource();
+            Plan(UpTo(0.1), paused.SetResult);
+            await paused.Task;
+        }
     }
 
     /// <summary>Repeats an attempt until it returns no obstacle, for at most three minutes.</summary>

@@ -160,33 +160,35 @@ internal sealed class Administrator(World world)
         Cluster.Do("save a backup", member =>
         {
             file.SetLength(0);
-            return member.Core.Host.SendBackupAsync(hasMessages: true, part => file.WriteAsync(part).AsTask(), default);
+            return member.Member.Backups.SendAsync(hasMessages: true, part => file.WriteAsync(part).AsTask(), default);
         });
         return file.ToArray();
     }
 
-    /// <summary>Restores a backup on all members, which are stopped, with their present settings.</summary>
-    public void Restore(byte[] backup)
+    /// <summary>Restores a backup on all stopped members. Returns false if one refuses its list of members.</summary>
+    public bool TryRestore(byte[] backup)
     {
         _restores++;
         Cluster.Loads.ForEach(load => load.Forget(all: false));
-        foreach (var node in Members)
+        return Members.TrueForAll(node =>
         {
             node.Flags[Node.Token] = $"restore-{_restores}";
             node.Computer.Wipe();
-            node.Computer.Run(machine =>
+            return node.Computer.Run(machine =>
             {
                 using (var file = machine.Files.Open("/backup", FileOpenMode.CreateNew))
                 {
                     file.Write(0, backup);
                 }
 
-                return new MemberRestore(machine, InitialMember.From(node.Settings))
-                    .Run("/backup", MemberRestore.ToClock);
+                var restore = new MemberRestore(
+                    machine, InitialMember.From(node.Settings))
+                { RequiresSavedMembers = true };
+                var failure = Record.Exception(() => restore.Run("/backup", MemberRestore.ToClock));
+                Assert.True(failure?.Message.StartsWith(Node.Peers, StringComparison.Ordinal) != false, $"{failure}");
+                return failure is null;
             });
-        }
-
-        Start(Members);
+        });
     }
 
     private static async Task<Decision[]> ReadHistoryAsync(Clients member) =>
@@ -196,12 +198,10 @@ internal sealed class Administrator(World world)
     private void AcceptLosses(DateTimeOffset begun) => Cluster.Do("read the history", async member =>
     {
         var history = await ReadHistoryAsync(member);
-        var reasons = history.Where(one => one.Time >= begun).Select(one => one.Reason).ToList();
+        var losses = history.Where(one => one.Time >= begun).Select(DataLoss.Of).OfType<DataLoss>().ToList();
         Cluster.Transfers.Total = null;
-        foreach (var (load, loss) in Cluster.Loads[1..].Zip(["values are lost", "messages are lost"]))
-        {
-            load.Forget(all: reasons.Exists(reason => reason.Contains(loss, StringComparison.Ordinal)));
-        }
+        Cluster.Transfers.Forget(all: losses.Contains(DataLoss.Keys));
+        Cluster.Messages.Forget(all: losses.Exists(loss => loss.Partitions is not null));
     });
 
     // Any member can crash during a change. It is restarted at once.
@@ -213,8 +213,7 @@ internal sealed class Administrator(World world)
         {
             if (victim?.Running is not null)
             {
-                victim.Kill();
-                victim.Start();
+                victim.Restart();
             }
         });
         Cluster.Do(goal, async member =>

@@ -1,10 +1,13 @@
+using Sampan.GroupAccess;
 using Sampan.Lives.Tests.Loads;
 using Sampan.Lives.Tests.Machines;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.State;
+using Sampan.Server;
 using Sampan.Server.Health;
 using Sampan.Server.Parts;
 
@@ -38,6 +41,9 @@ internal sealed class Cluster
     /// <summary>The settings that new computers get.</summary>
     public Dictionary<string, string> Flags { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The further group that the programs of new computers have.</summary>
+    public HostedGroup? Hosted { get; set; }
+
     public Transfers Transfers { get; }
 
     public Messages Messages { get; }
@@ -46,7 +52,7 @@ internal sealed class Cluster
 
     public Node CreateNode()
     {
-        _all.Add(new Node(_world, (ulong)_all.Count + 1));
+        _all.Add(new Node(_world, (ulong)_all.Count + 1) { Hosted = Hosted });
         Flags.ToList().ForEach(flag => _all[^1].Flags[flag.Key] = flag.Value);
         return _all[^1];
     }
@@ -101,6 +107,17 @@ internal sealed class Cluster
         }
     }
 
+    /// <summary>Waits until a group has exactly these voters and learners, as the first voter knows.</summary>
+    public void AwaitMembers(GroupId group, IReadOnlyList<Node> voters, params Node[] learners) => _world.Await(() =>
+        voters[0].StatusOf(group)?.Configuration is { IsJoint: false } members
+        && members.Members.ToArray().Select(one => (one.Store.Value, members.IsVoter(one.Replica))).ToHashSet()
+            .SetEquals([.. voters.Select(one => (one.Id, true)), .. learners.Select(one => (one.Id, false))]));
+
+    public void Lead(Node node, GroupId group) => _world.Repeat($"lead group {group}", () => node.Call(member =>
+        new LocalChannel(group, member.Core.Host).Group is { Status: { IsLeader: false } status } replica
+            ? replica.TransferLeadershipAsync(status.Replica, default).AsTask()
+            : Task.CompletedTask));
+
     /// <summary>Waits until a member lists a problem, and returns its text.</summary>
     public string? AwaitProblem(string code)
     {
@@ -135,7 +152,7 @@ internal sealed class Cluster
     private static IEnumerable<string> Describe(Node node) => node.Running?.Core is not { } core ? [] :
     [
         $"{node.Name} ({node.Id}) {core.Host.Events.Obstacle}",
-        .. from status in core.Directory.List().Select(one => one.Status)
+        .. from status in core.Host.Groups.List().Select(one => one.Status)
            let members = status.Configuration.Members.ToArray().Select(one => core.Text.NameOf(one.Store.Value)
                + (status.Configuration.IsVoter(one.Replica) ? null : "?") + (one.Replica == status.Leader ? "*" : null))
            let region = RegionNumber.Of(status.Group)

@@ -3,7 +3,6 @@ using Sampan.Health;
 using Sampan.Lives.Tests.Loads;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Protocol.Etcd;
-using Sampan.Testing.Workers;
 
 namespace Sampan.Lives.Tests.Members;
 
@@ -97,16 +96,6 @@ internal sealed class Lifetime(World world, Administrator admin)
         Cluster.Do("release formats", member => member.EtcdAsync<DeleteRangeResponse>(release));
     }
 
-    public void SlowOneDisk()
-    {
-        var slow = world.Choose(Members);
-        slow.Computer.Sync = LatencyRange.Microseconds(500_000, 2_000_000);
-        world.Repeat("take over from a slow disk", () =>
-            slow.Running?.Core.Directory.List().FirstOrDefault(group => group.Status.IsLeader)?.Id.ToString());
-        Cluster.AssertServes([.. Members.Except([slow])]);
-        slow.Computer.Sync = new SimulatedLatencies().Sync;
-    }
-
     public void RestartAll()
     {
         admin.StopAll();
@@ -124,17 +113,6 @@ internal sealed class Lifetime(World world, Administrator admin)
         }
     }
 
-    public void HangDisks()
-    {
-        var duration = world.UpTo(10);
-        foreach (var member in world.Random.Chance(1, 3) ? Members : [world.Choose(Members)])
-        {
-            member.Computer.Process!.DiskHangsUntil = world.Timeline.Now.After(duration);
-        }
-
-        world.Pass(duration);
-    }
-
     public void CutOff()
     {
         var alone = world.Choose(Members);
@@ -148,8 +126,15 @@ internal sealed class Lifetime(World world, Administrator admin)
     {
         var backup = admin.Save();
         LoseAll();
-        Administrator.List(Members, world.Choose(["new", "existing"]));
-        admin.Restore(backup);
+
+        // With the new defaults, an administrator first tries the settings that the machines happen to have.
+        if (Cluster.Flags.GetValueOrDefault("defaults") is not "0.3" || !admin.TryRestore(backup))
+        {
+            Administrator.List(Members, world.Choose(["new", "existing"]));
+            Assert.True(admin.TryRestore(backup));
+        }
+
+        admin.Start(Members);
     }
 
     public void Recover()
@@ -170,10 +155,12 @@ internal sealed class Lifetime(World world, Administrator admin)
     {
         var mistakes = new Mistakes(world, admin);
         var sites = new Sites(world, admin);
-        Action[] always = [RestartAll, HangDisks, Restore, StopForDays, HoldFormats];
+        var disks = new Disks(world, admin);
+        Action[] always = [RestartAll, disks.HangBriefly, Restore, StopForDays, HoldFormats];
         Action[] ofThree =
         [
-            .. always, Shrink, Replace, Move, RestartInTurn, CutOff, SlowOneDisk, Recover, sites.LoseSite,
+            .. always, Shrink, Replace, Move, RestartInTurn, CutOff, Recover, sites.LoseSite,
+            disks.SlowOne, disks.HangOne, disks.FillOne, disks.DamageMessages, disks.DamageKeys,
             mistakes.StartWithWrongClock, mistakes.StartCopies, mistakes.StartOldDisk, mistakes.ChangeToken,
             .. Cluster.Flags["defaults"] is "0.3" ? [mistakes.StartFencedSite, mistakes.StartWiped] : (Action[])[],
         ];
@@ -188,7 +175,7 @@ internal sealed class Lifetime(World world, Administrator admin)
     // Interrupts an event, or the repairs after it.
     private void PlanFault() => world.Plan(world.UpTo(world.Choose([0.1, 1, 3])), () =>
     {
-        if (world.Choose(Members) is not { Running: not null, Computer: { Process: { } process } computer } victim)
+        if (world.Choose(Members) is not { Running: not null, Computer: var computer } victim)
         {
             return;
         }
@@ -196,14 +183,13 @@ internal sealed class Lifetime(World world, Administrator admin)
         switch (world.Random.NextBelow(5))
         {
             case 0 or 1:
-                victim.Kill();
-                victim.Start();
+                victim.Restart();
                 break;
             case 2:
                 world.Network.Break(computer.Number);
                 break;
             case 3:
-                process.DiskHangsUntil = world.Timeline.Now.After(world.UpTo(2));
+                computer.Hang(world.UpTo(2));
                 break;
             default:
                 break;

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Sampan.Composition;
 using Sampan.Grpc;
+using Sampan.Io;
 using Sampan.Lives.Tests.Machines;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Server;
 using Sampan.Server.Options;
@@ -27,6 +29,7 @@ internal sealed class Node
         {
             ["name"] = $"m{number}",
             ["corrupt-check-time"] = "10s",
+            ["file-check-time"] = "20s",
             ["data-dir"] = DataPath,
             ["listen-peer-urls"] = "http://0.0.0.0:1",
             ["initial-advertise-peer-urls"] = Url,
@@ -45,6 +48,9 @@ internal sealed class Node
 
     public string Url => $"http://{Computer.Host}:1";
 
+    /// <summary>A further group that its program has.</summary>
+    public HostedGroup? Hosted { get; set; }
+
     /// <summary>The ID of the member that last ran here.</summary>
     public ulong Id { get; set; }
 
@@ -57,9 +63,14 @@ internal sealed class Node
     /// <summary>Whether a failure of the running store is expected.</summary>
     public bool MayFail { get; set; }
 
+    /// <summary>Whether its disk can keep the store from opening.</summary>
+    public bool MayFailToStart { get; set; }
+
     /// <summary>Returns why a request has failed, if that is an answer of the product.</summary>
     public static string? RefusalOf(Exception? failure) =>
         failure is RaftException or GrpcException or CommandException or RefusedException ? failure.Message : null;
+
+    public GroupStatus? StatusOf(GroupId group) => Running?.Core.Host.StatusOf(group);
 
     public void Start()
     {
@@ -84,6 +95,12 @@ internal sealed class Node
         }
 
         Kill();
+    }
+
+    public void Restart()
+    {
+        Kill();
+        Start();
     }
 
     public void Kill()
@@ -128,8 +145,11 @@ internal sealed class Node
             await Task.Delay(TimeSpan.FromMilliseconds(1), machine.Time);
 
             Id = options.Self.Id;
-            var core = new MemberCore(options, machine, Computer.Keys, new LoggerFactory([Computer]));
-            var member = new ServerMember(core, []);
+            var core = new MemberCore(options, machine, Computer.Keys, new LoggerFactory([Computer]))
+            {
+                Restart = () => process.Post(Restart),
+            };
+            var member = new ServerMember(core, Hosted is null ? [] : [Hosted]);
             core.Host.Listen();
             await Computer.OpenAsync(() => core.Host.Open());
             await member.StartStoreAsync(CancellationToken.None);
@@ -142,7 +162,8 @@ internal sealed class Node
             Assert.True(MayFail || !process.IsAlive, $"{Name} has failed: {reason}");
             End(reason);
         }
-        catch (Exception refusal) when (refusal is ServerFailedException or StoreRefusedException || !process.IsAlive)
+        catch (Exception refusal) when (refusal is ServerFailedException or StoreRefusedException || !process.IsAlive
+            || (MayFailToStart && refusal is FileSystemException or StorageFullException))
         {
             End(refusal.Message);
         }

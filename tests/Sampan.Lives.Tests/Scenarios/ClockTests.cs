@@ -71,14 +71,15 @@ public sealed class ClockTests(Simulator simulator)
         {
             node.Kill();
             node.Start();
-            world.Repeat("lead all groups", () => node.Call(member => Task.WhenAll(member.Core.Directory.List().Select(
+            world.Repeat(
+                "lead all groups", () => node.Call(member => Task.WhenAll(member.Core.Host.Groups.List().Select(
                 group => group.TransferLeadershipAsync(group.Status.Replica, default).AsTask()))));
             world.Pass(TimeSpan.FromSeconds(10));
 
             world.CutOff([node.Computer]);
             world.Pass(TimeSpan.FromSeconds(5));
 
-            Assert.DoesNotContain(node.Running!.Core.Directory.List(), group => group.Status.IsLeader);
+            Assert.DoesNotContain(node.Running!.Core.Host.Groups.List(), group => group.Status.IsLeader);
             world.Heal();
             cluster.AwaitNoProblem();
         }

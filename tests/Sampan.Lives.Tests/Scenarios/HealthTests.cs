@@ -1,11 +1,11 @@
+using Sampan.Composition;
 using Sampan.Engine;
 using Sampan.Grpc;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Lives.Tests.Members;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Placement;
-using Sampan.Queue.Hosting;
-using Sampan.Testing.Workers;
+using Sampan.Queue.Machine;
 
 namespace Sampan.Lives.Tests.Scenarios;
 
@@ -60,7 +60,10 @@ public sealed class HealthTests(Simulator simulator)
             ? new InvalidDataException("secret")
             : new RaftException(RaftErrorCode.NoLeader, RequestOutcome.NotApplied, "secret");
         var jobs = cluster.Members[0].Running!.Core.Host.Jobs;
-        _ = jobs.Start("tidy up", _ => failure is null ? Task.CompletedTask : throw failure, isOptional);
+        _ = jobs.Start(new StoreJob("tidy up", _ => failure is null ? Task.CompletedTask : throw failure)
+        {
+            IsOptional = isOptional,
+        });
 
         world.Pass(TimeSpan.FromSeconds(50));
         Assert.Empty(jobs.Failing);
@@ -68,47 +71,6 @@ public sealed class HealthTests(Simulator simulator)
 
         failure = null;
         cluster.AwaitNoProblem();
-    });
-
-    [Fact]
-    public Task Faster_members_take_over_from_a_slow_disk() => simulator.RunAsync(
-        world => new Lifetime(world, new Administrator(world).Found(members: 3).UseAllParts()).SlowOneDisk());
-
-    [Fact]
-    public Task Equally_slow_disks_keep_their_leaders() => simulator.RunAsync(world =>
-    {
-        var cluster = new Administrator(world).Found(members: 3).UseAllParts().Cluster;
-        var host = cluster.Members[0].Running!.Core.Host;
-        var term = host.StatusOf(RegionNumber.Placement)!.Term;
-
-        cluster.Members.ForEach(member => member.Computer.Sync = LatencyRange.Microseconds(300_000, 900_000));
-        world.Pass(TimeSpan.FromMinutes(1));
-
-        Assert.Equal(term, host.StatusOf(RegionNumber.Placement)!.Term);
-    });
-
-    [Fact]
-    public Task The_only_member_for_Kafka_keeps_the_catalog_with_a_nearly_full_disk() => simulator.RunAsync(world =>
-    {
-        var admin = new Administrator(world).Found(members: 3).UseAllParts();
-        foreach (var other in admin.Cluster.Members[1..])
-        {
-            other.Stop();
-            other.Flags.Remove("listen-kafka-address");
-            other.Flags.Remove("advertise-kafka-address");
-            other.Start();
-        }
-
-        world.Pass(TimeSpan.FromSeconds(10));
-        var core = admin.Cluster.Members[0].Running!.Core;
-        var before = core.Host.StatusOf(CatalogAccess.Id)!;
-        Assert.True(before.IsLeader);
-
-        core.Regions.Space = new(_ => 0.04);
-        world.Pass(TimeSpan.FromSeconds(20));
-
-        Assert.Equal(before.Term, core.Host.StatusOf(CatalogAccess.Id)!.Term);
-        Assert.False(core.Host.StatusOf(RegionNumber.Placement)!.IsLeader);
     });
 
     [Fact]
@@ -123,6 +85,27 @@ public sealed class HealthTests(Simulator simulator)
 
         Task RemoveAnotherAsync() => Assert.ThrowsAsync<GrpcException>(
             () => guards[1].RunAsync(members[0].Id, () => Task.CompletedTask, default));
+    });
+
+    [Fact]
+    public Task A_member_that_is_down_never_makes_a_gap_smaller() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 3).UseAllParts();
+        var members = admin.Cluster.Members;
+        var region = new GroupId(members[0].Running!.Core.Queue.Catalog.View.FindTopic("orders")!.Regions[0]);
+
+        // The member that has kept running still knows the release of the stopped one.
+        members[2].Kill();
+        members[0].Restart();
+        world.Repeat("plan a gap", Plan);
+
+        members[..2].ForEach(member => member.Restart());
+        world.Pass(TimeSpan.FromSeconds(10));
+        Assert.Contains("does not answer: start or remove it", Plan(), StringComparison.Ordinal);
+
+        string? Plan() => members[0].Call(async member => Assert.Equal(
+            QueueCommandKind.SkipToClock,
+            QueueCommands.KindOf(await member.Core.Queue.Skips.PlanAsync(region, isEmpty: false, default))));
     });
 
     // A restore gives the empty first region a voter on each member.

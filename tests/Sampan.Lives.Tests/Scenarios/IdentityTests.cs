@@ -93,6 +93,25 @@ public sealed class IdentityTests(Simulator simulator)
         admin.UseAllParts();
     });
 
+    [Fact]
+    public Task A_restore_refuses_the_settings_from_before_a_change_of_the_members() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 3);
+        var members = admin.Cluster.Members;
+        admin.Add(admin.Cluster.CreateNode());
+        admin.Cluster.AwaitNoProblem();
+        admin.Remove(members[0]);
+        var backup = admin.Save();
+        admin.StopAll();
+
+        Assert.False(admin.TryRestore(backup));
+
+        Administrator.List(members, "new");
+        Assert.True(admin.TryRestore(backup));
+        admin.Start(members);
+        admin.UseAllParts();
+    });
+
     [Theory]
     [InlineData("0.2", false)]
     [InlineData("0.3", true)]

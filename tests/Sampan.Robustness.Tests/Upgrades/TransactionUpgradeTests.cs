@@ -103,7 +103,9 @@ public sealed class TransactionUpgradeTests(ITestOutputHelper output)
     {
         using var client = new SampanClient(new SampanClientOptions
         {
-            Addresses = [address], LearnsMembers = false, RequestTimeout = TimeSpan.FromMinutes(1),
+            Addresses = [address],
+            LearnsMembers = false,
+            RequestTimeout = TimeSpan.FromMinutes(1),
         });
         foreach (var write in writes ?? [_transfer, [_transfer[0]], [Add("ann", -10), Add("zoe", 10)]])
         {

@@ -23,6 +23,7 @@ internal static class ProjectTable
         {
             Friends =
             [
+                "Embedding.Tests", "Queue.Tests", "Server.Tests",
                 "Fuzz.Tests", "KeyValues", "Queue", "Queue.Machine", "Regions", "Regions.Machine", "Regions.Tests",
                 "Server", "Transport", Workloads, "Cli", "Client", "Embedding", "EtcdClient",
             ],
@@ -46,7 +47,7 @@ internal static class ProjectTable
         },
         new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000)
         {
-            Friends = ["Simulation", "Store"],
+            Friends = ["Embedding", "Simulation", "Store"],
         },
         new("Storage", ProjectKind.Worker, ["Base", "Model", "Io", "MultiRaft.Abstractions"], FirstEventId: 4000)
         {
@@ -99,14 +100,14 @@ internal static class ProjectTable
         },
         new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"])
         {
-            Friends = ["Cli", "KeyValues", "Queue", "Regions"],
+            Friends = ["Cli", "KeyValues", "Lives.Tests", "Queue", "Regions", "Server"],
         },
         new(
             "Regions.Machine",
             ProjectKind.Pure,
             ["Base", "Commands", "Engine", "Model", "MultiRaft.Abstractions", "Placement"])
         {
-            Friends = ["KeyValues", "Regions", Workloads],
+            Friends = ["KeyValues", "Lives.Tests", "Regions", Workloads],
         },
         new(
             "KeyValues",
@@ -115,7 +116,8 @@ internal static class ProjectTable
         {
             Namespace = Embedded,
             MayLock = true,
-            Friends = ["Answers", "AspNetCore", "Cli", "Client", "Regions", "Sagas", "Server", Workloads],
+            Friends =
+                ["Answers", "AspNetCore", "Cli", "Client", "Lives.Tests", "Regions", "Sagas", "Server", Workloads],
         },
         new(
             "Embedding",
@@ -377,6 +379,7 @@ internal static class ProjectTable
         new("Testing", ProjectKind.Async, ["Base", "Model", "Io", "MultiRaft.Abstractions", "Engine"])
         {
             MayLock = true,
+            Friends = ["Lives.Tests"],
         },
         new(
             "Server",

@@ -96,7 +96,9 @@ public sealed class BackupTests : IDisposable
         Assert.Equal(first.Cluster, Restore(1, "b", path).Cluster);
         var again = new StoreRestore
         {
-            Options = OptionsOf(1, "c", first.Cluster), Paths = [path], RaisedBy = 2 * StoreRestore.DefaultRaise,
+            Options = OptionsOf(1, "c", first.Cluster),
+            Paths = [path],
+            RaisedBy = 2 * StoreRestore.DefaultRaise,
         }.Run(new()).Cluster;
         var later = Restore(1, "d", await SaveOneAsync()).Cluster;
         Assert.Equal(3, new[] { first.Cluster, again, later }.Distinct(StringComparer.Ordinal).Count());
@@ -183,7 +185,8 @@ public sealed class BackupTests : IDisposable
 
     private SampanOptions Alone(string folder) => new()
     {
-        DataPath = PathOf(folder), ElectionTimeout = TimeSpan.FromMilliseconds(200),
+        DataPath = PathOf(folder),
+        ElectionTimeout = TimeSpan.FromMilliseconds(200),
         RequestTimeout = TimeSpan.FromMinutes(1),
     };
 

@@ -163,16 +163,15 @@ public sealed class SampanStoreTests : IDisposable
         {
             var commands = new CommandSet<Counter>().Command<Counter.Add>("add");
             groups.Add(new TypedRange<Counter>(10, 20, commands, isDynamic: false) { Shared = new Disposed(events) });
-            groups.AddJob("create a group", async (host, stopping) =>
+            groups.AddJobs(host => [new("create a group", async stopping =>
             {
-                Assert.NotNull(host.Groups);
                 await host.Groups.CreateAsync(new GroupId(11), StoreHost.VotersOn([1]), stopping);
                 hasBegun.SetResult();
                 var isStopping = new TaskCompletionSource();
                 await using var registration = stopping.Register(isStopping.SetResult);
                 await isStopping.Task;
                 events.Add(host.Groups.TryGet(new GroupId(11), out var group) ? $"{group.Status.Failure}ends" : "late");
-            });
+            })]);
         });
         await hasBegun.Task;
         Assert.Equal(5, await store.Group<Counter>(10).ProposeAsync(new Counter.Add(5)));

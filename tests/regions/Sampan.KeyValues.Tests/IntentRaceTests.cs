@@ -58,6 +58,6 @@ public sealed class IntentRaceTests
     {
         var read = await three.Regions.Open(TestRegions.Id(region))
             .ReadAsync(BlockedReads.Repeat(query, lastRow: 1), ReadConsistency.Linearizable, default);
-        return RegionResult.FindDelay(read.Answer) is not null;
+        return RegionResult.FindIntent(read.Answer) is not null;
     }
 }

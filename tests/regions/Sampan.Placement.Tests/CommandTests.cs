@@ -64,7 +64,12 @@ public sealed class CommandTests
 
         static ReportedRegion Report(ulong term, ulong version) => new()
         {
-            Region = 1, Term = term, Version = version, Leader = 1, Voters = [1, 2, 3], Learners = [],
+            Region = 1,
+            Term = term,
+            Version = version,
+            Leader = 1,
+            Voters = [1, 2, 3],
+            Learners = [],
         };
     }
 

@@ -149,8 +149,14 @@ public sealed class DecisionTests
         var rest = keys is null ? 0 : goal.Kind == GoalKind.Split ? report.Bytes / 2 : report.Bytes;
         placement.Region(new ReportedRegion
         {
-            Region = region.Region, Term = report.Term, Version = report.Version + 1, Keys = keys, Leader = leader,
-            Voters = voters, Learners = goal.Learners ?? report.Learners, Bytes = rest,
+            Region = region.Region,
+            Term = report.Term,
+            Version = report.Version + 1,
+            Keys = keys,
+            Leader = leader,
+            Voters = voters,
+            Learners = goal.Learners ?? report.Learners,
+            Bytes = rest,
             RequestsPerSecond = keys is null ? 0 : report.RequestsPerSecond,
         });
         placement.Apply(new EndGoal(region.Region, goal.Decision));
@@ -160,7 +166,13 @@ public sealed class DecisionTests
         TestPlacement placement, ulong region, KeyBounds keys, ReportedRegion members, long bytes) =>
         placement.Region(new ReportedRegion
         {
-            Region = region, Term = 1, Version = (placement.State.Regions[region].Report?.Version ?? 0) + 1,
-            Keys = keys, Leader = members.Leader, Voters = members.Voters, Learners = members.Learners, Bytes = bytes,
+            Region = region,
+            Term = 1,
+            Version = (placement.State.Regions[region].Report?.Version ?? 0) + 1,
+            Keys = keys,
+            Leader = members.Leader,
+            Voters = members.Voters,
+            Learners = members.Learners,
+            Bytes = bytes,
         });
 }

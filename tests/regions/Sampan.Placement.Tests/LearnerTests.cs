@@ -33,7 +33,11 @@ public sealed class LearnerTests
     {
         var cluster = Create("xzy", "1", "").Apply(new SetRule(new()
         {
-            Prefix = [], Voters = 1, VoterZones = Split(voterZones), Learners = learners, LearnerZone = zone,
+            Prefix = [],
+            Voters = 1,
+            VoterZones = Split(voterZones),
+            Learners = learners,
+            LearnerZone = zone,
         }));
         Assert.Equal(expected, cluster.Next()?.Split(": ")[1].Split("learners ")[1]);
     }
@@ -73,7 +77,12 @@ public sealed class LearnerTests
         Assert.Empty(new ListReadyQueueRegions().Read(state));
         cluster.Region(new()
         {
-            Region = RegionNumber.OfQueue(1), Term = 1, Version = 1, Leader = 1, Voters = [1], Learners = [2],
+            Region = RegionNumber.OfQueue(1),
+            Term = 1,
+            Version = 1,
+            Leader = 1,
+            Voters = [1],
+            Learners = [2],
         });
         Assert.Single(new ListReadyQueueRegions().Read(state));
     }

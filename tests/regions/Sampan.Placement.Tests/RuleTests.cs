@@ -22,7 +22,8 @@ public sealed class RuleTests
         placement.Apply(new SetRule(TestPlacement.Rule("account/", keepTogether: 2)));
         var query = new Queries.AreKeptTogether
         {
-            First = Encoding.UTF8.GetBytes(first), Last = Encoding.UTF8.GetBytes(last),
+            First = Encoding.UTF8.GetBytes(first),
+            Last = Encoding.UTF8.GetBytes(last),
         };
 
         Assert.Equal(areKept, query.Read(placement.State));

@@ -224,7 +224,12 @@ public sealed class SchedulerTests
         // The new member is a learner until it has the keys.
         placement.Region(new ReportedRegion
         {
-            Region = 1, Term = 1, Version = 1, Keys = TestPlacement.Keys("1..2"), Leader = 1, Voters = [1, 2, 3],
+            Region = 1,
+            Term = 1,
+            Version = 1,
+            Keys = TestPlacement.Keys("1..2"),
+            Leader = 1,
+            Voters = [1, 2, 3],
             Learners = [4],
         });
         Assert.Null(placement.Next(MemberScheduler.FindNext));
@@ -460,14 +465,29 @@ public sealed class SchedulerTests
 
     private static ReportedRegion Growing() => new()
     {
-        Region = 1, Term = 1, Version = 1, Keys = TestPlacement.Keys(".."), Leader = 1, Voters = [1, 2, 3],
-        Learners = [], Bytes = 97 << 20, GrowsAtEnd = true,
+        Region = 1,
+        Term = 1,
+        Version = 1,
+        Keys = TestPlacement.Keys(".."),
+        Leader = 1,
+        Voters = [1, 2, 3],
+        Learners = [],
+        Bytes = 97 << 20,
+        GrowsAtEnd = true,
     };
 
     private static ReportedRegion Loaded(string median, bool isHot = false) => new()
     {
-        Region = 1, Term = 1, Version = 1, Keys = TestPlacement.Keys(".."), Leader = 1, Voters = [1, 2, 3],
-        Learners = [], Bytes = 50 << 20, RequestsPerSecond = 11_000, MedianKey = Encoding.UTF8.GetBytes(median),
+        Region = 1,
+        Term = 1,
+        Version = 1,
+        Keys = TestPlacement.Keys(".."),
+        Leader = 1,
+        Voters = [1, 2, 3],
+        Learners = [],
+        Bytes = 50 << 20,
+        RequestsPerSecond = 11_000,
+        MedianKey = Encoding.UTF8.GetBytes(median),
         IsMedianKeyHot = isHot,
     };
 }

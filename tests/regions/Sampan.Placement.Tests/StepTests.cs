@@ -65,8 +65,12 @@ public sealed class StepTests
     {
         var region = new PresentRegion
         {
-            Region = 1, Store = 1, Members = Configuration.Of(Members(voters), Members(learners)), Range = null,
-            Bytes = 0, IsConnected = store => !Stores(disconnected).Contains(store),
+            Region = 1,
+            Store = 1,
+            Members = Configuration.Of(Members(voters), Members(learners)),
+            Range = null,
+            Bytes = 0,
+            IsConnected = store => !Stores(disconnected).Contains(store),
         };
 
         Assert.Equal(step, Next(region, Goal.OfMembers(Stores(wanted), [])));
@@ -123,8 +127,12 @@ public sealed class StepTests
     {
         var region = new PresentRegion
         {
-            Region = 1, Store = 1, Members = Three, Range = TestPlacement.Keys($"..{boundary}")?.Range,
-            Bytes = 120 << 20, MiddleKey = "m"u8.ToArray(),
+            Region = 1,
+            Store = 1,
+            Members = Three,
+            Range = TestPlacement.Keys($"..{boundary}")?.Range,
+            Bytes = 120 << 20,
+            MiddleKey = "m"u8.ToArray(),
         };
         Assert.Equal(step, Next(region, Goal.OfSplit(2), Region(2, 1, Three, $"{boundary}..", 64)));
     }
@@ -188,7 +196,12 @@ public sealed class StepTests
     {
         var region = new PresentRegion
         {
-            Region = 1, Store = 1, Members = Three, Range = KeyRange.All, Bytes = 0, HasOpenMove = true,
+            Region = 1,
+            Store = 1,
+            Members = Three,
+            Range = KeyRange.All,
+            Bytes = 0,
+            HasOpenMove = true,
         };
 
         Assert.Equal("FinishMove", Next(region, Goal.OfSplit(2), Region(2, 1, Three, null)));
@@ -202,7 +215,12 @@ public sealed class StepTests
     {
         var region = new PresentRegion
         {
-            Region = 1, Store = 1, Members = Three, Range = null, Bytes = 0, HasUncommittedMembers = isUncommitted,
+            Region = 1,
+            Store = 1,
+            Members = Three,
+            Range = null,
+            Bytes = 0,
+            HasUncommittedMembers = isUncommitted,
         };
 
         Assert.StartsWith(step, Next(region, Goal.OfMembers([1, 2, 3], [])), StringComparison.Ordinal);
@@ -218,13 +236,13 @@ public sealed class StepTests
 
     private static PresentRegion Region(
         ulong region, ulong store, Configuration members, string? keys, long mebibytes = 0) => new()
-    {
-        Region = region,
-        Store = store,
-        Members = members,
-        Range = TestPlacement.Keys(keys)?.Range,
-        Bytes = mebibytes << 20,
-    };
+        {
+            Region = region,
+            Store = store,
+            Members = members,
+            Range = TestPlacement.Keys(keys)?.Range,
+            Bytes = mebibytes << 20,
+        };
 
     private string Next(PresentRegion region, Goal goal, PresentRegion? target = null)
     {

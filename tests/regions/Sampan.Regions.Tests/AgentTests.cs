@@ -83,7 +83,7 @@ public sealed class AgentTests
         cluster.Kill(gone);
         await Poll.UntilAsync(() => store.Host.Transport?.IsConnected(new StoreId(gone)) != true);
 
-        var agent = new RegionAgent(store.Host, RegionsOf(store), ReporterOf(store), _late);
+        var agent = new RegionAgent(store.Host, RegionsOf(store), ReporterOf(store), _late, queue: null);
 
         Assert.False(await agent.StepAsync(1, state, new MoveSeries(store.Time), CancellationToken.None));
     }
@@ -100,7 +100,7 @@ public sealed class AgentTests
         cluster.Kill(gone);
         await Poll.UntilAsync(() => store.Host.Transport?.IsConnected(new StoreId(gone)) != true);
 
-        var agent = new RegionAgent(store.Host, RegionsOf(store), ReporterOf(store), _late);
+        var agent = new RegionAgent(store.Host, RegionsOf(store), ReporterOf(store), _late, queue: null);
 
         Assert.False(await agent.StepAsync(1, state, new MoveSeries(store.Time), CancellationToken.None));
         Assert.Equal(3, ReporterOf(store).Find(1)?.Members.Voters.Length);
@@ -130,7 +130,7 @@ public sealed class AgentTests
         await using var cluster = await StartAsync(1);
         var (store, second) = (cluster.Store(1), RegionNumber.ToGroup(2));
         var options = new KeyValueOptions { Placement = new PlacementOptions { SplitBytes = 1 << 20 } };
-        var (keys, reporter) = (store.KeyValues(), new RegionReporter(store.Host, RegionsOf(store), options));
+        var (keys, reporter) = (store.KeyValues(), new RegionReporter(store.Host, RegionsOf(store), options, null));
         await keys.PutAsync("m", "value");
 
         await AscendAsync("m", key => keys.GetAsync(key).AsTask());
@@ -211,7 +211,7 @@ public sealed class AgentTests
         Assert.IsType<RegionStore>(store.Host.Find(_first)?.Shared);
 
     private static RegionReporter ReporterOf(SampanStore store) =>
-        new(store.Host, RegionsOf(store), new KeyValueOptions());
+        new(store.Host, RegionsOf(store), new KeyValueOptions(), queue: null);
 
     private static Task<bool> DecideAsync(TestCluster cluster, ulong term, TimeSpan age) => new PlacementLeader(
             cluster.Store(1).Host, new PlacementOptions(), new GoalSignal(), new(term, CancellationToken.None))

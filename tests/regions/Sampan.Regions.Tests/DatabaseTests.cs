@@ -16,17 +16,13 @@ public sealed class DatabaseTests : IDisposable
     private readonly ManualTime _time = new();
     private readonly SimulatedFileSystem _files = new(new Prng(1));
     private readonly FailingStorage _storage = new();
-    private readonly RegionDatabase _database;
+    private RegionDatabase _database;
     private int _openings;
 
     public DatabaseTests()
     {
         _files.CreateDirectory("/data");
-        _database = new RegionDatabase(_ =>
-        {
-            _openings++;
-            return _storage;
-        });
+        _database = new RegionDatabase(Open);
         _database.Locate(Folder, _files, _time);
     }
 
@@ -121,7 +117,9 @@ public sealed class DatabaseTests : IDisposable
     public void Only_a_failed_disk_stops_a_store_whose_database_fails_alone(string error, bool isDamage, bool stops)
     {
         _files.CreateDirectory(Folder);
-        (_database.FailsAlone, _storage.Error) = (true, error);
+        _database = new RegionDatabase(Open) { FailsAlone = true };
+        _database.Locate(Folder, _files, _time, opens: false);
+        _storage.Error = error;
         _storage.Failures.Enqueue(FileFailure.Device);
 
         Assert.Throws<FileSystemException>(() => _database.Write(BatchOf("a")));
@@ -139,6 +137,12 @@ public sealed class DatabaseTests : IDisposable
         var refusal = Assert.ThrowsAny<Exception>(() => _database.Locate(Folder, _files, _time));
         Assert.EndsWith("is in use by another process", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(0, _openings);
+    }
+
+    private FailingStorage Open(string folder)
+    {
+        _openings++;
+        return _storage;
     }
 
     private static StorageBatch BatchOf(string key)

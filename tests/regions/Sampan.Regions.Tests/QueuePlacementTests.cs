@@ -84,7 +84,7 @@ public sealed class QueuePlacementTests
     {
         await using var cluster = await StartWithoutJobsAsync();
         await cluster.Store(1).Raft.CreateAsync(RegionNumber.ToGroup(_first), StoreHost.VotersOn([1, 2, 3]), default);
-        var reporter = new RegionReporter(cluster.Store(1).Host, StoreOf(cluster), new KeyValueOptions());
+        var reporter = new RegionReporter(cluster.Store(1).Host, StoreOf(cluster), new(), new EmptyQueue());
         var state = new PlacementState();
         await Poll.UntilAsync(() => reporter.Next(state, led: [_first], isRegular: false)?.Regions.Length == 1);
 
@@ -120,8 +120,6 @@ public sealed class QueuePlacementTests
     private static void Declare(SampanGroups groups, bool hasKeys, bool hasJobs = true)
     {
         var store = new RegionStore(hasKeys ? new() : new() { FindProblem = () => "the library is missing" });
-        store.Queue.HasKafkaAddress = true;
-        store.Queue.SizeOf = _ => 1000;
         groups.AddGroup(RegionNumber.Placement.Value, PlacementCommands.CreateSet());
         groups.Add(new EmptyRegions { IsMovable = true, Shared = store });
         if (hasKeys)
@@ -135,8 +133,7 @@ public sealed class QueuePlacementTests
 
         if (hasJobs)
         {
-            groups.AddJob("manage regions", store.ManageAsync);
-            groups.AddJob("decide on regions", store.DecideAsync);
+            groups.AddJobs(host => store.DeclareJobs(host, new EmptyQueue()));
         }
     }
 
@@ -144,7 +141,7 @@ public sealed class QueuePlacementTests
         Assert.IsType<RegionStore>(cluster.Store(1).Host.Find(RegionNumber.ToGroup(_first))?.Shared);
 
     private static Task<IReadOnlyList<GroupId>> DemandAsync(TestCluster cluster) =>
-        StoreOf(cluster).Queue.DemandAsync(cluster.Store(1).Host, CancellationToken.None);
+        new QueuePlacement(cluster.Store(1).Host, StoreOf(cluster), new EmptyQueue()).DemandAsync(default);
 
     private static Task<TestCluster> StartWithoutJobsAsync() =>
         TestCluster.StartAsync(1, groups => Declare(groups, hasKeys: false, hasJobs: false));
@@ -176,5 +173,17 @@ public sealed class QueuePlacementTests
         public ISnapshotWriter BeginSnapshot() => throw new NotSupportedException("the logs are too short");
 
         public void Install(ISnapshotSource snapshot) => throw new NotSupportedException("the logs are too short");
+    }
+
+    private sealed class EmptyQueue : IPlacedQueue
+    {
+        public bool HasKafkaAddress => true;
+
+        public long SizeOf(GroupId region) => 1000;
+
+        public Task<byte[]> PlanSkipAsync(GroupId region, bool isEmpty, CancellationToken cancellation) =>
+            Task.FromResult<byte[]>([]);
+
+        public Task<string> NamePartitionsAsync(GroupId region, CancellationToken cancellation) => Task.FromResult("");
     }
 }

@@ -42,7 +42,8 @@ public sealed class UpgradeTests
         var store = cluster.Store(1).KeyValues();
         await store.PutAsync("ann", "30", TimeSpan.FromDays(1));
         await Poll.UntilAsync(
-            () => cluster.Store(1).Host.Features.AnswerFor(new(3)).AsSpan().IndexOf("transactions,if-present"u8) >= 0);
+            () => cluster.Store(1).Host.Features.AnswerForAnother(new(Sampan.Health.StoreQuestions.Encode(3)))
+                .AsSpan().IndexOf("transactions,if-present"u8) >= 0);
 
         await cluster.StopAsync(3);
 
@@ -52,7 +53,9 @@ public sealed class UpgradeTests
     [Fact]
     public async Task IfPresent_is_refused_during_a_hold_unless_it_is_in_use()
     {
-        await using var cluster = await TestCluster.StartAsync(1, groups => groups.AddKeyValues());
+        string? hold = null;
+        await using var cluster = await TestCluster.StartAsync(
+            1, groups => groups.AddKeyValues().ReadHoldAsync = _ => Task.FromResult(hold));
         var credit = KeyWrite.Add("ann", 1).IfPresent();
         await WriteAsync(KeyWrite.Add("ann", 1).IfAtLeast(0), isHeld: true);
 
@@ -68,7 +71,7 @@ public sealed class UpgradeTests
         async Task WriteAsync(KeyWrite write, bool isHeld)
         {
             var store = cluster.Store(1);
-            store.Host.Features.ReadHoldAsync = _ => Task.FromResult(isHeld ? "key-expiry,transactions" : null);
+            hold = isHeld ? "key-expiry,transactions" : null;
             Assert.True((await store.KeyValues().WriteAsync(write)).Succeeded);
         }
     }

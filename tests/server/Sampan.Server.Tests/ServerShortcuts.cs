@@ -11,8 +11,8 @@ internal static class ServerShortcuts
     {
         public QueueStore Queue => server.Core.Queue;
 
-        public HealthHosting Cluster => server.Core.Cluster;
+        public ClusterWatch Cluster => server.Core.Cluster;
 
-        public DamageHosting Damage => server.Member.Parts.OfType<DamageHosting>().Single();
+        public DamagePart Damage => server.Member.Parts.OfType<DamagePart>().Single();
     }
 }

@@ -15,7 +15,8 @@ public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue
     private readonly string _saga = $"{Guid.CreateVersion7()}";
     private readonly SampanClient _client = new(new SampanClientOptions
     {
-        Addresses = [queue.Server.Endpoint], RequestTimeout = MessageApp.Limit,
+        Addresses = [queue.Server.Endpoint],
+        RequestTimeout = MessageApp.Limit,
     });
 
     private KeyValueStore Store => _client.KeyValues();

@@ -54,7 +54,9 @@ public sealed class ValueTests(SharedQueue queue) : IClassFixture<SharedQueue>
             .AddMessageHandler<byte[]?, Collector<byte[]?>>(_topic).Raw().AllowNull());
         var options = new MessageOptions
         {
-            Id = "order-17", IsRaw = true, Headers = new Dictionary<string, string> { ["kind"] = "产品" },
+            Id = "order-17",
+            IsRaw = true,
+            Headers = new Dictionary<string, string> { ["kind"] = "产品" },
         };
 
         await app.Sender.SendAsync<byte[]>(_topic, [0xff, 0], "ann", options, default);

@@ -20,7 +20,8 @@ internal sealed class SampleProcess : IDisposable
         var url = $"http://127.0.0.1:{port}";
         _http = new HttpClient { BaseAddress = new Uri(url), Timeout = _limit };
         _process = new ChildProcess(new ProcessStartInfo(
-            program, ["--urls", url, "--Sampan:RequestTimeout=1m", .. arguments]) { WorkingDirectory = folder });
+            program, ["--urls", url, "--Sampan:RequestTimeout=1m", .. arguments])
+        { WorkingDirectory = folder });
         _ = ReadAsync();
     }
 

@@ -27,14 +27,14 @@ internal sealed class NullCheck(JsonSerializerOptions json)
 
     private string? FindIn<TValue>(TValue value, JsonTypeInfo type, NullabilityInfo? declared)
         where TValue : notnull => type.Kind switch
-    {
-        JsonTypeInfoKind.Object => FindInMembers(value),
-        // A sequence that is computed may be read only once, by the serializer.
-        JsonTypeInfoKind.Enumerable when value is IEnumerable all && (value is ICollection || !type.Type.IsInterface) =>
-            FindInElements(all, type, declared),
-        JsonTypeInfoKind.Dictionary when value is IDictionary pairs => FindInElements(pairs.Values, type, declared),
-        _ => null,
-    };
+        {
+            JsonTypeInfoKind.Object => FindInMembers(value),
+            // A sequence that is computed may be read only once, by the serializer.
+            JsonTypeInfoKind.Enumerable when value is IEnumerable all && (value is ICollection || !type.Type.IsInterface) =>
+                FindInElements(all, type, declared),
+            JsonTypeInfoKind.Dictionary when value is IDictionary pairs => FindInElements(pairs.Values, type, declared),
+            _ => null,
+        };
 
     private string? FindInMembers<TValue>(TValue value)
         where TValue : notnull

@@ -54,7 +54,7 @@ internal static class RestoredCluster
     {
         var missing = host.FindMissing()
             .Where(group => host.Find(group) is { IsMovable: false } && !host.WasRemoved(group)).ToArray();
-        if (missing.Length == 0 || host.Store is not { HadEntries: false }
+        if (missing.Length == 0 || host.Store.HadEntries
             || FirstState.OriginIn(files, options.FullDataPath) is null
             || !OptionRules.FoundersOf(options).Contains(options.Store))
         {

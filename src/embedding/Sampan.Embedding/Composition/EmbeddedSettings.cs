@@ -27,6 +27,7 @@ internal static class EmbeddedSettings
                 ElectionTimeout = options.ElectionTimeout,
                 HeartbeatInterval = interval,
                 ElectionRoundTrip = interval / 10,
+                MayBeReadmitted = true,
                 LeaseReads = options.LeaseReads,
                 SnapshotBytesPerSecond = options.SnapshotBytesPerSecond,
                 SnapshotLogBytes = 4L * SegmentBytes,

@@ -17,7 +17,7 @@ internal static class StoreDescription
             .. (store.Host.Transport?.GetTraffic() ?? []).Select(peer =>
                 $"  store {peer.Store}: {(peer.IsConnected ? "connected" : "not connected")}, {peer.SentBytes} bytes "
                 + $"sent, {peer.ReceivedBytes} received"),
-            .. (store.Directory?.List() ?? []).Select(group => LineOf(group.Status)),
+            .. store.Host.Statuses.Select(LineOf),
             .. store.Guards.Problems.Select(problem => $"  {problem.Text}"),
         ];
         return string.Join(Environment.NewLine, lines);

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Io;
+using Sampan.Store;
 using Sampan.Transport;
 
 namespace Sampan.Composition;
@@ -32,6 +33,9 @@ internal sealed record StoreEnvironment
 
     /// <summary>Runs a call that can wait long for the disk, on a thread with this name.</summary>
     public Func<string, Func<bool>, TimeProvider, Task<bool>> RunBlockingAsync { get; init; } = BlockingCall.RunAsync;
+
+    /// <summary>Identifies the round of the log writer that runs now; 0 if none does.</summary>
+    public Func<BuiltStore, int> FindOpenRound { get; init; } = static store => store.Disk.OpenRound;
 
     /// <summary>Creates the queue that continues the callers of requests.</summary>
     public Func<ICompletionQueue> CreateCompletions { get; init; } = static () => new ThreadPoolCompletionQueue();

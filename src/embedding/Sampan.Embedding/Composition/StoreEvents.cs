@@ -41,6 +41,9 @@ internal sealed class StoreEvents : IStoreEvents, IPeerEvents, IWorkerAlarm
     /// <summary>The groups, whose configurations name the stores of replicas; null before the start.</summary>
     public IGroupDirectory? Groups { get; set; }
 
+    /// <summary>Reports each new leader of a group.</summary>
+    public ChangeSignal Leaders { get; } = new();
+
     /// <summary>Completes with the reason when the store failed.</summary>
     public Task<string> Failure => _failure.Task;
 
@@ -138,6 +141,7 @@ internal sealed class StoreEvents : IStoreEvents, IPeerEvents, IWorkerAlarm
             _leaderChanges++;
         }
 
+        Leaders.Raise();
         var members = Groups?.TryGet(group, out var found) == true ? found.Status.Configuration : Configuration.Empty;
         var store = StoreDescription.StoreOf(members, happened.Leader);
         _log.Leader(

@@ -14,7 +14,8 @@ namespace Sampan.Composition;
 /// <summary>
 /// Composes a store from its settings and groups, and starts and stops its parts in order. Embedded stores and
 /// <c>sampan server</c> use it; they differ in their settings and in the words of <see cref="IStoreLog"/>. One caller
-/// at a time, except for <see cref="Groups"/>.
+/// at a time starts and stops it. Parts declare their groups and answers before <see cref="Open"/>, and their jobs
+/// after it.
 /// </summary>
 internal sealed class StoreHost : IDisposable
 {
@@ -27,6 +28,7 @@ internal sealed class StoreHost : IDisposable
     private readonly StoreEnvironment _environment;
     private readonly TimeProvider _time;
     private readonly ClockComparison? _clocks;
+    private BuiltStore? _store;
 
     /// <summary>Creates a host for these groups. Opens nothing.</summary>
     public StoreHost(HostOptions options, SampanGroups declared, StoreEvents events, StoreEnvironment environment)
@@ -38,14 +40,14 @@ internal sealed class StoreHost : IDisposable
         _time = environment.Time;
         Backups = new BackupSender(_time);
         Exclusion = new Exclusion(this, _options, environment.Files);
-        Jobs = new StoreJobs(events, _time);
+        Jobs = new StoreJobs(this);
         Disk = new DiskHealth(this, options.Store.ElectionTimeout);
         Questions = new StoreQuestions(this);
         Questions.Answer(Question.Disk, Disk.Answer);
-        Replicas = new ReplicaQuestions(this, options.Store.Store);
-        Features = new FeatureTable(this);
+        Replicas = new ReplicaQuestions(this);
+        Features = new FeatureTable(this, declared.ReadHoldAsync);
         Questions.Answer(Question.Features, _ => FeatureTable.Answer());
-        Questions.Answer(Question.FeaturesOfAnother, reader => Features.AnswerFor(new StoreId(reader.ReadUInt64())));
+        Questions.Answer(Question.FeaturesOfAnother, Features.AnswerForAnother);
         if (_time is StoreClock clock)
         {
             _clocks = new ClockComparison(this, clock);
@@ -86,11 +88,20 @@ internal sealed class StoreHost : IDisposable
     /// <summary>The connections; null before <see cref="Listen"/>, or if the store is alone.</summary>
     public IPeerNetwork? Transport { get; private set; }
 
-    /// <summary>The store; null before <see cref="Open"/>.</summary>
-    public BuiltStore? Store { get; private set; }
+    /// <summary>The ID of the store.</summary>
+    public StoreId Self => _options.Store.Store;
 
-    /// <summary>The groups of the store; null before <see cref="Open"/>.</summary>
-    public IGroupDirectory? Groups => Store?.Groups;
+    /// <summary>Whether <see cref="Open"/> has succeeded. Only calls of the application can come earlier.</summary>
+    public bool IsOpen => _store is not null;
+
+    /// <summary>The open store.</summary>
+    public BuiltStore Store => _store ?? throw new InvalidOperationException("The store has not started.");
+
+    /// <summary>The groups of the open store.</summary>
+    public IGroupDirectory Groups => Store.Groups;
+
+    /// <summary>The status of each replica; none before <see cref="Open"/>.</summary>
+    public IEnumerable<GroupStatus> Statuses => (_store?.Groups.List() ?? []).Select(group => group.Status);
 
     /// <summary>Completes after <see cref="Dispose"/>, when the process no longer uses the data directory.</summary>
     public Task Closed { get; private set; } = Task.CompletedTask;
@@ -112,6 +123,12 @@ internal sealed class StoreHost : IDisposable
 
     /// <summary>Whether some groups refuse new data on this store, because its disk is nearly full.</summary>
     public bool IsShortOfSpace => _declared.Ranges.Any(range => range.IsShortOfSpace);
+
+    /// <inheritdoc cref="GroupRange.IsDamaged"/>
+    public bool IsDamaged => _declared.Ranges.Any(range => range.IsDamaged);
+
+    /// <inheritdoc cref="StoreEnvironment.FindOpenRound"/>
+    public int OpenRound => _environment.FindOpenRound(Store);
 
     /// <summary>Reads the states of the groups.</summary>
     public BackupSender Backups { get; }
@@ -136,7 +153,7 @@ internal sealed class StoreHost : IDisposable
         }
 
         var transport = Transport?.Messages ?? new UnconnectedTransport();
-        Store = StoreBuilder.Build(new StoreParts
+        _store = StoreBuilder.Build(new StoreParts
         {
             Options = _options.Store with { Peers = [.. (_options.Port?.Peers ?? []).Select(peer => peer.Store)] },
             Threads = new StoreThreads { IsFused = _environment.Processors <= FusedProcessorsMax },
@@ -156,15 +173,10 @@ internal sealed class StoreHost : IDisposable
         Store.CountVotesIf(voter => _clocks?.MayElect(voter) != false);
     }
 
-    /// <summary>Sends the file of <c>sampan backup</c> in parts, or throws a <see cref="RaftException"/>.</summary>
+    /// <summary>Sends a backup of the key-value store in parts, or throws a <see cref="RaftException"/>.</summary>
     public Task SendBackupAsync(Func<ReadOnlyMemory<byte>, Task> receive, CancellationToken cancellation) =>
-        SendBackupAsync(hasMessages: false, receive, cancellation);
-
-    /// <summary>The same, with or without all messages of the queue.</summary>
-    public Task SendBackupAsync(
-        bool hasMessages, Func<ReadOnlyMemory<byte>, Task> receive, CancellationToken cancellation) =>
         _declared.Ranges.Select(range => range.SendBackupAsync).FirstOrDefault(send => send is not null)
-            ?.Invoke(this, hasMessages, receive, cancellation) ?? throw new RaftException(
+            ?.Invoke(this, receive, cancellation) ?? throw new RaftException(
                 RaftErrorCode.InvalidRequest,
                 RequestOutcome.NotApplied,
                 "The application has no key-value store. Save its groups with `sampan group save`.");
@@ -177,15 +189,30 @@ internal sealed class StoreHost : IDisposable
         _environment.RunBlockingAsync(thread, call, _time);
 
     /// <summary>Whether a group had removed this store before its start.</summary>
-    public bool WasRemoved(GroupId group) => Store?.WasRemoved(group) == true;
+    public bool WasRemoved(GroupId group) => Store.WasRemoved(group);
 
-    /// <summary>Returns the status of this store's replica of a group; null if it has none.</summary>
-    public GroupStatus? StatusOf(GroupId group) => Groups?.TryGet(group, out var found) == true ? found.Status : null;
+    /// <summary>Returns this store's replica of a group; null if it has none, or is not open.</summary>
+    public IRaftGroup? ReplicaOf(GroupId group) => _store?.Groups.TryGet(group, out var found) == true ? found : null;
+
+    /// <summary>Returns the status of <see cref="ReplicaOf"/>.</summary>
+    public GroupStatus? StatusOf(GroupId group) => ReplicaOf(group)?.Status;
+
+    /// <summary>Returns when this store has a replica of a group: at the latest when that knows a leader.</summary>
+    public async Task WaitForReplicaAsync(GroupId group, CancellationToken cancellation)
+    {
+        for (var elected = _events.Leaders.Next; ReplicaOf(group) is null; elected = _events.Leaders.Next)
+        {
+            await elected.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Whether a store is this one, or is connected to it.</summary>
+    public bool CanReach(StoreId store) => store == Self || Transport?.IsConnected(store) == true;
 
     /// <summary>Returns the <see cref="LeaderRank"/> of a store in a group.</summary>
     public int RankOf(GroupId group, StoreId store)
     {
-        var isSelf = store == _options.Store.Store;
+        var isSelf = store == Self;
         return LeaderRank.Of(
             isSelf || Transport?.IsConnected(store) != false,
             isSelf ? Disk.State : Disk.StateOf(store.Value),
@@ -203,7 +230,7 @@ internal sealed class StoreHost : IDisposable
     public IEnumerable<GroupId> FindMissing() => _declared.Ranges
         .Where(range => !range.IsDynamic)
         .Select(range => new GroupId(range.First))
-        .Where(group => Groups?.TryGet(group, out _) != true);
+        .Where(group => ReplicaOf(group) is null);
 
     /// <summary>The first configuration of a group whose voters are on these stores.</summary>
     public static Configuration VotersOn(IEnumerable<ulong> stores, ulong recoveryGeneration = 0)
@@ -221,23 +248,16 @@ internal sealed class StoreHost : IDisposable
             work,
             stopping);
 
-    /// <summary>Starts the declared jobs, after the store.</summary>
-    public void StartJobs()
-    {
-        Jobs.StartPeriodic("watch the disk", Disk.Interval, Disk.CheckAsync);
-        Jobs.StartPeriodic("note the contacts", Disk.Interval, Replicas.NoteContactsAsync);
-        Jobs.StartPeriodic("delete removed replicas", 2 * Disk.Interval, Replicas.DeleteRemovedAsync);
-        Jobs.StartPeriodic("record an exclusion", Disk.Interval, _ => Exclusion.MaybeRecordAsync());
-        if (_clocks is not null)
-        {
-            Jobs.StartPeriodic("compare the clocks", Disk.Interval, _clocks.CheckAsync);
-        }
-
-        foreach (var job in _declared.Jobs)
-        {
-            _ = Jobs.Start(job.Name, stopping => job.Run(this, stopping));
-        }
-    }
+    /// <summary>Starts the jobs of every store, and those that came with its groups.</summary>
+    public void StartJobs() => Jobs.Start(
+    [
+        StoreJob.Every(Disk.Interval, "watch the disk", Disk.CheckAsync),
+        StoreJob.Every(Disk.Interval, "note the contacts", Replicas.NoteContactsAsync),
+        StoreJob.Every(2 * Disk.Interval, "delete removed replicas", Replicas.DeleteRemovedAsync),
+        StoreJob.Every(Disk.Interval, "record an exclusion", _ => Exclusion.MaybeRecordAsync()),
+        .. _clocks is null ? [] : (StoreJob[])[StoreJob.Every(Disk.Interval, "compare the clocks", _clocks.CheckAsync)],
+        .. _declared.Jobs.SelectMany(declare => declare(this)),
+    ]);
 
     /// <summary>Transfers the leadership of the groups that this store leads, before it stops.</summary>
     public Task HandOverAsync(CancellationToken cancellation) => HandOverAsync(_ => true, cancellation);
@@ -245,7 +265,7 @@ internal sealed class StoreHost : IDisposable
     /// <summary>The same for some groups.</summary>
     public Task HandOverAsync(Func<GroupId, bool> isSelected, CancellationToken cancellation) =>
         LeaderHandOver.RunAsync(
-            (Groups?.List() ?? []).Where(group => isSelected(group.Id)).Select(group => (group, ReplicaId.None)),
+            (IsOpen ? Groups.List() : []).Where(one => isSelected(one.Id)).Select(one => (one, ReplicaId.None)),
             _options.Store.ElectionTimeout,
             _events,
             _time,
@@ -257,7 +277,7 @@ internal sealed class StoreHost : IDisposable
     /// </summary>
     public void Dispose()
     {
-        Store?.Dispose();
+        _store?.Dispose();
         Transport?.Dispose();
         Closed = CloseSharedAsync();
     }

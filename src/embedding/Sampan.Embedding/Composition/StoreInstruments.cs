@@ -28,7 +28,7 @@ internal static class StoreInstruments
             "sampan.queue.utilization", () => Queues(store), "1", "How full a queue is; at 1, it refuses more");
         meter.CreateObservableCounter(
             "sampan.messages.dropped",
-            () => store.Host.Store?.GetLoad().DroppedMessages ?? 0,
+            () => store.Host.IsOpen ? store.Host.Store.GetLoad().DroppedMessages : 0,
             "{message}",
             "Messages of other stores that were dropped, because too many were waiting");
         meter.CreateObservableGauge("sampan.log.size", () => Sizes(store), "By", "Size of the log's files");
@@ -72,7 +72,7 @@ internal static class StoreInstruments
     }
 
     private static IEnumerable<Measurement<double>> Queues(SampanStore store) =>
-        store.Host.Store?.GetLoad() is not { } load ? [] :
+        (store.Host.IsOpen ? store.Host.Store.GetLoad() : (StoreLoad?)null) is not { } load ? [] :
     [
         new Measurement<double>(load.Requests, Tag("queue", "requests")),
         new Measurement<double>(load.Log, Tag("queue", "log")),
@@ -83,7 +83,7 @@ internal static class StoreInstruments
     ];
 
     private static IEnumerable<Measurement<long>> Sizes(SampanStore store) =>
-        store.Host.Store?.LogBytes is { } bytes ? [new Measurement<long>(bytes)] : [];
+        store.Host.IsOpen ? [new Measurement<long>(store.Host.Store.LogBytes)] : [];
 
     private static IEnumerable<Measurement<long>> Snapshots(StoreEvents events) =>
     [
@@ -95,7 +95,7 @@ internal static class StoreInstruments
     ];
 
     private static List<GroupStatus> StatusOf(SampanStore store) =>
-        [.. (store.Directory?.List() ?? []).Select(group => group.Status)];
+        [.. store.Host.Statuses];
 
     private static KeyValuePair<string, object?> Tag<TValue>(string name, TValue value) => new(name, value);
 }

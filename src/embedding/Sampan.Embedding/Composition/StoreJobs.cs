@@ -4,115 +4,163 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Composition;
 
 /// <summary>
-/// Runs the background jobs of a store. If a job fails, the store stops, unless a request to a group caused the
-/// failure, or the job is optional. Such a job is repeated, and reported if it keeps failing. One caller at a time.
+/// Runs the background jobs of a store, and owns their timers and retries. If a step fails, the store stops, unless a
+/// request to a group caused the failure, or the job is optional. Such a step is repeated, and reported if it keeps
+/// failing. Any thread.
 /// </summary>
-internal sealed class StoreJobs : IAsyncDisposable
+internal sealed class StoreJobs(StoreHost host) : IAsyncDisposable
 {
-    // Requests fail while there is no quorum, so a failed job is repeated after a delay.
+    // Requests fail while there is no quorum, so a failed step is repeated after a delay.
     private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan _pauseMin = TimeSpan.FromMilliseconds(1);
 
     // A job keeps failing if it has done so for this long, without a pause of half this time.
     private static readonly TimeSpan _patience = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<string, Failures> _failures = new(StringComparer.Ordinal);
-    private readonly StoreEvents _events;
-    private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly List<Task> _running = [];
 
-    /// <summary>Creates the jobs of a store. The events receive failures.</summary>
-    public StoreJobs(StoreEvents events, TimeProvider time)
-    {
-        _events = events;
-        _time = time;
-    }
+    // Guards the running jobs and their work. Nothing is added after the end.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(string Name, UInt128 Key), Task> _running = [];
+    private uint _jobs;
+    private bool _areEnded;
 
-    /// <summary>Whether the jobs were canceled, because the store stops. Any thread.</summary>
-    public bool AreEnded => _stopping.IsCancellationRequested;
+    /// <summary>Is canceled when the store stops.</summary>
+    public CancellationToken Stopping => _stopping.Token;
 
-    /// <summary>The names of the jobs that keep failing. The log has their errors. Any thread.</summary>
+    /// <summary>The names of the jobs that keep failing. The log has their errors.</summary>
     public IEnumerable<string> Failing => _failures.Where(job => job.Value.AreLasting && AreRecent(job.Value))
         .Select(job => job.Key).Order(StringComparer.Ordinal);
 
-    /// <summary>
-    /// Runs a job once. The returned task completes when the job ends or the store stops. It never fails.
-    /// </summary>
-    public Task Start(string name, Func<CancellationToken, Task> job, bool isOptional = false)
+    /// <summary>Starts a job. The task completes when the job ends or the store stops. One caller at a time.</summary>
+    public Task Start(StoreJob job) => TrackAsync((job.Name, ++_jobs), () => RepeatAsync(job));
+
+    /// <summary>Starts jobs in their order.</summary>
+    public void Start(IEnumerable<StoreJob> jobs)
     {
-        var running = GuardAsync(name, job, isOptional, _stopping.Token);
-        _running.Add(running);
-        return running;
+        foreach (var job in jobs)
+        {
+            _ = Start(job);
+        }
     }
 
-    /// <summary>Runs a job immediately and then after each interval.</summary>
-    public void StartPeriodic(string name, TimeSpan interval, Func<CancellationToken, Task> job) =>
-        _ = Start(name, async stopping =>
-        {
-            using var timer = new PeriodicTimer(interval, _time);
-            do
-            {
-                await job(stopping).ConfigureAwait(false);
-                _failures.TryRemove(name, out _);
-            }
-            while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
-        });
+    /// <summary>
+    /// Begins work for which a step does not wait, such as that for one region. It does nothing while earlier work with
+    /// this name and key runs. A failure counts as that of a step, but only the caller repeats the work.
+    /// </summary>
+    public void Begin(string name, UInt128 key, Func<CancellationToken, Task> work) =>
+        _ = TrackAsync((name, key), () => TryAsync(new StoreJob(name, work)));
 
-    /// <summary>Cancels all jobs and returns when they have ended.</summary>
+    /// <summary>Cancels all jobs and their work, and returns when they have ended.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_stopping.IsCancellationRequested)
+        Task[] running;
+        lock (_gate)
         {
-            return;
+            running = [.. _running.Values];
+            _areEnded = true;
         }
 
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(_running).ConfigureAwait(false);
-        _stopping.Dispose();
+        await Task.WhenAll(running).ConfigureAwait(false);
     }
 
-    private async Task GuardAsync(
-        string name, Func<CancellationToken, Task> job, bool isOptional, CancellationToken ended)
+    private async Task TrackAsync((string Name, UInt128 Key) key, Func<Task> run)
     {
-        while (!ended.IsCancellationRequested)
+        var ended = new TaskCompletionSource();
+        lock (_gate)
         {
-            var running = RunAsync();
-            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (running.IsCompletedSuccessfully)
+            if (_areEnded || !_running.TryAdd(key, ended.Task))
             {
-                _failures.TryRemove(name, out _);
                 return;
             }
-
-            // A job without an exception has canceled a request, because of its own time limit.
-            var cause = running.Exception?.InnerException;
-            if (cause is not (null or RaftException) && !isOptional)
-            {
-                _events.FailJob(name, cause);
-                return;
-            }
-
-            Count(name, cause);
-            await Task.Delay(_retryDelay, _time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        async Task RunAsync() => await job(ended).ConfigureAwait(false);
+        await run().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            _running.Remove(key);
+        }
+
+        ended.SetResult();
+    }
+
+    private async Task RepeatAsync(StoreJob job)
+    {
+        await (job.Needs is { } group ? host.WaitForReplicaAsync(group, Stopping) : Task.CompletedTask)
+            .ConfigureAwait(false);
+        for (var skips = job.IsDelayed; ; skips = false)
+        {
+            var (changed, begun) = (job.NextChange?.Invoke(), host.Time.GetTimestamp());
+            if (!skips && !await TryAsync(job).ConfigureAwait(false))
+            {
+                await Task.Delay(_retryDelay, host.Time, Stopping).ConfigureAwait(false);
+            }
+            else if (job is { Interval: null, NextChange: null })
+            {
+                return;
+            }
+            else
+            {
+                await WaitAsync(changed, job.Interval?.Invoke() - host.Time.GetElapsedTime(begun))
+                    .ConfigureAwait(false);
+            }
+        }
+    }
+
+    // A step that never waits must not keep the caller of Start, or its thread.
+    private Task WaitAsync(Task? changed, TimeSpan? rest)
+    {
+        var limit = rest < _pauseMin ? _pauseMin : rest ?? Timeout.InfiniteTimeSpan;
+        return changed is null
+            ? Task.Delay(limit, host.Time, Stopping)
+            : ChangeSignal.WaitAsync(changed, limit, host.Time, Stopping);
+    }
+
+    // Throws a failure that has stopped the store, so that the job ends.
+    private async Task<bool> TryAsync(StoreJob job)
+    {
+        var step = StepAsync();
+        await step.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A step without an exception has canceled a request, because of its own time limit.
+        var cause = step.Exception?.InnerException;
+        if (step.IsCompletedSuccessfully)
+        {
+            _failures.TryRemove(job.Name, out _);
+        }
+        else if (cause is not (null or RaftException) && !job.IsOptional)
+        {
+            host.Events.FailJob(job.Name, cause);
+            await step.ConfigureAwait(false);
+        }
+        else if (!Stopping.IsCancellationRequested)
+        {
+            Count(job.Name, cause);
+        }
+
+        return step.IsCompletedSuccessfully;
+
+        async Task StepAsync() => await job.Step(Stopping).ConfigureAwait(false);
     }
 
     private void Count(string name, Exception? cause)
     {
-        var now = _time.GetTimestamp();
+        var now = host.Time.GetTimestamp();
         var before = _failures.GetValueOrDefault(name) is { } known && AreRecent(known) ? known : null;
         var first = before?.First ?? now;
-        var areLasting = _time.GetElapsedTime(first) >= _patience;
+        var areLasting = host.Time.GetElapsedTime(first) >= _patience;
         _failures[name] = new Failures(first, now, areLasting);
         if (before is null ? cause is not (null or RaftException) : areLasting && !before.AreLasting)
         {
-            _events.OnRemark($"the job \"{name}\" fails, and is repeated: {cause?.Message ?? "a request timed out"}");
+            var reason = cause?.Message ?? "a request timed out";
+            host.Events.OnRemark($"the job \"{name}\" fails, and is repeated: {reason}");
         }
     }
 
-    private bool AreRecent(Failures failures) => _time.GetElapsedTime(failures.Last) < _patience / 2;
+    private bool AreRecent(Failures failures) => host.Time.GetElapsedTime(failures.Last) < _patience / 2;
 
     private sealed record Failures(long First, long Last, bool AreLasting);
 }

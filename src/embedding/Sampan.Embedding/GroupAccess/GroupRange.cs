@@ -64,6 +64,9 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     /// <summary>Whether the groups refuse new data on this store, so that other stores should lead them.</summary>
     public virtual bool IsShortOfSpace => Refusal is not null;
 
+    /// <summary>Whether files of the groups are damaged, so that other stores should serve their reads.</summary>
+    public virtual bool IsDamaged => false;
+
     /// <summary>Adds instruments to the meter of an embedded store. Called once, before it is opened.</summary>
     public virtual void AddInstruments(Meter meter)
     {
@@ -89,10 +92,6 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     public virtual string? NameOf(GroupId group, ReadOnlyMemory<byte> command) =>
         (Machines as ICommandCatalog)?.NameOf(group, command);
 
-    /// <summary>Sends one backup of all these groups, with all messages if true; null if each has its own.</summary>
-    public Func<StoreHost, bool, Func<ReadOnlyMemory<byte>, Task>, CancellationToken, Task>? SendBackupAsync
-    {
-        get;
-        init;
-    }
+    /// <summary>Sends one backup of all these groups; null if each has its own.</summary>
+    public Func<StoreHost, Func<ReadOnlyMemory<byte>, Task>, CancellationToken, Task>? SendBackupAsync { get; init; }
 }

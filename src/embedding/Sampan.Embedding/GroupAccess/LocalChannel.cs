@@ -13,18 +13,17 @@ namespace Sampan.GroupAccess;
 internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChannel
 {
     /// <summary>The replica. Throws a <see cref="RaftException"/> if there is none.</summary>
-    public IRaftGroup Group => host.Groups is { } groups && groups.TryGet(group, out var found)
-        ? found
-        : throw new RaftException(
+    public IRaftGroup Group => host.ReplicaOf(group)
+        ?? throw new RaftException(
             RaftErrorCode.UnknownGroup,
             RequestOutcome.NotApplied,
-            host.Groups is null
+            !host.IsOpen
                 ? "The store has not started."
                 : $"Group {group} has no replica on this store. The group was deleted or has not been created, or "
                     + "this store is not a member.");
 
     /// <summary>Whether the store has stopped, so that it will get no replica.</summary>
-    public bool IsClosed => host.Jobs.AreEnded;
+    public bool IsClosed => host.Jobs.Stopping.IsCancellationRequested;
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -62,9 +61,7 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
     // Returns null if this store has a replica or cannot ask others.
     private IGroupDirectory? FindOthers(out IReadOnlyList<StoreId> stores)
     {
-        stores = host.Groups is { } groups && !groups.TryGet(group, out _) && host.Find(group) is { } range
-            ? range.StoresOf(group)
-            : [];
+        stores = host.IsOpen && host.ReplicaOf(group) is null ? host.Find(group)?.StoresOf(group) ?? [] : [];
         return stores.Count > 0 ? host.Groups : null;
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Sampan.Base;
 using Sampan.Health;
 using Sampan.Machine;
 using Sampan.Model;
@@ -17,15 +18,15 @@ internal sealed class ReplicaComparison(StoreQuestions questions)
     private readonly ConcurrentDictionary<ulong, bool> _canReload = new();
 
     /// <summary>Answers with the hash and a part of the JSON, if the latest check has the wanted index.</summary>
-    public static byte[] Answer(BinaryReader question, Func<GroupId, StateCheck?> find)
+    public static byte[] Answer(ByteReader question, Func<GroupId, StateCheck?> find)
     {
-        var (check, index) = (find(new GroupId(question.ReadUInt64())), question.ReadUInt64());
+        var (check, index) = (find(new GroupId(question.UInt64())), question.UInt64());
         if (check is not { Json.IsEmpty: false } || check.Index != index)
         {
             return [0];
         }
 
-        var rest = check.Json.Span[(int)Math.Min(question.ReadUInt32(), check.Json.Length)..];
+        var rest = check.Json.Span[(int)Math.Min(question.UInt32(), check.Json.Length)..];
         return [1, .. check.Hash.Span, .. rest[..Math.Min(rest.Length, PartBytes)]];
     }
 
@@ -101,12 +102,7 @@ internal sealed class ReplicaComparison(StoreQuestions questions)
     private async Task<Dictionary<ulong, byte[]>> AskAsync(
         ulong[] stores, GroupId group, ulong index, uint offset, CancellationToken cancellation)
     {
-        var body = StoreQuestions.Encode(writer =>
-        {
-            writer.Write(group.Value);
-            writer.Write(index);
-            writer.Write(offset);
-        });
+        byte[] body = [.. StoreQuestions.Encode(group.Value, index), .. BitConverter.GetBytes(offset)];
         var answers = await questions.AskAsync(stores, Question.State, body, cancellation).ConfigureAwait(false);
         foreach (var (store, answer) in answers)
         {

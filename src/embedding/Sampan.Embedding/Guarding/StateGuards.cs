@@ -63,21 +63,18 @@ internal sealed class StateGuards
     /// <summary>Logs a problem of a command or a result.</summary>
     public void Warn(string problem) => _log.StoreWarning(problem);
 
-    /// <summary>Starts the jobs, after the store.</summary>
-    public void Start()
+    /// <summary>Declares the jobs.</summary>
+    public StoreJob[] DeclareJobs() =>
+    [
+        StoreJob.Every(_options.ElectionTimeout, "compare the states", CompareAllAsync),
+        new("reload the states", ReloadAllAsync) { NextChange = () => ReloadWanted.Next },
+    ];
+
+    private async Task ReloadAllAsync(CancellationToken stopping)
     {
-        _host.Jobs.StartPeriodic("compare the states", _options.ElectionTimeout, CompareAllAsync);
-        _ = _host.Jobs.Start("reload the states", async stopping =>
-        {
-            while (true)
-            {
-                var wanted = ReloadWanted.Next;
-                await RunAsync(All.Where(group => group.Latest.Need != ReloadNeed.None), ReloadAsync, stopping)
-                    .ConfigureAwait(false);
-                await Task.Delay(_reloadPause, _host.Time, stopping).ConfigureAwait(false);
-                await wanted.WaitAsync(stopping).ConfigureAwait(false);
-            }
-        });
+        await RunAsync(All.Where(group => group.Latest.Need != ReloadNeed.None), ReloadAsync, stopping)
+            .ConfigureAwait(false);
+        await Task.Delay(_reloadPause, _host.Time, stopping).ConfigureAwait(false);
     }
 
     private async Task CompareAllAsync(CancellationToken stopping)
@@ -126,7 +123,7 @@ internal sealed class StateGuards
             using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stopping);
             try
             {
-                await Task.WhenAll(some.Select(group => _host.Groups?.TryGet(group.Id, out var raft) == true
+                await Task.WhenAll(some.Select(group => _host.ReplicaOf(group.Id) is { } raft
                     ? step(group, raft, either.Token)
                     : Task.CompletedTask)).ConfigureAwait(false);
             }

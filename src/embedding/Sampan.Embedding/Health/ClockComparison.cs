@@ -23,7 +23,7 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
     private bool _wasWrong;
 
     /// <summary>Answers <see cref="Question.Clock"/>.</summary>
-    public byte[] Answer() => StoreQuestions.Encode(writer =>
+    public byte[] Answer()
     {
         // The sender may be about to lead, and this store must know of a dispute before it forwards requests.
         foreach (var peer in clock.IsConfirmed ? [] : host.Transport?.GetTraffic() ?? [])
@@ -31,9 +31,9 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
             _ = peer.IsConnected && MayElect(peer.Store);
         }
 
-        writer.Write(clock.SystemNow.UtcTicks);
-        writer.Write(clock.IsConfirmed ? clock.GetUtcNow().UtcTicks : 0);
-    });
+        var confirmedTicks = clock.IsConfirmed ? clock.GetUtcNow().UtcTicks : 0;
+        return StoreQuestions.Encode((ulong)clock.SystemNow.UtcTicks, (ulong)confirmedTicks);
+    }
 
     /// <summary>Whether the votes of a store count. If not, it begins to read that clock. Any thread.</summary>
     public bool MayElect(StoreId voter)
@@ -60,9 +60,9 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
         }
 
         // The own clock comes first, so it is preferred.
-        var largest = host.Groups?.List().Select(group => group.Status.Configuration).MaxBy(one => one.Members.Length);
+        var largest = host.Statuses.Select(status => status.Configuration).MaxBy(one => one.Members.Length);
         var stores = (largest?.Members.ToArray() ?? []).Select(member => member.Store).Distinct()
-            .OrderByDescending(store => store == host.Store?.Identity.Store);
+            .OrderByDescending(store => store == host.Self);
         var begun = clock.GetTimestamp();
         var times = await Task.WhenAll(stores.Select(store => ReadAsync(store, begun, stopping)))
             .ConfigureAwait(false);
@@ -101,7 +101,7 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
 
     private async Task<DateTimeOffset?> ReadAsync(StoreId store, long begun, CancellationToken stopping)
     {
-        if (store != host.Store?.Identity.Store && host.Transport?.IsConnected(store) != true)
+        if (!host.CanReach(store))
         {
             return null;
         }
@@ -137,7 +137,7 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
     private void Consider(DateTimeOffset other, DateTimeOffset? confirmed)
     {
         // A clock that is behind a log is wrong. But no peer has checked the times in the log of an only voter.
-        var logTicks = host.Store?.LogTimes.Where(log => host.StatusOf(log.Group)?.Configuration.Voters.Length > 1)
+        var logTicks = host.Store.LogTimes.Where(log => host.StatusOf(log.Group)?.Configuration.Voters.Length > 1)
             .Max(log => (long?)log.TimeTicks);
         var earliestTicks = (logTicks ?? 0) - StoreClock.Tolerance.Ticks;
         var own = clock.GetUtcNow();

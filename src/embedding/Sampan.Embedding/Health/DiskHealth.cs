@@ -49,18 +49,13 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         }
     }
 
-    /// <summary>
-    /// Whether the key-value store has known damage, so that a read could stop this store. Set before the store starts.
-    /// </summary>
-    public Func<bool> HasDamagedKeys { get; set; } = () => false;
-
     /// <summary>The state of this store's disk.</summary>
-    public DiskState State => host.Store?.Disk switch
+    public DiskState State => !host.IsOpen ? DiskState.Healthy : host.Store.Disk switch
     {
         _ when IsStalled => DiskState.Stopped,
         { IsLogFull: true } => DiskState.Stopped,
         { IsOutOfSpace: true } => DiskState.Full,
-        _ => host.IsShortOfSpace || HasDamagedKeys() || _isOutpaced ? DiskState.Impaired : DiskState.Healthy,
+        _ => host.IsShortOfSpace || host.IsDamaged || _isOutpaced ? DiskState.Impaired : DiskState.Healthy,
     };
 
     /// <summary>
@@ -98,9 +93,9 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         _diversion is { } diversion && diversion.State >= failing ? diversion.Reason : null;
 
     /// <summary>Answers <see cref="Question.Disk"/>.</summary>
-    public byte[] Answer(BinaryReader question)
+    public byte[] Answer(ByteReader question)
     {
-        var (store, state, own) = (question.ReadUInt64(), (DiskState)question.ReadByte(), State);
+        var (store, state, own) = (question.UInt64(), (DiskState)question.Byte(), State);
         lock (_gate)
         {
             _reported[store] = (state, host.Time.GetTimestamp());
@@ -112,8 +107,7 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
     /// <summary>Checks the disk once, and lets other stores take over if it is sick.</summary>
     public async Task CheckAsync(CancellationToken stopping)
     {
-        Invariant.Holds(host.Store is not null);
-        var openRound = host.Store.Disk.OpenRound;
+        var openRound = host.OpenRound;
         lock (_gate)
         {
             _stall.Check(openRound);
@@ -122,7 +116,7 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         var sync = Syncs.Range.Shortest;
         var isSlow = sync >= Interval / 2;
         _isOutpaced &= isSlow;
-        var (state, self) = (State, host.Store.Identity.Store.Value);
+        var (state, self) = (State, host.Self.Value);
         if (state == DiskState.Healthy && !isSlow)
         {
             Divert(null);
@@ -130,7 +124,7 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         }
 
         var peers = (host.Transport?.GetTraffic() ?? []).Select(peer => peer.Store.Value).Except([self]);
-        byte[] report = [.. StoreQuestions.Encode(writer => writer.Write(self)), (byte)state];
+        byte[] report = [.. StoreQuestions.Encode(self), (byte)state];
         var answers = await host.Questions.AskAsync(peers, Question.Disk, report, stopping).ConfigureAwait(false);
 
         var groups = host.Store.Groups.List();
@@ -142,7 +136,7 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         var isReplaceable = groups.Any(group => HasSuccessor(group, better));
         var cause = state switch
         {
-            DiskState.Impaired when HasDamagedKeys() => "has damaged files",
+            DiskState.Impaired when host.IsDamaged => "has damaged files",
             DiskState.Impaired => host.IsShortOfSpace ? "is nearly full" : "is slow",
             _ => IsStalled ? "does not respond" : "is full",
         };

@@ -1,4 +1,5 @@
 using System.Text;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -10,7 +11,7 @@ namespace Sampan.Health;
 /// administrator must not hold it back. Any thread.
 /// </summary>
 /// <remarks>The engine's check of command names covers neither learners nor stores that it has not seen.</remarks>
-internal sealed class FeatureTable(StoreHost host)
+internal sealed class FeatureTable(StoreHost host, Func<CancellationToken, Task<string?>> readHold)
 {
     /// <summary>The etcd key of a hold. Its value lists the features that stay allowed, with commas.</summary>
     public const string HoldKey = "/sampan/upgrade/hold";
@@ -19,14 +20,18 @@ internal sealed class FeatureTable(StoreHost host)
     private readonly Lock _gate = new();
     private readonly Dictionary<(StoreId Member, Feature Feature), bool> _knows = [];
 
-    /// <summary>Reads the value of <see cref="HoldKey"/>; null without a hold. Set before the store starts.</summary>
-    public Func<CancellationToken, Task<string?>> ReadHoldAsync { get; set; } = _ => Task.FromResult<string?>(null);
+    /// <inheritdoc cref="SampanGroups.ReadHoldAsync"/>
+    public Func<CancellationToken, Task<string?>> ReadHoldAsync { get; } = readHold;
 
     /// <summary>Answers <see cref="Question.Features"/>.</summary>
     public static byte[] Answer() => Encode(Feature.All);
 
     /// <summary>Answers <see cref="Question.FeaturesOfAnother"/>.</summary>
-    public byte[] AnswerFor(StoreId member) => Encode(Feature.All.Where(feature => Knows(member, feature) == true));
+    public byte[] AnswerForAnother(ByteReader question)
+    {
+        var member = new StoreId(question.UInt64());
+        return Encode(Feature.All.Where(feature => Knows(member, feature) == true));
+    }
 
     /// <summary>
     /// Returns why the members of a group cannot use a feature now; null if they can. A feature that is older than
@@ -123,7 +128,7 @@ internal sealed class FeatureTable(StoreHost host)
         var others = Knows(member, feature) is null
             ? group.Members.ToArray().Select(other => other.Store.Value).Except([member.Value])
             : [];
-        var body = StoreQuestions.Encode(writer => writer.Write(member.Value));
+        var body = StoreQuestions.Encode(member.Value);
         answers = await host.Questions.AskAsync(others, Question.FeaturesOfAnother, body, cancellation)
             .ConfigureAwait(false);
         return answers.Values.Any(heard => Lists(Encoding.UTF8.GetString(heard), feature)) ? true : null;

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -10,37 +11,23 @@ namespace Sampan.Health;
 /// </summary>
 internal sealed class StoreQuestions(StoreHost host)
 {
-    private readonly Dictionary<Question, Func<BinaryReader, Task<byte[]>>> _handlers = [];
+    private readonly Dictionary<Question, Func<ByteReader, Task<byte[]>>> _handlers = [];
 
-    /// <summary>Sets the function that answers a question, before the store starts.</summary>
-    public void Answer(Question question, Func<BinaryReader, byte[]> answer) =>
+    /// <summary>
+    /// Sets the function that answers a question, before the store starts. The missing fields of a question are 0.
+    /// </summary>
+    public void Answer(Question question, Func<ByteReader, byte[]> answer) =>
         AnswerLater(question, reader => Task.FromResult(answer(reader)));
 
-    /// <summary>The same for an answer that takes time. The function reads the question before it returns.</summary>
-    public void AnswerLater(Question question, Func<BinaryReader, Task<byte[]>> answer) => _handlers[question] = answer;
+    /// <summary>The same for an answer that takes time.</summary>
+    public void AnswerLater(Question question, Func<ByteReader, Task<byte[]>> answer) => _handlers[question] = answer;
 
-    /// <summary>Returns the bytes that a function writes.</summary>
-    public static byte[] Encode(Action<BinaryWriter> write)
+    /// <summary>Encodes numbers, of which most questions consist.</summary>
+    public static byte[] Encode(params ReadOnlySpan<ulong> numbers)
     {
-        using var bytes = new MemoryStream();
-        using var writer = new BinaryWriter(bytes);
-        write(writer);
-        return bytes.ToArray();
-    }
-
-    /// <summary>Returns what a function reads from bytes; null if they are malformed.</summary>
-    public static T? Decode<T>(ReadOnlyMemory<byte> bytes, Func<BinaryReader, T> read)
-        where T : class
-    {
-        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
-        try
-        {
-            return read(reader);
-        }
-        catch (Exception exception) when (exception is IOException or FormatException)
-        {
-            return null;
-        }
+        var writer = new ByteWriter(numbers.Length * sizeof(ulong));
+        writer.UInt64(numbers);
+        return writer.Finish();
     }
 
     /// <summary>
@@ -71,22 +58,22 @@ internal sealed class StoreQuestions(StoreHost host)
         return answers;
     }
 
-    /// <summary>Answers a message. The answer is empty if this store cannot read it.</summary>
+    /// <summary>Answers a message. The answer is empty if this store does not know the question.</summary>
     public async Task<byte[]> AnswerAsync(ReadOnlyMemory<byte> message)
     {
         // The caller's thread reads the messages of a peer.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var answer = Decode(message, reader => _handlers.GetValueOrDefault((Question)reader.ReadByte())?.Invoke(reader)
-            ?? Task.FromResult<byte[]>([]));
-        return answer is null ? [] : await answer.ConfigureAwait(false);
+        return message.Span is [var kind, ..] && _handlers.TryGetValue((Question)kind, out var answer)
+            ? await answer(new ByteReader(message[1..])).ConfigureAwait(false)
+            : [];
     }
 
     private async Task<byte[]?> AskAsync(ulong store, byte[] message, CancellationToken limit)
     {
         try
         {
-            return host.Store is { } own && own.Identity.Store.Value != store
-                ? (await own.AskAsync(new StoreId(store), message, limit).ConfigureAwait(false)).Answer.ToArray()
+            return host.Self.Value != store
+                ? (await host.Store.AskAsync(new StoreId(store), message, limit).ConfigureAwait(false)).Answer.ToArray()
                 : await AnswerAsync(message).ConfigureAwait(false);
         }
         catch (RaftException exception)

@@ -25,7 +25,7 @@ internal sealed class Exclusion(StoreHost host, HostOptions options, IFileSystem
 
     /// <summary>Writes the file if the store has learned of its exclusion. Returns whether it is written.</summary>
     public async Task<bool> MaybeRecordAsync() => _isRecorded
-        || (options.RemembersExclusion && host.Store?.IsFenced == true && await RecordAsync().ConfigureAwait(false));
+        || (options.RemembersExclusion && host.Store.IsFenced && await RecordAsync().ConfigureAwait(false));
 
     /// <summary>Writes the file.</summary>
     public Task<bool> RecordAsync() => host.RunBlockingAsync("exclusion", Record);

@@ -35,22 +35,20 @@ internal sealed class GroupCreation(StoreHost host, SampanOptions options)
         }
         else if (!await TryCreateAsync(missing, founders, cancellation).ConfigureAwait(false))
         {
-            _ = host.Jobs.Start("create the groups", async stopping =>
+            _ = host.Jobs.Start(new StoreJob("create the groups", async stopping =>
             {
                 do
                 {
                     await Task.Delay(options.ElectionTimeout, host.Time, stopping).ConfigureAwait(false);
                 }
                 while (!await TryCreateAsync(missing, founders, stopping).ConfigureAwait(false));
-            });
+            }));
         }
     }
 
     /// <summary>Creates a group with a voter on each of these stores. Does nothing if this store has it.</summary>
     public async Task CreateAsync(GroupId group, ulong[] voters, CancellationToken cancellation)
     {
-        Invariant.Holds(host.Store is not null);
-
         // The key-value store replaces its own groups after a recovery.
         var generation = host.Find(group)?.IsOfApplication == true ? host.Store.RecoveryGeneration : 0;
         if ((voters.Length == 1 || generation > 0) && voters.Contains(options.Store)
@@ -81,8 +79,8 @@ internal sealed class GroupCreation(StoreHost host, SampanOptions options)
                 return false;
             }
             catch (RaftException refusal) when (refusal.Code == RaftErrorCode.InvalidChange
-                && (host.Groups?.List().Count > 0 || host.WasRemoved(group) || founders.Length == 1
-                    || host.Store?.RecoveryGeneration > 0))
+                && (host.Groups.List().Count > 0 || host.WasRemoved(group) || founders.Length == 1
+                    || host.Store.RecoveryGeneration > 0))
             {
                 // The store was removed from the group, for example. Then it waits until a change adds it again.
                 Skip(group, refusal.Message);
@@ -98,7 +96,6 @@ internal sealed class GroupCreation(StoreHost host, SampanOptions options)
 
     private async Task RequireNewAsync(GroupId group, ulong[] voters, CancellationToken cancellation)
     {
-        Invariant.Holds(host.Groups is not null);
         var own = host.Groups.List();
         var members = own.SelectMany(one => one.Status.Configuration.Members.ToArray())
             .Select(member => member.Store.Value).Union(voters).ToHashSet();
@@ -172,7 +169,7 @@ internal sealed class GroupCreation(StoreHost host, SampanOptions options)
         var peer = Listed.FirstOrDefault(one => one.Store.Value == store);
         return peer != default && host.Transport is { } network
             && await network.AskMembersAsync(peer).WaitAsync(cancellation).ConfigureAwait(false) is { } answer
-            ? answer.ClusterId == host.Store?.Identity.ClusterId && answer.Contacts.Count > 0
+            ? answer.ClusterId == host.Store.Identity.ClusterId && answer.Contacts.Count > 0
             : null;
     }
 }

@@ -20,7 +20,7 @@ internal static class LeaderSpread
     /// <summary>Runs the job for the groups that the store has now.</summary>
     public static async Task RunAsync(StoreHost host, TimeSpan interval, CancellationToken stopping)
     {
-        var groups = (host.Groups?.List() ?? [])
+        var groups = host.Groups.List()
             .Where(group => host.Find(group.Id) is { IsDynamic: true, IsOfApplication: true }).ToList();
         for (var idle = 0; idle < IdleRoundsMax && groups.Count > 1; idle++)
         {

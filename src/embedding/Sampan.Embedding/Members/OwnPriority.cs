@@ -17,7 +17,7 @@ internal sealed class OwnPriority(StoreHost host, int priority, bool isHighest)
     /// <summary>Handles the groups that are not done yet.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        var groups = host.Groups?.List() ?? [];
+        var groups = host.Groups.List();
         _done.IntersectWith(groups);
         var open = groups.Except(_done).Where(group => host.Find(group.Id)?.IsOfApplication == true).ToArray();
         foreach (var some in open.Chunk(ParallelGroups))

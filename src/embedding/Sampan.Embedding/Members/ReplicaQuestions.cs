@@ -23,12 +23,12 @@ internal sealed class ReplicaQuestions
     private readonly ConcurrentDictionary<StoreId, (long Bytes, long Timestamp)> _received = new();
 
     /// <summary>Creates it for a store that has not started.</summary>
-    public ReplicaQuestions(StoreHost host, StoreId self)
+    public ReplicaQuestions(StoreHost host)
     {
         _host = host;
-        _self = self.Value;
+        _self = host.Self.Value;
         host.Questions.Answer(Question.Replica, Describe);
-        host.Questions.AnswerLater(Question.Deletion, reader => DeleteOwnAsync(new GroupId(reader.ReadUInt64())));
+        host.Questions.AnswerLater(Question.Deletion, reader => DeleteOwnAsync(new GroupId(reader.UInt64())));
     }
 
     /// <summary>Notes which stores have sent something since the last call. Idle stores send heartbeats.</summary>
@@ -69,7 +69,7 @@ internal sealed class ReplicaQuestions
         var replicas = await ReadAsync(stores, group, cancellation).ConfigureAwait(false);
 
         // Release 0.1 cannot tell. It must not block an upgrade, but it never allowed a new group after a recovery.
-        return replicas.Where(one => one.Value is not null || _host.Store?.RecoveryGeneration == 0)
+        return replicas.Where(one => one.Value is not null || _host.Store.RecoveryGeneration == 0)
             .ToDictionary(one => one.Key, one => one.Value is { Stores.Count: > 0 } found ? found.Voters : null);
     }
 
@@ -103,8 +103,7 @@ internal sealed class ReplicaQuestions
     /// </summary>
     public async Task DeleteRemovedAsync(CancellationToken stopping)
     {
-        Invariant.Holds(_host.Groups is not null);
-        var suspects = _host.Groups.List().Select(group => group.Status)
+        var suspects = _host.Statuses
             .Where(status => status.Leader == ReplicaId.None && _host.Find(status.Group)?.IsMovable == true);
         foreach (var own in suspects.OrderBy(_ => _host.NextRandom()).Take(SuspectsMax))
         {
@@ -120,9 +119,6 @@ internal sealed class ReplicaQuestions
 
     private static ulong[] StoresOf(GroupStatus? status) =>
         [.. (status?.Configuration.Members.ToArray() ?? []).Select(member => member.Store.Value).Distinct()];
-
-    private static ulong[] ReadStores(BinaryReader reader) =>
-        [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => reader.ReadUInt64())];
 
     private static RaftException Retry(string reason) =>
         new(RaftErrorCode.Unavailable, RequestOutcome.NotApplied, reason);
@@ -150,14 +146,14 @@ internal sealed class ReplicaQuestions
 
     private async Task<byte[]> DeleteOwnAsync(GroupId group)
     {
-        if (_host.Find(group) is not { IsDynamic: true, IsOfApplication: true } || _host.Groups is not { } groups)
+        if (_host.Find(group) is not { IsDynamic: true, IsOfApplication: true })
         {
             return [0];
         }
 
         try
         {
-            await groups.AbandonAsync(group, CancellationToken.None).ConfigureAwait(false);
+            await _host.Groups.AbandonAsync(group, CancellationToken.None).ConfigureAwait(false);
             return [1];
         }
         catch (RaftException exception)
@@ -166,46 +162,28 @@ internal sealed class ReplicaQuestions
         }
     }
 
-    private byte[] Describe(BinaryReader question) => StoreQuestions.Encode(writer =>
+    private byte[] Describe(ByteReader question)
     {
-        var status = _host.Groups?.TryGet(new GroupId(question.ReadUInt64()), out var own) == true ? own.Status : null;
-        ulong[] stores = status is null ? [] : [.. StoresOf(status).Union([_self])];
-        writer.Write(status is { Failure: null });
-        writer.Write(status?.CommitIndex ?? 0);
-        writer.Write(status?.AppliedIndex ?? 0);
-        writer.Write((byte)stores.Length);
-        Array.ForEach(stores, writer.Write);
-        var members = status?.Configuration;
-        var voters = Array.FindAll(members?.Members.ToArray() ?? [], one => members?.IsVoter(one.Replica) == true);
-        writer.Write((byte)voters.Length);
-        Array.ForEach(voters, voter => writer.Write(voter.Store.Value));
-        var isCertain = status is { IsLeader: true, IsConfigurationCommitted: true };
-        writer.Write(isCertain && members is not null ? members.HighestReplica.Value : 0);
-    });
+        var status = _host.StatusOf(new GroupId(question.UInt64()));
+        var members = status?.Configuration ?? Configuration.Empty;
+        return new ReplicaAnswer(
+            IsRunning: status is { Failure: null },
+            status?.CommitIndex ?? 0,
+            status?.AppliedIndex ?? 0,
+            Stores: status is null ? [] : [.. StoresOf(status).Union([_self])],
+            [.. members.Members.ToArray().Where(one => members.IsVoter(one.Replica)).Select(one => one.Store.Value)],
+            status is { IsLeader: true, IsConfigurationCommitted: true } ? members.HighestReplica.Value : 0).Encode();
+    }
 
     // The value is null for a store of an earlier release.
-    private async Task<Dictionary<ulong, Replica?>> ReadAsync(
+    private async Task<Dictionary<ulong, ReplicaAnswer?>> ReadAsync(
         ulong[] stores, GroupId group, CancellationToken cancellation)
     {
         var answers = await AskAsync(stores, Question.Replica, group, cancellation).ConfigureAwait(false);
-        return answers.ToDictionary(one => one.Key, one => StoreQuestions.Decode(one.Value, reader => new Replica(
-            reader.ReadBoolean(),
-            reader.ReadUInt64(),
-            reader.ReadUInt64(),
-            ReadStores(reader),
-            reader.BaseStream.Position < reader.BaseStream.Length ? ReadStores(reader) : [], // Not in release 0.2
-            reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadUInt64() : 0)));
+        return answers.ToDictionary(one => one.Key, one => ReplicaAnswer.TryDecode(one.Value));
     }
 
     private Task<Dictionary<ulong, byte[]>> AskAsync(
         ulong[] stores, Question question, GroupId group, CancellationToken cancellation) => _host.Questions.AskAsync(
-            stores, question, StoreQuestions.Encode(writer => writer.Write(group.Value)), _timeLimit, cancellation);
-
-    private sealed record Replica(
-        bool IsRunning,
-        ulong CommitIndex,
-        ulong AppliedIndex,
-        IReadOnlyList<ulong> Stores,
-        IReadOnlyList<ulong> Voters,
-        ulong HighestCommitted);
+            stores, question, StoreQuestions.Encode(group.Value), _timeLimit, cancellation);
 }

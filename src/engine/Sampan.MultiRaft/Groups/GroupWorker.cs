@@ -495,7 +495,7 @@ internal sealed class GroupWorker : IWorker
     /// </summary>
     private void Check(ReplicaHost host, PeerView view, bool isOutOfSpace, Instant now)
     {
-        if (view.FencedOf(host.Group) is { } fenced)
+        if (view.Fenced is { } fenced)
         {
             host.GiveUp(fenced);
         }

@@ -147,7 +147,11 @@ internal sealed partial class ReplicaHost
 
     private void Persist(PersistTask task)
     {
-        if (task.Snapshot is not null && !task.KeepsLog)
+        if (task is { Snapshot: { } snapshot, KeepsLog: true })
+        {
+            _store.SnapshotWorker.KeptLog(Group, snapshot.Last);
+        }
+        else if (task.Snapshot is not null)
         {
             _cache.Clear();
         }

@@ -134,7 +134,8 @@ internal sealed partial class PeerTable
         var needsOthers = !isActive && others.Length > 0;
         if (needsOthers && initial.RecoveryGeneration < _recovery.Generation)
         {
-            _overtaken[group] = Refusals.Overtaken(_self.Store, group, initial, _recovery.Generation);
+            _overtaken[group] =
+                Refusals.Overtaken(_self.Store, group, initial.RecoveryGeneration, _recovery.Generation);
         }
         else if (needsOthers && !IsCommittedHere(initial))
         {
@@ -411,13 +412,6 @@ internal sealed partial class PeerTable
         return refusal ?? FencingRefusalOf(other);
     }
 
-    private string? FencingRefusalOf(Handshake other)
-    {
-        var refusal = _recovery.RefusalOf(_self, other);
-        _view = refusal is null ? _view : null;
-        return refusal;
-    }
-
     private string? RefusalOf(PeerDecision decision, StoreId store, Incarnation came) => decision switch
     {
         PeerDecision.Lost when KnownOf(store) == PeerKnowledge.Committed => Refusals.OtherIncarnation(store, came),
@@ -520,31 +514,6 @@ internal sealed partial class PeerTable
         _pending.Forget(store);
         reply.Accept();
         Reconsider();
-    }
-
-    // Stores without data wait for a store to join, so they are notified at once.
-    private void Hold(ulong recoveryGeneration)
-    {
-        var wasOpen = _recovery.IsOpen;
-        _recovery.Holds(recoveryGeneration);
-        if (wasOpen)
-        {
-            QueueUpdates();
-        }
-    }
-
-    private void Join(Handshake other)
-    {
-        var wasOpen = _recovery.IsOpen;
-        if (_recovery.Join(other) is { } record)
-        {
-            _log.Enqueue(record);
-        }
-
-        if (wasOpen && !_recovery.IsOpen)
-        {
-            QueueUpdates();
-        }
     }
 
     private void QueueUpdates()

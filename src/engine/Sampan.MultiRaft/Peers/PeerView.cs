@@ -167,10 +167,11 @@ internal sealed class PeerView
         FencedOf(group) is null && !Facts.FencedGroups.Contains(group) && !Facts.Waiting.Contains(group);
 
     /// <summary>
-    /// Whether this store's replica of a group waits for its activation. It then only asks whether it is a member.
+    /// Whether this store's replica of a group waits for its activation. It then only asks whether it is a member. A
+    /// replica from before the store joined a recovery never becomes active, and waits until it is replaced.
     /// </summary>
-    public bool IsWaiting(GroupId group) =>
-        FencedOf(group) is null && !Facts.FencedGroups.Contains(group) && Facts.Waiting.Contains(group);
+    public bool IsWaiting(GroupId group) => Fenced is null && !Facts.FencedGroups.Contains(group)
+        && (Facts.Waiting.Contains(group) || Facts.Overtaken.ContainsKey(group));
 
     /// <summary>
     /// Why the store is fenced in a group, as a sentence: a recovery excluded it, or it created the group before it

@@ -11,14 +11,14 @@ namespace Sampan.MultiRaft.Peers;
 /// <remarks>
 /// <para>
 /// Why nothing of an excluded majority returns (I-36). 1. Only a recovery raises a generation, by a record that becomes
-/// durable before, or together with, the configurations that the recovery writes. 2. A store with a replica keeps its
-/// generation. No connection opens between different generations, so no vote, entry or snapshot passes. 3. A store
-/// without a replica contradicts no other store. It adopts the generation of the first store that has one, by a record.
-/// Until then it creates no replica (<see cref="PeerView.MayCreate"/>), and records reach the disk in order. Only facts
-/// on an open connection count: a handshake alone may be of a fenced store, which refuses all others. A group that is
-/// then created on such a store with its first configuration takes no part: with other empty stores it would be a
-/// second majority. 4. Two recoveries on different stores reach the same generation, so the incarnation is compared,
-/// too.
+/// durable before, or together with, the configurations that the recovery writes. 2. A store with a replica that has
+/// taken part in its group keeps its generation. No connection opens between different generations, so no vote, entry
+/// or snapshot passes. 3. A store without a replica contradicts no other store. It adopts the generation of the first
+/// store that has one, by a record. Until then it creates no replica (<see cref="PeerView.MayCreate"/>), and records
+/// reach the disk in order. Only facts on an open connection count: a handshake alone may be of a fenced store, which
+/// refuses all others. A group that is then created on such a store with its first configuration takes no part: with
+/// other empty stores it would be a second majority. 4. Two recoveries on different stores reach the same generation,
+/// so the incarnation is compared, too.
 /// </para>
 /// <para>
 /// A store that receives a higher generation is fenced until its process ends, because clients that know its address
@@ -61,6 +61,9 @@ internal sealed class RecoveryState
             (_generation, _by) = (generation, Incarnation.Unbound);
         }
     }
+
+    /// <summary>Lets a store adopt a generation, although it has replicas. They must never have taken part.</summary>
+    public void Reopen() => IsOpen = true;
 
     /// <summary>Adds the recovery facts to a handshake.</summary>
     public Handshake Sign(Handshake self) => self with

@@ -56,6 +56,9 @@ internal sealed class SnapshotRegister
         there.Accepted.Add(last);
     }
 
+    /// <summary>An accepted snapshot does not replace the log, which therefore keeps the previous marker too.</summary>
+    public void KeptLog(GroupId group, LogId last) => Of(group).BesideLog.Add(last);
+
     /// <summary>The core refused a received snapshot. Returns whether it is no longer in use.</summary>
     public bool Refused(GroupId group, LogId last)
     {
@@ -64,14 +67,14 @@ internal sealed class SnapshotRegister
     }
 
     /// <summary>
-    /// An accepted snapshot is installed. Its marker replaced all older ones. Returns the snapshots that are no longer
-    /// in use.
+    /// An accepted snapshot is installed. Its marker replaced all older ones, unless the log was kept. Returns the
+    /// snapshots that are no longer in use.
     /// </summary>
     public IReadOnlyList<LogId> Installed(GroupId group, LogId last)
     {
         var there = Of(group);
         there.Accepted.Remove(last);
-        var older = there.Kept.FindAll(kept => kept.Index < last.Index);
+        var older = there.BesideLog.Remove(last) ? [] : there.Kept.FindAll(kept => kept.Index < last.Index);
         there.Kept.RemoveAll(older.Contains);
         older.AddRange(Keep(there, last));
         return Unneeded(there, older);
@@ -118,6 +121,8 @@ internal sealed class SnapshotRegister
         public List<LogId> Received { get; } = [];
 
         public List<LogId> Accepted { get; } = [];
+
+        public List<LogId> BesideLog { get; } = [];
 
         public bool Needs(LogId last) => Kept.Contains(last) || IsInProgress(last);
 

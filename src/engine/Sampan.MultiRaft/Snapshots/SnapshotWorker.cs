@@ -114,6 +114,9 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
     /// <summary>Called by the group worker: the core accepted a received snapshot, which will be installed.</summary>
     public void Accepted(GroupId group, LogId last) => Post(() => _register.Accepted(group, last));
 
+    /// <summary>Called by the group worker: an accepted snapshot does not replace the log.</summary>
+    public void KeptLog(GroupId group, LogId last) => Post(() => _register.KeptLog(group, last));
+
     /// <summary>Called by the group worker: a received snapshot is not needed.</summary>
     public void Discard(GroupId group, LogId last) => Post(() =>
     {

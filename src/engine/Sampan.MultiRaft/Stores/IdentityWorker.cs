@@ -58,7 +58,10 @@ internal sealed class IdentityWorker : IWorker, IRecordLog, IRecordWaiter
             Address = dependencies.Transport.AdvertisedAddress,
             Commands = CommandCheck.KnownTo(dependencies.Machines),
         };
-        _table = new PeerTable(self, this, dependencies.Recovered.Records, options.Peers);
+        _table = new PeerTable(self, this, dependencies.Recovered.Records, options.Peers)
+        {
+            MayBeReadmitted = options.MayBeReadmitted,
+        };
         foreach (var group in dependencies.Recovered.Groups)
         {
             Recall(group);

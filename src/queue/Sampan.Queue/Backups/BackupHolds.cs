@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Health;
 
@@ -37,18 +38,14 @@ internal sealed class BackupHolds(TimeProvider time)
     }
 
     /// <summary>Encodes <see cref="Question.Backup"/>, which replaces the last request of that backup.</summary>
-    public static byte[] Encode(ulong backup, bool keepsFiles, int pauseSeconds) => StoreQuestions.Encode(writer =>
-    {
-        writer.Write(backup);
-        writer.Write(keepsFiles);
-        writer.Write((byte)pauseSeconds);
-    });
+    public static byte[] Encode(ulong backup, bool keepsFiles, int pauseSeconds) =>
+        [.. StoreQuestions.Encode(backup), keepsFiles ? (byte)1 : (byte)0, (byte)pauseSeconds];
 
     /// <summary>Answers <see cref="Question.Backup"/>. The answer to a pause waits for the running writes.</summary>
-    public Task<byte[]> AnswerAsync(BinaryReader question)
+    public Task<byte[]> AnswerAsync(ByteReader question)
     {
-        var (backup, keepsFiles) = (question.ReadUInt64(), question.ReadBoolean());
-        var pause = TimeSpan.FromSeconds(Math.Min((int)question.ReadByte(), PauseSecondsMax));
+        var (backup, keepsFiles) = (question.UInt64(), question.Flag());
+        var pause = TimeSpan.FromSeconds(Math.Min((int)question.Byte(), PauseSecondsMax));
         var replaced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {

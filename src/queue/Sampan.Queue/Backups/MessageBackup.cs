@@ -23,7 +23,8 @@ namespace Sampan.Queue.Backups;
 /// had this state at the time of the keys (I-100). Any other backup reads the queue once, after the keys, and omits
 /// what is unavailable, so that the queue never prevents a backup of the keys.
 /// </remarks>
-internal sealed class MessageBackup(QueueStore queue, StoreHost host, bool hasAll, CancellationToken cancellation)
+internal sealed class MessageBackup(
+    QueueStore queue, StoreHost host, IBackupSources server, bool hasAll, CancellationToken cancellation)
     : IMessageBackup
 {
     private static readonly TimeSpan _renewal = TimeSpan.FromSeconds(30);
@@ -140,8 +141,7 @@ internal sealed class MessageBackup(QueueStore queue, StoreHost host, bool hasAl
 
     private async Task<Reading> ReadAllAsync()
     {
-        if (queue.Regions.BackupSources is not { } server
-            || !await server.HasGroupAsync(CatalogAccess.Id, cancellation).ConfigureAwait(false))
+        if (!await server.HasGroupAsync(CatalogAccess.Id, cancellation).ConfigureAwait(false))
         {
             return new([], [], []);
         }
@@ -219,7 +219,7 @@ internal sealed class MessageBackup(QueueStore queue, StoreHost host, bool hasAl
         for (var position = 0; position < file.LengthBytes;)
         {
             var head = SavedMessages.EncodePlace(file.Name, position);
-            byte[] question = [.. StoreQuestions.Encode(writer => writer.Write(region)), .. head];
+            byte[] question = [.. StoreQuestions.Encode(region), .. head];
             var answers = await host.Questions
                 .AskAsync([_members[0]], Question.FilePart, question, _partTimeout, cancellation).ConfigureAwait(false);
             if (answers.GetValueOrDefault(_members[0]) is not { Length: > 0 } answer)

@@ -62,11 +62,13 @@ internal sealed class SavedMessages
     public long Count => Partitions.Values.Sum(partition => partition.GetStatus().CountFrom(0));
 
     /// <summary>Encodes the beginning of a record with a part of a file.</summary>
-    public static byte[] EncodePlace(string name, int positionBytes) => StoreQuestions.Encode(writer =>
+    public static byte[] EncodePlace(string name, int positionBytes)
     {
-        writer.Write(name);
-        writer.Write(positionBytes);
-    });
+        var writer = new ByteWriter();
+        writer.Text(name);
+        writer.Int32(positionBytes);
+        return writer.Finish();
+    }
 
     /// <summary>Encodes the names of topics, each with its reason.</summary>
     public static byte[] EncodeOmissions(IEnumerable<KeyValuePair<string, string>> topics) => Encoding.UTF8.GetBytes(

@@ -19,9 +19,6 @@ internal sealed class CoordinatorHost(CatalogAccess catalog, QueueStoreOptions o
     /// <summary>The catalog.</summary>
     public CatalogAccess Catalog => catalog;
 
-    /// <summary>A job of the store. It can be started again after a <see cref="RaftException"/>.</summary>
-    public Task RunAsync(CancellationToken stopping) => catalog.LeadAsync(LeadAsync, stopping);
-
     /// <summary>
     /// Returns the coordinator, or null if another member has it. A new leader waits briefly until it has loaded the
     /// consumer groups, because clients pause much longer after an error.
@@ -67,7 +64,8 @@ internal sealed class CoordinatorHost(CatalogAccess catalog, QueueStoreOptions o
         }
     }
 
-    private async Task LeadAsync(LeaderTerm term)
+    /// <summary>Coordinates for one term. It can be called again after a <see cref="RaftException"/>.</summary>
+    public async Task LeadAsync(LeaderTerm term)
     {
         // If the job fails while this member still leads, the waiting consumers must be released all the same.
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(term.Ended);

@@ -14,7 +14,7 @@ namespace Sampan.Queue.Delays;
 /// Moves and delivers the delayed messages of the regions that this member leads. It keeps nothing that another leader
 /// would need, and commands of a former leader do no harm. It uses no timer before the topic exists.
 /// </summary>
-internal sealed class DelayJob(QueueStore queue, ILogger logger)
+internal sealed class DelayJob(QueueStore queue, StoreJobs jobs, ILogger logger)
 {
     private const int IntervalMilliseconds = 1000;
 
@@ -22,50 +22,28 @@ internal sealed class DelayJob(QueueStore queue, ILogger logger)
 
     private long Now => queue.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Runs until it is canceled.</summary>
-    public async Task RunAsync(CancellationToken stopping)
+    /// <summary>Declares the job.</summary>
+    public StoreJob Declare() => new("find delayed messages", BeginAllAsync)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var running = new Dictionary<(PartitionId Partition, bool IsDue), Task>();
-        try
+        Interval = () => queue.Catalog.View.FindTopic(DelayedTopic.Name) is null
+            ? TimeSpan.FromDays(1)
+            : TimeSpan.FromMilliseconds(IntervalMilliseconds),
+        NextChange = () => queue.Catalog.Changes.Next,
+    };
+
+    // A target without a leader must not keep the waiting messages from moving, so each has its own loop.
+    private Task BeginAllAsync(CancellationToken stopping)
+    {
+        var topic = queue.Catalog.View.FindTopic(DelayedTopic.Name);
+        for (var number = 0; number < topic?.Partitions; number++)
         {
-            while (true)
-            {
-                var changed = queue.Catalog.Changes.Next;
-                foreach (var (key, ended) in running.Where(one => one.Value.IsCompleted).ToArray())
-                {
-                    running.Remove(key);
-                    await ended.ConfigureAwait(false);
-                }
-
-                if (queue.Catalog.View.FindTopic(DelayedTopic.Name) is not { } topic)
-                {
-                    await changed.WaitAsync(stopping).ConfigureAwait(false);
-                    continue;
-                }
-
-                // A target without a leader must not keep the waiting messages from moving, so each has its own loop.
-                for (var number = 0; number < topic.Partitions; number++)
-                {
-                    var (partition, region) = (new PartitionId(topic.Id, number), new GroupId(topic.Regions[number]));
-                    foreach (var isDue in (bool[])[false, true])
-                    {
-                        if (queue.Machines.Find(region) is not null && !running.ContainsKey((partition, isDue)))
-                        {
-                            running[(partition, isDue)] = RepeatAsync(region, partition, isDue, ending.Token);
-                        }
-                    }
-                }
-
-                var interval = TimeSpan.FromMilliseconds(IntervalMilliseconds);
-                await ChangeSignal.WaitAsync(changed, interval, queue.Time, stopping).ConfigureAwait(false);
-            }
+            var (partition, region) = (new PartitionId(topic.Id, number), new GroupId(topic.Regions[number]));
+            var key = new UInt128((ulong)topic.Id, (ulong)number);
+            jobs.Begin("move delayed messages", key, ended => RepeatAsync(region, partition, isDue: false, ended));
+            jobs.Begin("deliver delayed messages", key, ended => RepeatAsync(region, partition, isDue: true, ended));
         }
-        finally
-        {
-            await ending.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAll(running.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+
+        return Task.CompletedTask;
     }
 
     private async Task RepeatAsync(GroupId region, PartitionId partition, bool isDue, CancellationToken stopping)

@@ -59,7 +59,7 @@ internal sealed class CatalogAccess
     /// <summary>Declares the group to the store.</summary>
     public GroupRange Range { get; }
 
-    /// <summary>Reports each new <see cref="View"/>, and the creation of this member's replica.</summary>
+    /// <summary>Reports each new <see cref="View"/>.</summary>
     public ChangeSignal Changes { get; } = new();
 
     /// <summary>
@@ -168,59 +168,41 @@ internal sealed class CatalogAccess
         }
     }
 
-    /// <summary>Runs work in each term in which this store leads the catalog. Waits until the catalog exists.</summary>
-    public async Task LeadAsync(Func<LeaderTerm, Task> work, CancellationToken stopping)
-    {
-        await WaitForReplicaAsync(stopping).ConfigureAwait(false);
-        await _host.LeadAsync(Id, work, stopping).ConfigureAwait(false);
-    }
-
-    /// <summary>Returns when this member has a replica. Until then, it uses no timer.</summary>
-    public async Task WaitForReplicaAsync(CancellationToken stopping)
-    {
-        for (var changed = Changes.Next; Status is null; changed = Changes.Next)
-        {
-            await changed.WaitAsync(stopping).ConfigureAwait(false);
-        }
-    }
-
     /// <summary>
-    /// A job of the store: keeps this member's address in the catalog. The leader also removes the addresses of former
-    /// members.
+    /// Declares the job that keeps this member's address in the catalog. The leader also removes the addresses of
+    /// former members.
     /// </summary>
-    public async Task RegisterAsync(CancellationToken stopping)
+    public StoreJob DeclareJob() => StoreJob.Every(_checkInterval, "register the Kafka address", RegisterAsync) with
     {
-        await WaitForReplicaAsync(stopping).ConfigureAwait(false);
-        while (true)
+        NextChange = () => Changes.Next,
+    };
+
+    private async Task RegisterAsync(CancellationToken stopping)
+    {
+        if (!_registered.Task.IsCompleted || !IsRegistered(View))
         {
-            var changed = Changes.Next;
-            if (!_registered.Task.IsCompleted || !IsRegistered(View))
+            await SetAddressAsync(stopping).ConfigureAwait(false);
+            _registered.TrySetResult();
+        }
+
+        if (View.FindMember(_options.StoreId) is { } own && !_options.Listeners.SequenceEqual(own.Listeners ?? [])
+            && await FindFormatObstacleAsync(Feature.KafkaListeners, stopping).ConfigureAwait(false) is null)
+        {
+            await ProposeAsync(new SetListeners(own.Store, _options.Listeners), term: null, stopping)
+                .ConfigureAwait(false);
+        }
+
+        // A member registers after it has joined, so the configuration must be read after the view.
+        var members = View.Members;
+        if (Status is { IsLeader: true, IsConfigurationCommitted: true } status)
+        {
+            var stores = status.Configuration.Members.ToArray().Select(member => member.Store.Value);
+            foreach (var former in members.Select(member => member.Store).Except(stores))
             {
-                await SetAddressAsync(stopping).ConfigureAwait(false);
-                _registered.TrySetResult();
+                await ProposeAsync(new RemoveMember(former), status.Term, stopping).ConfigureAwait(false);
             }
 
-            if (View.FindMember(_options.StoreId) is { } own && !_options.Listeners.SequenceEqual(own.Listeners ?? [])
-                && await FindFormatObstacleAsync(Feature.KafkaListeners, stopping).ConfigureAwait(false) is null)
-            {
-                await ProposeAsync(new SetListeners(own.Store, _options.Listeners), term: null, stopping)
-                    .ConfigureAwait(false);
-            }
-
-            // A member registers after it has joined, so the configuration must be read after the view.
-            var members = View.Members;
-            if (Status is { IsLeader: true, IsConfigurationCommitted: true } status)
-            {
-                var stores = status.Configuration.Members.ToArray().Select(member => member.Store.Value);
-                foreach (var former in members.Select(member => member.Store).Except(stores))
-                {
-                    await ProposeAsync(new RemoveMember(former), status.Term, stopping).ConfigureAwait(false);
-                }
-
-                await MaybeHandOverAsync(status, stopping).ConfigureAwait(false);
-            }
-
-            await ChangeSignal.WaitAsync(changed, _checkInterval, _time, stopping).ConfigureAwait(false);
+            await MaybeHandOverAsync(status, stopping).ConfigureAwait(false);
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed class CatalogChannel(QueueStore queue, StoreHost host) : IGroupC
             }
 
             await queue.EnsureAsync(cancellation).ConfigureAwait(false);
-            await queue.Regions.Queue.DemandAsync(host, cancellation).ConfigureAwait(false);
+            await queue.Placement.DemandAsync(cancellation).ConfigureAwait(false);
         }
 
         var change = FindTopicChange(command.Span);

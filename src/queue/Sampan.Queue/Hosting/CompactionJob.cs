@@ -68,20 +68,12 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
         }
     }
 
-    /// <summary>A job of the store. A changed setting takes effect at once.</summary>
-    public async Task RunAsync(CancellationToken stopping)
+    /// <summary>Declares the job. A changed setting takes effect at once.</summary>
+    public StoreJob Declare() => StoreJob.Every(_interval, "compact topics", CheckAsync) with
     {
-        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
-        while (true)
-        {
-            var changed = queue.Catalog.Changes.Next;
-            await CheckAsync(stopping).ConfigureAwait(false);
-
-            // Thousands of new topics must not cause as many checks.
-            await Task.Delay(TimeSpan.FromSeconds(1), queue.Time, stopping).ConfigureAwait(false);
-            await ChangeSignal.WaitAsync(changed, _interval, queue.Time, stopping).ConfigureAwait(false);
-        }
-    }
+        NextChange = () => queue.Catalog.Changes.Next,
+        IsOptional = true,
+    };
 
     private async Task CheckAsync(CancellationToken stopping)
     {
@@ -120,6 +112,9 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
         {
             _failures.Keys.Except(relevant).ToList().ForEach(id => _failures.Remove(id));
         }
+
+        // Thousands of new topics must not cause as many checks.
+        await Task.Delay(TimeSpan.FromSeconds(1), queue.Time, stopping).ConfigureAwait(false);
     }
 
     private Failure? FindFailure(PartitionId id)

@@ -12,22 +12,15 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
     // The retry of a forgotten producer would be stored twice. By default, librdkafka retries for five minutes.
     private const int IdleMinutesMin = 15;
 
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _warningInterval = TimeSpan.FromHours(1);
 
     private (string? Text, long Time) _warning;
 
-    /// <summary>A job of the store.</summary>
-    public async Task RunAsync(CancellationToken stopping)
-    {
-        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
-        using var timer = new PeriodicTimer(_interval, queue.Time);
-        do
-        {
-            await CheckAsync(queue.Time.GetUtcNow(), stopping).ConfigureAwait(false);
-        }
-        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
-    }
+    /// <summary>The interval between two checks.</summary>
+    public static TimeSpan Interval { get; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Proposes the commands that are due now.</summary>
+    public Task CheckAsync(CancellationToken stopping) => CheckAsync(queue.Time.GetUtcNow(), stopping);
 
     /// <summary>Proposes the commands that are due at this time, if all members can apply them.</summary>
     public async Task CheckAsync(DateTimeOffset now, CancellationToken stopping)

@@ -11,8 +11,7 @@ using Sampan.Regions.Storage;
 namespace Sampan.Queue.Hosting;
 
 /// <summary>
-/// The background work of a member for its queue regions. Each job runs until it is canceled, and uses no timer before
-/// the cluster has a catalog.
+/// The background work of a member for its queue regions. All jobs need a replica of the catalog.
 /// </summary>
 /// <param name="queue">The queue.</param>
 /// <param name="host">The member.</param>
@@ -24,15 +23,25 @@ internal sealed class QueueJobs(
 
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Starts the jobs.</summary>
-    public void Start()
+    private (CatalogView View, long Timestamp) _deleted = (CatalogView.Empty, host.Time.GetTimestamp());
+
+    /// <summary>Declares the jobs.</summary>
+    public StoreJob[] Declare()
     {
-        _ = host.Jobs.Start("register the Kafka address", queue.Catalog.RegisterAsync);
-        _ = host.Jobs.Start("coordinate consumer groups", queue.Consumers.RunAsync);
-        _ = host.Jobs.Start("write checkpoints of messages", WatchDiskAsync);
-        _ = host.Jobs.Start("delete messages", DeleteAsync);
-        _ = host.Jobs.Start("forget idle producers", new ProducerExpiry(queue, host).RunAsync);
-        _ = host.Jobs.Start("follow the leaders of queue regions", FollowLeadersAsync);
+        _ = host.Jobs.Stopping.Register(queue.Disk.BeginStop);
+        return
+        [
+            queue.Catalog.DeclareJob(),
+            StoreJob.AsLeader(host, CatalogAccess.Id, "coordinate consumer groups", queue.Consumers.LeadAsync),
+            StoreJob.Every(_interval, "watch the disk for messages", WatchDiskAsync),
+            StoreJob.Every(_interval, "delete messages", DeleteAsync),
+            StoreJob.Every(
+                ProducerExpiry.Interval, "forget idle producers", new ProducerExpiry(queue, host).CheckAsync),
+            StoreJob.Every(_interval, "find queue regions", FollowAllAsync) with
+            {
+                NextChange = () => queue.Regions.Replicas.Changed,
+            },
+        ];
     }
 
     /// <summary>Returns the commands that delete the expired messages and the deleted topics of a region.</summary>
@@ -85,37 +94,18 @@ internal sealed class QueueJobs(
         return areWritten;
     }
 
-    private async Task WatchDiskAsync(CancellationToken stopping)
+    private Task WatchDiskAsync(CancellationToken stopping)
     {
-        // Disposing the registration could prevent its call, because the cancellation can end this job first.
-        _ = stopping.Register(queue.Disk.BeginStop);
-        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
         var space = queue.Regions.Space;
         space.HasMessages = true;
-        using var timer = new PeriodicTimer(_interval, queue.Time);
-        var writing = Task.CompletedTask;
-        try
+        if (space.Check(queue.DataPath))
         {
-            do
-            {
-                // Checkpoints can take long, and the disk is checked meanwhile.
-                if (space.Check(queue.DataPath))
-                {
-                    host.Events.OnDiskSpace(space.Warning);
-                }
+            host.Events.OnDiskSpace(space.Warning?.ToString());
+        }
 
-                if (writing.IsCompleted)
-                {
-                    await writing.ConfigureAwait(false);
-                    writing = WriteDueCheckpointsAsync(stopping);
-                }
-            }
-            while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
-        }
-        finally
-        {
-            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        // Checkpoints can take long, and the disk is checked meanwhile.
+        host.Jobs.Begin("write checkpoints of messages", key: 0, WriteDueCheckpointsAsync);
+        return Task.CompletedTask;
     }
 
     private Task WriteDueCheckpointsAsync(CancellationToken stopping)
@@ -130,23 +120,17 @@ internal sealed class QueueJobs(
 
     private async Task DeleteAsync(CancellationToken stopping)
     {
-        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
-        using var timer = new PeriodicTimer(_interval, queue.Time);
-        var last = (View: CatalogView.Empty, Time: queue.Time.GetTimestamp());
-        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
+        // A deleted topic and a lower limit take effect at once.
+        if (queue.Catalog.View != _deleted.View || queue.Machines.Machines.Any(machine => machine.State.IsRestored)
+            || queue.Time.GetElapsedTime(_deleted.Timestamp) >= queue.Options.RetentionInterval)
         {
-            // A deleted topic and a lower limit take effect at once.
-            if (queue.Catalog.View != last.View || queue.Machines.Machines.Any(machine => machine.State.IsRestored)
-                || queue.Time.GetElapsedTime(last.Time) >= queue.Options.RetentionInterval)
+            _deleted = (queue.Catalog.View, queue.Time.GetTimestamp());
+            foreach (var machine in queue.Machines.Machines.Where(machine => queue.Leads(machine.Group)).ToArray())
             {
-                last = (queue.Catalog.View, queue.Time.GetTimestamp());
-                foreach (var machine in queue.Machines.Machines.Where(machine => queue.Leads(machine.Group)).ToArray())
-                {
-                    await TryDeleteAsync(machine, stopping).ConfigureAwait(false);
-                }
-
-                await report([], stopping).ConfigureAwait(false);
+                await TryDeleteAsync(machine, stopping).ConfigureAwait(false);
             }
+
+            await report([], stopping).ConfigureAwait(false);
         }
     }
 
@@ -188,30 +172,14 @@ internal sealed class QueueJobs(
         }
     }
 
-    private async Task FollowLeadersAsync(CancellationToken stopping)
+    private Task FollowAllAsync(CancellationToken stopping)
     {
-        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
-        var followed = new Dictionary<GroupId, Task>();
-        try
+        foreach (var region in queue.Machines.Machines.Select(machine => machine.Group))
         {
-            while (true)
-            {
-                var placed = queue.Regions.Replicas.Changed;
-                foreach (var region in queue.Machines.Machines.Select(machine => machine.Group))
-                {
-                    if (followed.GetValueOrDefault(region) is null or { IsCompleted: true })
-                    {
-                        followed[region] = FollowAsync(region, stopping);
-                    }
-                }
+            host.Jobs.Begin("follow the leader of a queue region", region.Value, ended => FollowAsync(region, ended));
+        }
 
-                await ChangeSignal.WaitAsync(placed, _interval, queue.Time, stopping).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            await Task.WhenAll(followed.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        return Task.CompletedTask;
     }
 
     // Members without a replica learn of a new leader from its report, so their clients wait until it is sent.

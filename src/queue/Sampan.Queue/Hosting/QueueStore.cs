@@ -17,7 +17,7 @@ namespace Sampan.Queue.Hosting;
 /// The message queue of one member, as request handlers use it. A request that waits for a group fails with a
 /// <see cref="RaftException"/>, at the latest after the request timeout. Any thread.
 /// </summary>
-internal sealed class QueueStore
+internal sealed class QueueStore : IPlacedQueue
 {
     /// <summary>The folder of all regions, in the data directory.</summary>
     public const string Folder = "queue";
@@ -65,11 +65,8 @@ internal sealed class QueueStore
         };
         Settings = new SettingAdmission(this, host);
         Range = new QueueRange(Machines, regions, Disk, IsConnected) { AllowsUploads = () => Settings.AreExtended };
-        regions.Queue.HasKafkaAddress = options.Address is not null;
-        regions.Queue.SizeOf = region => Machines.Find(region)?.SizeBytes ?? 0;
         Skips = new OffsetSkip(this, host);
-        regions.Queue.PlanSkipAsync = Skips.PlanAsync;
-        regions.Queue.NamePartitionsAsync = Catalog.NamePartitionsAsync;
+        Placement = new QueuePlacement(host, regions, this);
     }
 
     /// <summary>The settings.</summary>
@@ -98,6 +95,12 @@ internal sealed class QueueStore
 
     /// <summary>The placement of all regions, and the disk.</summary>
     public RegionStore Regions { get; }
+
+    /// <summary>Makes the cluster create queue regions.</summary>
+    public QueuePlacement Placement { get; }
+
+    /// <inheritdoc/>
+    public bool HasKafkaAddress => Options.Address is not null;
 
     /// <summary>The commands that wait for a full disk.</summary>
     public DiskWait Disk { get; }
@@ -130,6 +133,17 @@ internal sealed class QueueStore
     /// runs a release without the queue.
     /// </summary>
     public Task EnsureAsync(CancellationToken cancellation) => Catalog.EnsureAsync(cancellation);
+
+    /// <inheritdoc/>
+    public long SizeOf(GroupId region) => Machines.Find(region)?.SizeBytes ?? 0;
+
+    /// <inheritdoc/>
+    public Task<byte[]> PlanSkipAsync(GroupId region, bool isEmpty, CancellationToken cancellation) =>
+        Skips.PlanAsync(region, isEmpty, cancellation);
+
+    /// <inheritdoc/>
+    public Task<string> NamePartitionsAsync(GroupId region, CancellationToken cancellation) =>
+        Catalog.NamePartitionsAsync(region, cancellation);
 
     /// <summary>Finds a topic. Returns null only after a linearizable read.</summary>
     public async ValueTask<Topic?> FindTopicAsync(string name, CancellationToken cancellation) =>
@@ -175,7 +189,7 @@ internal sealed class QueueStore
         && ObjectionTo(region) is null;
 
     /// <summary>Returns a number that changes when clients write to another part on this member.</summary>
-    public ulong CountOtherWrites() => (_host.Groups?.List() ?? [])
+    public ulong CountOtherWrites() => _host.Groups.List()
         .Where(group => group.Id != CatalogAccess.Id && group.Id != RegionNumber.Placement
             && !RegionNumber.IsQueue(RegionNumber.Of(group.Id)))
         .Aggregate(0UL, (sum, group) => unchecked(sum + group.Status.CommitIndex));
@@ -329,7 +343,7 @@ internal sealed class QueueStore
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         try
         {
-            var ready = await Regions.Queue.DemandAsync(_host, either.Token).ConfigureAwait(false);
+            var ready = await Placement.DemandAsync(either.Token).ConfigureAwait(false);
             return
             [
                 .. ready.GroupBy(region => FindReplicas(region).Leader)

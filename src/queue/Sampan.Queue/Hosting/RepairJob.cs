@@ -1,9 +1,11 @@
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Queue.Backups;
 using Sampan.Queue.Machine.Repairs;
 
 namespace Sampan.Queue.Hosting;
@@ -41,16 +43,16 @@ internal sealed class RepairJob(QueueStore queue, StoreHost host, ILogger logger
     }
 
     /// <summary>Answers <see cref="Question.FilePart"/>.</summary>
-    public byte[] AnswerPart(BinaryReader question) => host.Disk.IsStalled
+    public byte[] AnswerPart(ByteReader question) => host.Disk.IsStalled
         ? []
-        : queue.Machines.ReadCopy(new GroupId(question.ReadUInt64()), question.ReadString(), question.ReadInt32());
+        : queue.Machines.ReadCopy(new GroupId(question.UInt64()), question.Text(), question.Int32());
 
     /// <summary>Answers <see cref="Question.KeepFiles"/>.</summary>
-    public byte[] AnswerKeep(BinaryReader question)
+    public byte[] AnswerKeep(ByteReader question)
     {
         try
         {
-            queue.Machines.Keep(new GroupId(question.ReadUInt64()));
+            queue.Machines.Keep(new GroupId(question.UInt64()));
             return [];
         }
         catch (FileSystemException thrown)
@@ -59,17 +61,15 @@ internal sealed class RepairJob(QueueStore queue, StoreHost host, ILogger logger
         }
     }
 
-    /// <summary>A job of the store.</summary>
-    public async Task RunAsync(CancellationToken stopping)
+    /// <summary>Declares the job.</summary>
+    public StoreJob Declare() =>
+        StoreJob.Every(_interval, "repair files of messages", RepairDueAsync) with { Needs = CatalogAccess.Id };
+
+    private async Task RepairDueAsync(CancellationToken stopping)
     {
-        await queue.Catalog.WaitForReplicaAsync(stopping).ConfigureAwait(false);
-        using var timer = new PeriodicTimer(_interval, queue.Time);
-        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
+        foreach (var (region, file) in FindDue())
         {
-            foreach (var (region, file) in FindDue())
-            {
-                Record(region, file, await RepairAsync(region, file.Name, stopping).ConfigureAwait(false));
-            }
+            Record(region, file, await RepairAsync(region, file.Name, stopping).ConfigureAwait(false));
         }
     }
 
@@ -110,12 +110,11 @@ internal sealed class RepairJob(QueueStore queue, StoreHost host, ILogger logger
         while (await UseDiskAsync(requests.MoveNext).ConfigureAwait(false))
         {
             var source = sources[requests.Current.Source];
-            var body = StoreQuestions.Encode(writer =>
-            {
-                writer.Write(region.Value);
-                writer.Write(name);
-                writer.Write(requests.Current.PositionBytes);
-            });
+            byte[] body =
+            [
+                .. StoreQuestions.Encode(region.Value),
+                .. SavedMessages.EncodePlace(name, requests.Current.PositionBytes),
+            ];
             var answers = await host.Questions.AskAsync([source], Question.FilePart, body, stopping)
                 .ConfigureAwait(false);
             repair.Answer = answers.GetValueOrDefault(source, []);

@@ -90,7 +90,9 @@ internal sealed class MessageSearch(RegionAccess regions, Topic topic)
     {
         return message with
         {
-            Key = Cut(message.Key), Value = Cut(message.Value), HeaderBytes = message.HeaderBytes.ToArray(),
+            Key = Cut(message.Key),
+            Value = Cut(message.Value),
+            HeaderBytes = message.HeaderBytes.ToArray(),
         };
 
         static ReadOnlyMemory<byte>? Cut(ReadOnlyMemory<byte>? bytes) => bytes is { } all

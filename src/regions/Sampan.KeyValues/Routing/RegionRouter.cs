@@ -80,7 +80,7 @@ internal sealed class RegionRouter
                     return result;
                 }
 
-                if (result.BusyKey is { } busy)
+                if (result.Intent?.Key is { } busy)
                 {
                     RequireTime(begin, busy);
                 }

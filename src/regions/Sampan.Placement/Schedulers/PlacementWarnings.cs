@@ -10,6 +10,15 @@ public static class PlacementWarnings
     // Longer than a restart takes.
     private static readonly TimeSpan _silence = TimeSpan.FromSeconds(5);
 
+    // Only what follows these words can be a key. Stored warnings have them too.
+    private const string BeforeKey = "cannot be split";
+
+    /// <summary>Returns a warning without its key, for a reader who has not logged in.</summary>
+    internal static string WithoutKey(string warning) =>
+        warning.IndexOf(BeforeKey, StringComparison.Ordinal) is >= 0 and var at
+            ? warning[..(at + BeforeKey.Length)]
+            : warning;
+
     /// <summary>Lists up to a number of warnings, as sentences: by region, and then the repairs that wait.</summary>
     public static IReadOnlyList<string> Find(ClusterOverview overview, int count = 100) =>
     [
@@ -65,7 +74,7 @@ public static class PlacementWarnings
             return null;
         }
 
-        return $"region {region.Region} has more than {overview.Options.SplitRequests} requests/s and cannot be split: "
+        return $"region {region.Region} has more than {overview.Options.SplitRequests} requests/s and {BeforeKey}: "
             + (region.IsMedianKeyHot ? "half of them are for the key" : "keys stay together with")
             + $" {KeyText.Of(median)}";
     }

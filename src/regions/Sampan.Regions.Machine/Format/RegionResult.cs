@@ -45,8 +45,10 @@ internal sealed class RegionResult
     /// <summary>How many bytes a prepare stores and returns.</summary>
     public int Bytes { get; init; }
 
-    /// <summary>The key with an intent, if it comes from <see cref="OfDelay"/>.</summary>
-    public ReadOnlyMemory<byte>? BusyKey => Status == RegionStatus.NotHere ? Next : null;
+    /// <summary>
+    /// The intent for which the request must wait; null if it waits for something else, or not at all.
+    /// </summary>
+    public BlockingIntent? Intent { get => _rare?.Intent; init => Rare(value)?.Intent = value; }
 
     /// <summary>Whether it comes from <see cref="OfRevision"/>.</summary>
     public bool IsRevision => ReferenceEquals(Found, _nothingFound);
@@ -59,20 +61,16 @@ internal sealed class RegionResult
     /// The result of a request that must wait, for a backup or for the intent of a key. Clients of all releases wait
     /// for keys that move, so the region reports a move of its keys to itself.
     /// </summary>
-    public static RegionResult OfDelay(
-        GroupId region, in RegionReport report, ReadOnlyMemory<byte>? key = null, ulong lastRow = 0) => new()
-        {
-            Status = RegionStatus.NotHere,
-            Revision = lastRow,
-            Next = key,
-            Region = report with { Move = report.Range is { } all ? new OpenMove(region, report.Version, all) : null },
-        };
+    public static RegionResult OfDelay(GroupId region, in RegionReport report, BlockingIntent? intent = null) => new()
+    {
+        Status = RegionStatus.NotHere,
+        Intent = intent,
+        Region = report with { Move = report.Range is { } all ? new OpenMove(region, report.Version, all) : null },
+    };
 
-    /// <summary>Returns the region's last row if an encoded answer must wait for an intent; otherwise null.</summary>
-    public static ulong? FindDelay(ReadOnlyMemory<byte> bytes) =>
-        bytes.Span is [_, _, (byte)RegionStatus.NotHere, ..] && TryDecode(bytes) is { BusyKey: not null } result
-            ? result.Revision
-            : null;
+    /// <summary>Returns the <see cref="Intent"/> of an encoded answer, and decodes no other answer.</summary>
+    public static BlockingIntent? FindIntent(ReadOnlyMemory<byte> bytes) =>
+        bytes.Span is [_, _, (byte)RegionStatus.NotHere, ..] ? TryDecode(bytes)?.Intent : null;
 
     /// <summary>
     /// Encodes it: <see cref="ResultKind.Value"/> (1), version (1), status (1), revision (8), failed operation (4),
@@ -82,7 +80,8 @@ internal sealed class RegionResult
     /// <remarks>
     /// If a key expires, the sum includes 16, and the start of the chunk consists of the expiry time of each key (8).
     /// Clients without expiring keys ignore a chunk here, but would refuse a further field. With 32, the deadline (8)
-    /// and the bytes (4) of a step come last.
+    /// and the bytes (4) of a step come last. An <see cref="Intent"/> takes the places of the revision and the next
+    /// key.
     /// </remarks>
     public byte[] Encode()
     {
@@ -95,11 +94,12 @@ internal sealed class RegionResult
         }
 
         var chunk = hasTimes ? KeyRange.From(EncodeTimes()) : Chunk;
-        var writer = new ByteWriter(size + (Next is { } rest ? sizeof(int) + rest.Length : 0));
+        var (revision, key) = Intent is { } intent ? (intent.LastRow, intent.Key) : (Revision, Next);
+        var writer = new ByteWriter(size + (key is { } rest ? sizeof(int) + rest.Length : 0));
         writer.Byte((byte)ResultKind.Value);
         writer.Byte(RegionFormat.Version);
         writer.Byte((byte)Status);
-        writer.UInt64(Revision);
+        writer.UInt64(revision);
         writer.Int32(Failed);
         writer.Int32(Found.Count);
         for (var i = 0; i < Found.Count; i++)
@@ -107,11 +107,11 @@ internal sealed class RegionResult
             Found[i].WriteTo(writer);
         }
 
-        writer.Byte((byte)((Region is null ? 0 : 1) + (Outcome is null ? 0 : 2) + (Next is null ? 0 : 4)
+        writer.Byte((byte)((Region is null ? 0 : 1) + (Outcome is null ? 0 : 2) + (key is null ? 0 : 4)
             + (chunk is null ? 0 : 8) + (hasTimes ? HasTimes : 0) + (DeadlineTicks == 0 ? 0 : HasDeadline)));
         Region?.WriteTo(writer);
         Outcome?.WriteTo(writer);
-        if (Next is { } next)
+        if (key is { } next)
         {
             writer.Bytes(next.Span);
         }
@@ -150,20 +150,26 @@ internal sealed class RegionResult
         }
 
         var parts = reader.Byte();
+        RegionReport? region = (parts & 1) == 0 ? null : RegionReport.ReadFrom(ref reader);
+        MoveOutcome? outcome = (parts & 2) == 0 ? null : MoveOutcome.ReadFrom(ref reader);
+        var key = (parts & 4) == 0 ? default(ReadOnlyMemory<byte>?) : reader.Bytes();
+        var range = (parts & 8) == 0 ? null : reader.Range();
+        BlockingIntent? intent = status == RegionStatus.NotHere && key is { } busy ? new(busy, revision) : null;
         var result = new RegionResult
         {
             Status = status,
-            Revision = revision,
+            Revision = intent is null ? revision : 0,
             Failed = failed,
             Found = found,
-            Region = (parts & 1) == 0 ? null : RegionReport.ReadFrom(ref reader),
-            Outcome = (parts & 2) == 0 ? null : MoveOutcome.ReadFrom(ref reader),
-            Next = (parts & 4) == 0 ? default(ReadOnlyMemory<byte>?) : reader.Bytes(),
-            Chunk = (parts & 8) == 0 ? null : reader.Range(),
+            Region = region,
+            Outcome = outcome,
+            Intent = intent,
+            Next = intent is null ? key : null,
+            Chunk = (parts & HasTimes) == 0 ? range : null,
             DeadlineTicks = (parts & HasDeadline) == 0 ? 0 : unchecked((long)reader.UInt64()),
             Bytes = (parts & HasDeadline) == 0 ? 0 : reader.Int32(),
         };
-        if ((parts & HasTimes) != 0 && result.Chunk is { } chunk)
+        if ((parts & HasTimes) != 0 && range is { } chunk)
         {
             var times = new ByteReader(chunk.Start);
             for (var i = 0; i < found.Count; i++)
@@ -208,6 +214,8 @@ internal sealed class RegionResult
         public ReadOnlyMemory<byte>? Next { get; set; }
 
         public KeyRange? Chunk { get; set; }
+
+        public BlockingIntent? Intent { get; set; }
 
         public RegionReport? Region { get; set; }
 

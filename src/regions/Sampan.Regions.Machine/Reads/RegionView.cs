@@ -137,7 +137,7 @@ internal sealed class RegionView : IAnswer
         }
 
         return HasIntent(key.Span)
-            ? RegionResult.OfDelay(_region, Report, key, LastRow)
+            ? RegionResult.OfDelay(_region, Report, new(key, LastRow))
             : new RegionResult { Status = RegionStatus.Done, Revision = Report.Revision, Found = [Read(key.Span)] };
     }
 
@@ -216,7 +216,7 @@ internal sealed class RegionView : IAnswer
             : served;
         if (Intents.FirstOrDefault(intent => page.Contains(intent.Key.Span)) is { } met)
         {
-            return RegionResult.OfDelay(_region, Report, met.Key, LastRow);
+            return RegionResult.OfDelay(_region, Report, new(met.Key, LastRow));
         }
 
         return new RegionResult

@@ -75,7 +75,7 @@ internal sealed class KeyWriter
         }
 
         return _conflicts.Admit(state, operations) is { } busy
-            ? RegionResult.OfDelay(_region, state.Report, busy)
+            ? RegionResult.OfDelay(_region, state.Report, new(busy))
             : Execute(state, operations, state.Revision + 1, otherBytes: 0);
     }
 

@@ -12,49 +12,31 @@ namespace Sampan.Regions;
 
 /// <summary>
 /// What the message queue of a store and the placement tell each other. <see cref="RegionAgent"/> creates, reports and
-/// moves queue regions; the queue only declares their groups. Set the properties before the store starts. Any thread.
+/// moves queue regions; the queue only declares their groups. Any thread.
 /// </summary>
-internal sealed class QueuePlacement(RegionReplicas replicas, GoalSignal goals)
+internal sealed class QueuePlacement(StoreHost host, RegionStore store, IPlacedQueue queue)
 {
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan _creationInterval = TimeSpan.FromMilliseconds(10);
 
     // How long a caller waits for further regions when some are ready. Its partitions would share too few otherwise.
     private static readonly TimeSpan _growthWait = TimeSpan.FromSeconds(2);
-
-    /// <summary>Whether Kafka's clients can connect to this store. Otherwise it leads no queue region.</summary>
-    public bool HasKafkaAddress { get; set; }
-
-    /// <summary>Returns the bytes of messages in this store's replica of a queue region. Any thread calls it.</summary>
-    public Func<GroupId, long> SizeOf { get; set; } = _ => 0;
-
-    /// <summary>
-    /// Returns the command that a queue region must apply after a lost majority, before any of a client. The flag says
-    /// that no replica was left. Throws a <see cref="RaftException"/>.
-    /// </summary>
-    public Func<GroupId, bool, CancellationToken, Task<byte[]>> PlanSkipAsync { get; set; } =
-        (_, _, _) => Task.FromResult<byte[]>([]);
-
-    /// <summary>Lists the partitions of a queue region for a message. Throws a <see cref="RaftException"/>.</summary>
-    public Func<GroupId, CancellationToken, Task<string>> NamePartitionsAsync { get; set; } =
-        (_, _) => Task.FromResult(string.Empty);
 
     /// <summary>
     /// Makes the cluster create the placement group and the queue regions, unless they exist, and returns those that
     /// may get partitions, by ascending ID: at least one. Waits until it is canceled if no region gets all its voters.
     /// Throws a <see cref="RaftException"/> if the demand fails, for example because a member runs an earlier release.
     /// </summary>
-    public async Task<IReadOnlyList<GroupId>> DemandAsync(StoreHost host, CancellationToken cancellation)
+    public async Task<IReadOnlyList<GroupId>> DemandAsync(CancellationToken cancellation)
     {
-        if (!replicas.State.HasQueue)
+        if (!store.Replicas.State.HasQueue)
         {
-            await ProposeDemandAsync(host, cancellation).ConfigureAwait(false);
+            await ProposeDemandAsync(cancellation).ConfigureAwait(false);
         }
 
         for (long? firstReady = null; ;)
         {
-            var changed = replicas.Changed;
-            var state = replicas.State;
+            var changed = store.Replicas.Changed;
+            var state = store.Replicas.State;
             if (QueueRegions.FindReady(state) is { Length: > 0 } ready)
             {
                 firstReady ??= host.Time.GetTimestamp();
@@ -74,9 +56,10 @@ internal sealed class QueuePlacement(RegionReplicas replicas, GoalSignal goals)
     /// Continues the queue regions for which a rescue has chosen this store. Throws a <see cref="RaftException"/>, and
     /// can then be called again. One caller at a time.
     /// </summary>
-    public async Task ContinueAsync(StoreHost host, IRaftGroup placement, CancellationToken stopping)
+    public async Task ContinueAsync(IRaftGroup placement, CancellationToken stopping)
     {
-        if (host is not { Store.Identity.Store: var self, Groups: { } groups } || !FindChosen(replicas.State).Any())
+        var (self, groups) = (host.Self, host.Groups);
+        if (!FindChosen(store.Replicas.State).Any())
         {
             return;
         }
@@ -99,7 +82,7 @@ internal sealed class QueuePlacement(RegionReplicas replicas, GoalSignal goals)
                     .ConfigureAwait(false);
             }
 
-            var skip = await PlanSkipAsync(region, !HasState(members), stopping).ConfigureAwait(false);
+            var skip = await queue.PlanSkipAsync(region, !HasState(members), stopping).ConfigureAwait(false);
             var latestTerm = state.Regions[RegionNumber.Of(region)].Report?.Term ?? 0;
             await groups.ContinueAloneAsync(region, latestTerm, skip, stopping).ConfigureAwait(false);
         }
@@ -142,15 +125,10 @@ internal sealed class QueuePlacement(RegionReplicas replicas, GoalSignal goals)
             [member.Replica], [], [], [], autoLeave: false, [member], placement.Configuration.RecoveryGeneration);
     }
 
-    private async Task ProposeDemandAsync(StoreHost host, CancellationToken cancellation)
+    private async Task ProposeDemandAsync(CancellationToken cancellation)
     {
         await host.EnsureGroupAsync(RegionNumber.Placement, cancellation).ConfigureAwait(false);
-        while (host.Groups?.TryGet(RegionNumber.Placement, out _) != true)
-        {
-            await Task.Delay(_creationInterval, host.Time, cancellation).ConfigureAwait(false);
-        }
-
-        goals.Wake();
+        await host.WaitForReplicaAsync(RegionNumber.Placement, cancellation).ConfigureAwait(false);
         var client = new CommandClient<PlacementState>(
             PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), _requestTimeout, host.Time);
         await client.ProposeAsync(new DemandQueue(), term: null, cancellation).ConfigureAwait(false);

@@ -122,14 +122,14 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
     {
         // The placement group needs no RocksDB, but a store without it does not make the cluster create the groups.
         var isRegion = group != RegionNumber.Placement;
-        if (_regions?.Problem is { } own && (isRegion || host.Groups?.TryGet(group, out _) != true))
+        if (_regions?.Problem is { } own && (isRegion || host.ReplicaOf(group) is null))
         {
             // After this code, a client asks its other endpoints, and does not wait for its time limit.
             throw new RaftException(RaftErrorCode.Poisoned, RequestOutcome.NotApplied, own);
         }
 
         // The caller retries, because the reports of other stores are outdated for a moment after their restart.
-        if (isRegion && needsMajority && _regions?.Replicas.FindProblem(group, host.Groups) is { } others)
+        if (isRegion && needsMajority && _regions?.Replicas.FindProblem(group, host) is { } others)
         {
             throw new RaftException(RaftErrorCode.NoLeader, RequestOutcome.NotApplied, others);
         }
@@ -152,7 +152,7 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
 
     private async ValueTask EnsureAsync(bool needsMajority, CancellationToken cancellation)
     {
-        if (host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true)
+        if (host.ReplicaOf(RegionNumber.Placement) is { } placement)
         {
             if (_store?.Replicas.ObjectionTo(group, placement.Status.Configuration.RecoveryGeneration) is { } objection)
             {
@@ -167,13 +167,13 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
 
             // The message queue demands the placement group alone.
             if (_store is not null && !host.Groups.TryGet(group, out _)
-                && !RegionReplicas.HasKeys(_store.Replicas.State, host.Groups))
+                && !RegionReplicas.HasKeys(_store.Replicas.State, host))
             {
                 await host.EnsureGroupAsync(RegionNumber.ToGroup(RegionNumber.First), cancellation)
                     .ConfigureAwait(false);
             }
         }
-        else if (host.Groups is not null)
+        else if (host.IsOpen)
         {
             await host.EnsureGroupAsync(RegionNumber.ToGroup(RegionNumber.First), cancellation).ConfigureAwait(false);
             await host.EnsureGroupAsync(RegionNumber.Placement, cancellation).ConfigureAwait(false);

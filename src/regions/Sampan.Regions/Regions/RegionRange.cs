@@ -29,15 +29,19 @@ internal sealed class RegionRange : GroupRange
         _store = store;
         Shared = store;
         IsMovable = true;
-        SendBackupAsync = (host, hasMessages, receive, ended) => host.Backups.SendAsync(
-            send => new BackupRun(host, store, send, ended).RunAsync(hasMessages), receive, ended);
+        SendBackupAsync = (host, receive, ended) => host.Backups.SendAsync(
+            send =>
+                new BackupRun(host, store, sources: null, send, ended).RunAsync(hasMessages: false), receive, ended);
     }
 
     /// <inheritdoc/>
-    public override string? Refusal => _store.Space.Refusal;
+    public override string? Refusal => _store.Space.Refusal?.ToString();
 
     /// <inheritdoc/>
     public override string? Warning => _store.Abandoned?.Warning ?? _store.Comparison?.Warning;
+
+    /// <inheritdoc/>
+    public override bool IsDamaged => _store.Database.IsDamaged;
 
     /// <inheritdoc/>
     public override void AddAnswers(StoreHost host) => _store.AddAnswers(host);

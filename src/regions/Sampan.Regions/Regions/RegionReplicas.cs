@@ -60,10 +60,10 @@ internal sealed class RegionReplicas
             : [];
 
     /// <summary>Whether the cluster uses the key-value store. The placement group may only serve the queue.</summary>
-    public static bool HasKeys(PlacementState state, IGroupDirectory? groups) =>
+    public static bool HasKeys(PlacementState state, StoreHost host) =>
         state.LostRegions.Count > 0
         || (state.Regions.Keys.FirstOrDefault() is > 0 and var first && !RegionNumber.IsQueue(first))
-        || groups?.TryGet(RegionNumber.ToGroup(RegionNumber.First), out _) == true;
+        || host.ReplicaOf(RegionNumber.ToGroup(RegionNumber.First)) is not null;
 
     /// <summary>Lists why these stores cannot have regions, each with its name.</summary>
     public static string[] ProblemsOf(PlacementState state, IEnumerable<ulong> stores) =>
@@ -75,7 +75,7 @@ internal sealed class RegionReplicas
     ];
 
     /// <summary>Returns why too few voters of a region can run it; null if a majority can.</summary>
-    public string? FindProblem(GroupId region, IGroupDirectory? groups)
+    public string? FindProblem(GroupId region, StoreHost host)
     {
         PlacementState state;
         lock (_gate)
@@ -91,8 +91,8 @@ internal sealed class RegionReplicas
         // The first region is not reported before it has a leader. It begins with the voters of the placement group.
         var number = RegionNumber.Of(region);
         var voters = state.Regions.GetValueOrDefault(number)?.Report?.Voters
-            ?? (number == RegionNumber.First && groups?.TryGet(RegionNumber.Placement, out var placement) == true
-                ? MemberStores.Of(placement.Status.Configuration, state).Voters
+            ?? (number == RegionNumber.First && host.StatusOf(RegionNumber.Placement) is { } placement
+                ? MemberStores.Of(placement.Configuration, state).Voters
                 : []);
         var problems = ProblemsOf(state, voters);
         return problems.Length > 0 && problems.Length * 2 >= voters.Length

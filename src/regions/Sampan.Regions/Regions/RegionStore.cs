@@ -37,20 +37,20 @@ internal sealed class RegionStore : IDisposable
     private readonly KeyValueOptions _options;
     private string _dataPath = string.Empty;
     private KeyValueStore? _client;
+    private (long Bytes, long Timestamp) _flushed;
 
     /// <summary>Creates it for a store that is not open yet.</summary>
     public RegionStore(KeyValueOptions options)
     {
         options.Validate();
         _options = options;
-        Database = new RegionDatabase(options.OpenStorage ?? OpenRocksDb);
+        Database = new RegionDatabase(options.OpenStorage ?? OpenRocksDb) { FailsAlone = options.FailsAlone };
         Space = new DiskSpace(folder => DiskSpace.FreePartOf(options.ReadUsage(folder)));
         Problem = options.FindProblem();
         Machines = new DurableRegions(Database) { Problem = Problem };
         Transactions = new TransactionUpgrade(Replicas, Machines, Feature.Transactions, region => region.LastRow > 0);
         Presence = new TransactionUpgrade(Replicas, Machines, Feature.IfPresent, region => region.HasPresenceSteps);
         Upgrade = new RegionUpgrade(Replicas);
-        Queue = new QueuePlacement(Replicas, Goals);
     }
 
     /// <summary>
@@ -71,14 +71,8 @@ internal sealed class RegionStore : IDisposable
     /// <summary>Where the regions are.</summary>
     public RegionReplicas Replicas { get; } = new();
 
-    /// <summary>The placement of queue regions.</summary>
-    public QueuePlacement Queue { get; }
-
     /// <summary>Knows whether all stores can apply the commands of this release.</summary>
     public RegionUpgrade Upgrade { get; }
-
-    /// <summary>What a backup contains besides the key-value store; null in an embedded store.</summary>
-    public IBackupSources? BackupSources { get; set; }
 
     /// <summary>Knows whether all stores can apply writes across regions.</summary>
     public TransactionUpgrade Transactions { get; }
@@ -112,6 +106,7 @@ internal sealed class RegionStore : IDisposable
     public void Open(string dataPath, IFileSystem files, TimeProvider time)
     {
         _dataPath = dataPath;
+        _flushed = (0, time.GetTimestamp());
         Database.Locate(Path.Combine(dataPath, Folder), files, time, opens: Problem is null);
     }
 
@@ -129,46 +124,26 @@ internal sealed class RegionStore : IDisposable
             ? objection
             : null;
 
-    /// <summary>
-    /// A job of the store: reports regions, changes them as the placement group has decided, and makes them durable.
-    /// </summary>
-    public async Task ManageAsync(StoreHost host, CancellationToken stopping)
+    /// <summary>Declares the jobs that report, change and flush the regions, and that decide on them.</summary>
+    /// <param name="host">The store, which has started.</param>
+    /// <param name="queue">Its message queue; null if it has none.</param>
+    public IEnumerable<StoreJob> DeclareJobs(StoreHost host, IPlacedQueue? queue)
     {
-        // Disposing the registration could prevent its call, because the cancellation can end this job first.
-        _ = stopping.Register(Database.BeginStop);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var agent = new RegionAgent(host, this, new RegionReporter(host, this, _options), _requestTimeout);
+        _ = host.Jobs.Stopping.Register(Database.BeginStop);
         var regions = new RegionDirectory(group => new RegionChannel(group, host), _requestTimeout, host.Time);
         Abandoned = new AbandonedWrites(new RegionRouter(regions, _requestTimeout, host.Time), host.Time);
-        var timers = new RegionTimers(host, this, _requestTimeout);
-        Invariant.Holds(Comparison is not null);
-        Task[] parts =
+        var agent = new RegionAgent(
+            host, this, new RegionReporter(host, this, _options, queue), _requestTimeout, queue);
+        return
         [
-            FlushAsync(host, ended.Token), agent.RunAsync(ended.Token), timers.RunAsync(ended.Token),
-            timers.CheckWritesAsync(Abandoned, ended.Token), SpaceRecovery.RunAsync(this, host, ended.Token),
-            Comparison.RunAsync(_options.ComparisonInterval, ended.Token),
+            StoreJob.Every(_checkInterval, "flush the keys", _ => FlushAsync(host)),
+            new("manage regions", agent.CheckAsync) { Interval = () => agent.Interval, NextChange = () => Goals.Next },
+            .. new RegionTimers(host, this, _requestTimeout).DeclareJobs(Abandoned),
+            StoreJob.Every(SpaceRecovery.Interval, "free the space of keys", new SpaceRecovery(this, host).CheckAsync),
+            .. Comparison?.DeclareJobs(_options.ComparisonInterval) ?? [],
+            StoreJob.AsLeader(host, RegionNumber.Placement, "decide on regions", term =>
+                new PlacementLeader(host, _options.Placement, Goals, term) { Queue = queue }.LeadAsync()),
         ];
-        var first = await Task.WhenAny(parts).ConfigureAwait(false);
-        await ended.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first.ConfigureAwait(false);
-    }
-
-    /// <summary>A job of the store: decides what regions shall become, while it leads the placement group.</summary>
-    public async Task DecideAsync(StoreHost host, CancellationToken stopping)
-    {
-        // The group may be created later.
-        for (var woken = Goals.Next; host.Groups?.TryGet(RegionNumber.Placement, out _) != true; woken = Goals.Next)
-        {
-            await woken.WaitAsync(_checkInterval, host.Time, stopping)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            stopping.ThrowIfCancellationRequested();
-        }
-
-        await host.LeadAsync(
-            RegionNumber.Placement,
-            term => new PlacementLeader(host, _options.Placement, Goals, term) { Queue = Queue }.LeadAsync(),
-            stopping).ConfigureAwait(false);
     }
 
     /// <summary>Whether the bytes that were written since the previous flush, this long ago, need the next.</summary>
@@ -198,29 +173,24 @@ internal sealed class RegionStore : IDisposable
     }
 
     // Throws when the database has failed, so that the store stops.
-    private async Task FlushAsync(StoreHost host, CancellationToken stopping)
+    private async Task FlushAsync(StoreHost host)
     {
-        using var timer = new PeriodicTimer(_checkInterval, host.Time);
-        var flushed = (Bytes: 0L, Time: host.Time.GetTimestamp());
-        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
+        if (Database.Failed.IsCompletedSuccessfully)
         {
-            if (Database.Failed.IsCompletedSuccessfully)
-            {
-                throw await Database.Failed.ConfigureAwait(false);
-            }
+            throw await Database.Failed.ConfigureAwait(false);
+        }
 
-            var written = Database.WrittenBytes;
-            if ((written > 0 || Machines.All.Any()) && Space.Check(_dataPath))
-            {
-                host.Events.OnDiskSpace(Space.Warning);
-            }
+        var written = Database.WrittenBytes;
+        if ((written > 0 || Machines.All.Any()) && Space.Check(_dataPath))
+        {
+            host.Events.OnDiskSpace(Space.Warning?.ToString());
+        }
 
-            var isDue = IsFlushDue(written - flushed.Bytes, host.Time.GetElapsedTime(flushed.Time))
-                || (written > flushed.Bytes && Machines.HasUnflushed(host.SnapshotEntries));
-            if (isDue && await TryFlushAsync(host).ConfigureAwait(false))
-            {
-                flushed = (written, host.Time.GetTimestamp());
-            }
+        var isDue = IsFlushDue(written - _flushed.Bytes, host.Time.GetElapsedTime(_flushed.Timestamp))
+            || (written > _flushed.Bytes && Machines.HasUnflushed(host.SnapshotEntries));
+        if (isDue && await TryFlushAsync(host).ConfigureAwait(false))
+        {
+            _flushed = (written, host.Time.GetTimestamp());
         }
     }
 

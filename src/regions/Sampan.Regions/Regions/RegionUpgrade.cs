@@ -32,10 +32,10 @@ internal sealed class RegionUpgrade(RegionReplicas replicas)
     {
         using var limit = new CancellationTokenSource(_timeout, host.Time);
         var query = RequestFormat.EncodeQuery("read-upgrade"u8, "{}"u8);
-        Task? read = host.Groups?.ReadReplicaAsync(store, RegionNumber.Placement, query, limit.Token).AsTask();
-        await (read ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var isEarlier = read?.Exception?.InnerException is RaftException { Code: RaftErrorCode.ReadFailed };
-        return read?.IsCompletedSuccessfully == true || isEarlier ? !isEarlier : null;
+        Task read = host.Groups.ReadReplicaAsync(store, RegionNumber.Placement, query, limit.Token).AsTask();
+        await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var isEarlier = read.Exception?.InnerException is RaftException { Code: RaftErrorCode.ReadFailed };
+        return read.IsCompletedSuccessfully || isEarlier ? !isEarlier : null;
     }
 
     private async Task AttemptAsync(StoreHost host)

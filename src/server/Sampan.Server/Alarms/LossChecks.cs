@@ -1,7 +1,6 @@
 using System.Globalization;
 using Sampan.Placement;
 using Sampan.Placement.State;
-using Sampan.Regions.Agents;
 using Sampan.Sending;
 using Sampan.Server.Discovery;
 
@@ -46,7 +45,7 @@ internal sealed class LossChecks(Func<PlacementState> getPlacement, Func<string,
     // Receivers may have no right to see keys.
     private static string TextOf(List<Decision> losses)
     {
-        var partitions = losses.Select(PartitionsOf).OfType<string>().ToArray();
+        var partitions = losses.Select(loss => DataLoss.Of(loss)?.Partitions).OfType<string>().ToArray();
         string?[] parts =
         [
             partitions.Length < losses.Count ? "keys of the key-value store" : null,
@@ -57,12 +56,7 @@ internal sealed class LossChecks(Func<PlacementState> getPlacement, Func<string,
             + $"history --limit 1000` has the details. After you have dealt with the loss: `sampan alarms end {Alarm}`";
     }
 
-    private static string? PartitionsOf(Decision decision) =>
-        decision.Reason.StartsWith(QueueRescue.MessagesLost, StringComparison.Ordinal)
-            ? decision.Reason[QueueRescue.MessagesLost.Length..]
-            : null;
-
     // A recovery can repeat the numbers of decisions, but not their times.
-    private bool IsNewLoss(Decision decision) => decision.Time.UtcTicks > _reportedTicks
-        && (decision.Reason is RegionRescue.KeysLost || PartitionsOf(decision) is not null);
+    private bool IsNewLoss(Decision decision) =>
+        decision.Time.UtcTicks > _reportedTicks && DataLoss.Of(decision) is not null;
 }

@@ -49,21 +49,16 @@ internal sealed class RootAlarms : IAsyncDisposable
     /// <summary>Must get all changes of etcd's group.</summary>
     public IRevisionObserver Changes { get; }
 
-    /// <summary>Starts the job. The function creates further checks for each term.</summary>
-    public void Start(StoreHost host, Func<IAlarmChecks[]> createChecks)
+    /// <summary>Begins to watch, and declares the job. The function creates further checks for each term.</summary>
+    public StoreJob DeclareJob(StoreHost host, Func<IAlarmChecks[]> createChecks)
     {
         _lost.Start();
-        _ = host.Jobs.Start(
-            "send alarms",
-            stopping => host.LeadAsync(
-                EtcdGroup.Id,
-                term => _sender.RunAsync(
-                    [
-                        .. createChecks(), _services, new SagaChecks(_keys, Store.ReadViewAsync, _time),
-                        new ConfigurationChecks(_keys, Store.ReadViewAsync, _time),
-                    ],
-                    term.Ended),
-                stopping));
+        return StoreJob.AsLeader(host, EtcdGroup.Id, "send alarms", term => _sender.RunAsync(
+            [
+                .. createChecks(), _services, new SagaChecks(_keys, Store.ReadViewAsync, _time),
+                new ConfigurationChecks(_keys, Store.ReadViewAsync, _time),
+            ],
+            term.Ended));
     }
 
     /// <inheritdoc/>

@@ -93,9 +93,7 @@ internal sealed class StoreAlarms : IRevisionObserver, IAlarmStore
     public async Task<string?> ReadAsync(string key, CancellationToken cancellation)
     {
         using var view = await ReadViewAsync(cancellation).ConfigureAwait(false);
-        var versions = new List<KeyVersion>();
-        view.Range(KeyRange.Of(Encoding.UTF8.GetBytes(key)), view.Revision, limit: 1, versions, out _);
-        return versions.Count == 0 ? null : TextOf(versions[0].Value);
+        return Find(view, key);
     }
 
     /// <inheritdoc/>
@@ -128,14 +126,23 @@ internal sealed class StoreAlarms : IRevisionObserver, IAlarmStore
     public async Task<MvccView> ReadViewAsync(CancellationToken cancellation)
     {
         var query = EtcdCodec.Encode(EtcdQueryKind.History, []);
-        var read = await Find().ReadAsync(query, ReadConsistency.Local, cancellation).ConfigureAwait(false);
-        return read.View as MvccView ?? throw Missing();
+        return ViewOf(await Find().ReadAsync(query, ReadConsistency.Local, cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>Returns the keys in the result of the query <see cref="EtcdQueryKind.History"/>.</summary>
+    public static MvccView ViewOf(ReadResult read) => read.View as MvccView ?? throw Missing();
+
+    /// <summary>Returns the value of a key as text; null if the key does not exist.</summary>
+    public static string? Find(MvccView view, string key)
+    {
+        var versions = new List<KeyVersion>();
+        view.Range(KeyRange.Of(Encoding.UTF8.GetBytes(key)), view.Revision, limit: 1, versions, out _);
+        return versions.Count == 0 ? null : TextOf(versions[0].Value);
     }
 
     private static string TextOf(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
-    private IRaftGroup Find() =>
-        _host.Groups is { } groups && groups.TryGet(EtcdGroup.Id, out var group) ? group : throw Missing();
+    private IRaftGroup Find() => _host.ReplicaOf(EtcdGroup.Id) ?? throw Missing();
 
     private static RaftException Missing() =>
         new(RaftErrorCode.Unavailable, RequestOutcome.NotApplied, "this store has no state of etcd's group");

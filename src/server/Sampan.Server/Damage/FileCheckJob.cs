@@ -19,6 +19,8 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
 
     private static readonly TimeSpan _pause = TimeSpan.FromMilliseconds(250), _idlePause = TimeSpan.FromMinutes(1);
 
+    private long? _begun;
+
     // Guards the following fields.
     private readonly Lock _gate = new();
     private (long Bytes, long Passes) _progress;
@@ -52,31 +54,25 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
             lock (_gate)
             {
                 _damaged = [.. value];
+                queue.Regions.Database.HasFailedCheck = value.Any(one => one.Kind == DamageKind.Keys);
             }
         }
     }
 
-    /// <summary>A job of the store. The first check begins soon, because a restart forgets the known damage.</summary>
-    public async Task RunAsync(TimeSpan interval, CancellationToken stopping)
+    /// <summary>Declares the job. The first check begins soon, because a restart forgets the known damage.</summary>
+    public StoreJob[] DeclareJobs(TimeSpan interval)
     {
-        for (long? begun = null; ;)
-        {
-            await Task.Delay(interval < _idlePause ? interval : _idlePause, host.Time, stopping).ConfigureAwait(false);
-            if (begun is null || host.Time.GetElapsedTime(begun.Value) >= interval)
-            {
-                begun = host.Time.GetTimestamp();
-                await CheckAsync(stopping).ConfigureAwait(false);
-            }
-            else if (Damaged.Count > 0)
-            {
-                await ReplaceSnapshotsAsync(stopping).ConfigureAwait(false);
-            }
-        }
+        var job = StoreJob.Every(interval < _idlePause ? interval : _idlePause, "check files", stopping =>
+            _begun is { } begun && host.Time.GetElapsedTime(begun) < interval
+                ? Damaged.Count > 0 ? ReplaceSnapshotsAsync(stopping) : Task.CompletedTask
+                : CheckAsync(stopping));
+        return interval > TimeSpan.Zero ? [job with { IsDelayed = true, IsOptional = true }] : [];
     }
 
     /// <summary>Checks all files once. One caller at a time.</summary>
     public async Task CheckAsync(CancellationToken stopping)
     {
+        _begun = host.Time.GetTimestamp();
         using var steps = CheckAll().GetEnumerator();
         while (await UseDiskAsync(() => RunRound(steps)).ConfigureAwait(false))
         {
@@ -95,7 +91,7 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
     {
         foreach (var damaged in Damaged.Where(one => one.Kind == DamageKind.Snapshot))
         {
-            if (host.Groups?.TryGet(damaged.Group, out var group) == true)
+            if (host.ReplicaOf(damaged.Group) is { } group)
             {
                 // After a failure, the damage stays listed, and the job tries again.
                 await group.TakeSnapshotAsync(stopping).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -105,11 +101,7 @@ internal sealed class FileCheckJob(StoreHost host, QueueStore queue, IFileSystem
         await UseDiskAsync(MaybeForgetDeleted).ConfigureAwait(false);
     }
 
-    private LiveFileCheck OpenStored()
-    {
-        Invariant.Holds(host.Store is not null);
-        return new LiveFileCheck(files, queue.DataPath, host.Store.Identity.Incarnation);
-    }
+    private LiveFileCheck OpenStored() => new(files, queue.DataPath, host.Store.Identity.Incarnation);
 
     private Task<bool> UseDiskAsync(Func<bool> use) => host.RunBlockingAsync("file-check", use);
 

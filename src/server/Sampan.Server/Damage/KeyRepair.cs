@@ -11,7 +11,7 @@ namespace Sampan.Server.Damage;
 /// the database, and a replica gets a new state only when it starts. So the member restarts when that is safe. Any
 /// thread.
 /// </summary>
-internal sealed class KeyRepair(MemberCore member, FileCheckJob checks)
+internal sealed class KeyRepair(MemberCore member)
 {
     private readonly RegionDatabase _database = member.Regions.Database;
     private readonly string _name = member.Options.Name;
@@ -27,7 +27,7 @@ internal sealed class KeyRepair(MemberCore member, FileCheckJob checks)
     public static TimeSpan Interval { get; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Whether a request or the background check has found damage.</summary>
-    public bool IsDamaged => _database.Damage is not null || checks.Damaged.Any(one => one.Kind == DamageKind.Keys);
+    public bool IsDamaged => _database.IsDamaged;
 
     private string? SetAside => _isSetAsideDeleted ? null : Path.GetFileName(_database.SetAsideFolder);
 
@@ -40,7 +40,7 @@ internal sealed class KeyRepair(MemberCore member, FileCheckJob checks)
         var (isDamaged, intact) = (IsDamaged, _intact);
         return
         [
-            .. from status in (member.Host.Groups?.List() ?? []).Select(one => one.Status)
+            .. from status in member.Host.Statuses
                where RegionNumber.Of(status.Group) is > 0 and var region && !RegionNumber.IsQueue(region)
                let mayBeDamaged = isDamaged && intact?.Contains(status.Group) != true
                where mayBeDamaged || status.Failure is not null || status.Leader == ReplicaId.None

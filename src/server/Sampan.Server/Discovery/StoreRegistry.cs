@@ -97,7 +97,7 @@ internal sealed class StoreRegistry : IRevisionObserver, IRegistrySource
     {
         while (true)
         {
-            if (_host.Groups is { } groups && groups.TryGet(EtcdGroup.Id, out var group))
+            if (_host.ReplicaOf(EtcdGroup.Id) is { } group)
             {
                 try
                 {

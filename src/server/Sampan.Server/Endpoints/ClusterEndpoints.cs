@@ -6,7 +6,7 @@ using Sampan.Server.Health;
 namespace Sampan.Server.Endpoints;
 
 /// <summary>The answers of the HTTP endpoints that concern all groups of the cluster. Any thread.</summary>
-internal sealed class ClusterEndpoints(HealthHosting cluster, ulong self)
+internal sealed class ClusterEndpoints(ClusterWatch cluster, ulong self)
 {
     private volatile bool _hasCaughtUp;
 

@@ -11,10 +11,7 @@ namespace Sampan.Server.Endpoints;
 
 /// <summary>The metrics of a member and its parts. They have etcd's names where they mean the same.</summary>
 internal sealed class ServerMetrics(
-    ServerMember member,
-    IReadOnlyList<GrpcServiceDefinition> services,
-    PeerRoundTrips roundTrips,
-    CertificateWarnings certificates)
+    ServerMember member, IReadOnlyList<GrpcServiceDefinition> services, PeerRoundTrips roundTrips)
 {
     private readonly StoreEvents _events = member.Core.Host.Events;
     private readonly EtcdServiceOptions _limits = member.Etcd.Options;
@@ -54,7 +51,6 @@ internal sealed class ServerMetrics(
         member.Core.Cluster.Problems.Write(text);
         AddStore(text);
         AddPeers(text);
-        AddCertificates(text);
         AddCalls(text);
         AddProcess(text);
     }
@@ -87,7 +83,7 @@ internal sealed class ServerMetrics(
         text.Counter(
             "sampan_messages_dropped_total",
             "Messages of other members that were dropped, because too many were waiting.",
-            member.Core.Host.Store?.GetLoad().DroppedMessages ?? 0);
+            member.Core.Host.Store.GetLoad().DroppedMessages);
         text.Counter(
             "sampan_slow_calls_total", "Calls of workers that took longer than half a heartbeat.", _events.SlowCalls);
         text.Counter(
@@ -149,16 +145,6 @@ internal sealed class ServerMetrics(
             {
                 text.Sample(name, valueOf(peer), (label, IdOf(peer.Store.Value)));
             }
-        }
-    }
-
-    private void AddCertificates(MetricsText text)
-    {
-        const string Name = "sampan_certificate_expiry_timestamp_seconds";
-        text.Family(Name, "When the certificate of this member expires.", "gauge");
-        foreach (var (whose, end) in certificates.Ends)
-        {
-            text.Sample(Name, end.ToUnixTimeSeconds(), ("for", whose));
         }
     }
 

@@ -1,4 +1,5 @@
 using Sampan.Model;
+using Sampan.Placement.Schedulers;
 using Sampan.Regions.Health;
 
 namespace Sampan.Server.Health;
@@ -75,8 +76,7 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
 
         if (health.Placement.Warnings is [var warning, ..])
         {
-            // The reason why a region cannot be split contains a key.
-            var text = warning.Contains("cannot be split", StringComparison.Ordinal) ? warning.Split(':')[0] : warning;
+            var text = PlacementWarnings.WithoutKey(warning);
             yield return new(
                 "placement", Severity.Warning, "regions", $"{char.ToUpperInvariant(text[0])}{text[1..]}.",
                 "`sampan region list` shows all warnings.")

@@ -22,8 +22,7 @@ internal sealed class ClusterSurvey(StoreHost host, Func<PlacementState> getPlac
     private (ClusterHealth Health, long BegunAt)? _latest;
 
     /// <summary>The members of the cluster, as this member knows them.</summary>
-    public Member[] Members =>
-        host.Groups?.TryGet(EtcdGroup.Id, out var etcd) == true ? etcd.Status.Configuration.Members.ToArray() : [];
+    public Member[] Members => host.StatusOf(EtcdGroup.Id)?.Configuration.Members.ToArray() ?? [];
 
     /// <summary>Returns the result of a survey that began after this call.</summary>
     public async Task<ClusterHealth> ReadAsync(CancellationToken cancellation)
@@ -50,8 +49,7 @@ internal sealed class ClusterSurvey(StoreHost host, Func<PlacementState> getPlac
     private async Task<ClusterHealth> RunAsync(CancellationToken cancellation)
     {
         var members = Array.ConvertAll(Members, member => member.Store.Value);
-        var self = host.Store?.Identity.Store.Value ?? 0;
-        var first = await AskAsync(members.Union([self]), cancellation).ConfigureAwait(false);
+        var first = await AskAsync(members.Union([host.Self.Value]), cancellation).ConfigureAwait(false);
         var health = new ClusterHealth(first, first, getPlacement()) { Members = members };
         var pause = host.Disk.Interval / FirstPauseDivisor;
         for (var round = 1; round < RoundsMax && health.IsUnsettled; round++, pause *= 2)

@@ -79,7 +79,7 @@ internal sealed class MemberProblems(StoreHost host, string name, DurationHistog
     {
         var counts = syncs.Read().Counts;
         var slow = counts.Skip(syncs.BoundsSeconds.Count(bound => bound < SlowSyncSeconds) + 1).Sum();
-        var etcd = host.Groups?.TryGet(EtcdGroup.Id, out var group) == true ? group.Status : null;
+        var etcd = host.StatusOf(EtcdGroup.Id);
         var now = new Sample(host.Time.GetTimestamp(), counts.Sum(), slow, etcd?.Term ?? 0);
         lock (_gate)
         {

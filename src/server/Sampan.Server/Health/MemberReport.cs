@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Health;
 using Sampan.Model;
 using Sampan.Regions.Health;
@@ -29,84 +30,84 @@ internal sealed class MemberReport
     public KeyCopy[] Copies { get; init; } = [];
 
     /// <summary>Reads an answer; returns null if it is malformed.</summary>
-    public static MemberReport? Decode(byte[] answer) =>
-        answer.Length == 0 ? OfEarlierRelease : StoreQuestions.Decode(answer, Read);
+    public static MemberReport? Decode(byte[] answer)
+    {
+        var reader = new ByteReader(answer);
+        var report = answer.Length == 0 ? OfEarlierRelease : new()
+        {
+            Version = reader.Text(),
+            Disk = (DiskState)reader.Byte(),
+            Leaving = ReadStores(ref reader),
+            Problems = ReadList<Problem>(ref reader, (ref item) => new(
+                Code: item.Text(), (Severity)item.Byte(), Subject: item.Text(), Text: item.Text(),
+                    Advice: item.Text())),
+            Replicas = ReadList(ref reader, ReadReplica),
+            Copies = reader.HasMore
+                ? ReadList<KeyCopy>(ref reader, (ref item) => new(new(item.UInt64()), item.UInt64(), item.Flag()))
+                : [],
+        };
+        return reader.IsDamaged ? null : report;
+    }
 
     /// <summary>Returns the answer.</summary>
-    public byte[] Encode() => StoreQuestions.Encode(writer =>
+    public byte[] Encode()
     {
-        writer.Write(Version);
-        writer.Write((byte)Disk);
-        WriteList(writer, Leaving, writer.Write);
+        var writer = new ByteWriter();
+        writer.Text(Version);
+        writer.Byte((byte)Disk);
+        WriteList(writer, Leaving, writer.UInt64);
         WriteList(writer, Problems, problem =>
         {
-            writer.Write(problem.Code);
-            writer.Write((byte)problem.Severity);
-            writer.Write(problem.Subject);
-            writer.Write(problem.Text);
-            writer.Write(problem.Advice);
+            writer.Text(problem.Code);
+            writer.Byte((byte)problem.Severity);
+            Array.ForEach([problem.Subject, problem.Text, problem.Advice], writer.Text);
         });
         WriteList(writer, Replicas, replica =>
         {
-            writer.Write(replica.Group.Value);
-            writer.Write(replica.Generation);
-            writer.Write(replica.CommitIndex);
-            writer.Write(replica.AppliedIndex);
-            writer.Write(replica.HasLeader);
-            writer.Write(replica.IsCommitting);
-            WriteList(writer, replica.Voters, writer.Write);
-            WriteList(writer, replica.OutgoingVoters, writer.Write);
+            writer.UInt64(replica.Group.Value, replica.Generation, replica.CommitIndex, replica.AppliedIndex);
+            writer.Flag(replica.HasLeader);
+            writer.Flag(replica.IsCommitting);
+            WriteList(writer, replica.Voters, writer.UInt64);
+            WriteList(writer, replica.OutgoingVoters, writer.UInt64);
         });
         WriteList(writer, Copies, copy =>
         {
-            writer.Write(copy.Group.Value);
-            writer.Write(copy.LastIndex);
-            writer.Write(copy.MayBeDamaged);
+            writer.UInt64(copy.Group.Value, copy.LastIndex);
+            writer.Flag(copy.MayBeDamaged);
         });
-    });
+        return writer.Finish();
+    }
 
-    private static MemberReport Read(BinaryReader reader) => new()
+    private static ReplicaReport ReadReplica(ref ByteReader reader) => new()
     {
-        Version = reader.ReadString(),
-        Disk = (DiskState)reader.ReadByte(),
-        Leaving = ReadList(reader, reader.ReadUInt64),
-        Problems = ReadList(reader, () => new Problem(
-            Code: reader.ReadString(),
-            Severity: (Severity)reader.ReadByte(),
-            Subject: reader.ReadString(),
-            Text: reader.ReadString(),
-            Advice: reader.ReadString())),
-        Replicas = ReadList(reader, () => new ReplicaReport
-        {
-            Group = new GroupId(reader.ReadUInt64()),
-            Generation = reader.ReadUInt64(),
-            CommitIndex = reader.ReadUInt64(),
-            AppliedIndex = reader.ReadUInt64(),
-            HasLeader = reader.ReadBoolean(),
-            IsCommitting = reader.ReadBoolean(),
-            Voters = ReadList(reader, reader.ReadUInt64),
-            OutgoingVoters = ReadList(reader, reader.ReadUInt64),
-        }),
-        Copies = reader.BaseStream.Position == reader.BaseStream.Length
-            ? []
-            : ReadList(reader, () => new KeyCopy(new(reader.ReadUInt64()), reader.ReadUInt64(), reader.ReadBoolean())),
+        Group = new GroupId(reader.UInt64()),
+        Generation = reader.UInt64(),
+        CommitIndex = reader.UInt64(),
+        AppliedIndex = reader.UInt64(),
+        HasLeader = reader.Flag(),
+        IsCommitting = reader.Flag(),
+        Voters = ReadStores(ref reader),
+        OutgoingVoters = ReadStores(ref reader),
     };
 
-    private static void WriteList<T>(BinaryWriter writer, T[] items, Action<T> write)
+    private static ulong[] ReadStores(ref ByteReader reader) => ReadList(ref reader, (ref item) => item.UInt64());
+
+    private static void WriteList<T>(ByteWriter writer, T[] items, Action<T> write)
     {
-        writer.Write7BitEncodedInt(items.Length);
+        writer.ShortCount(items.Length);
         Array.ForEach(items, write);
     }
 
-    // The list grows as it is read, so a wrong count allocates nothing.
-    private static T[] ReadList<T>(BinaryReader reader, Func<T> read)
+    private static T[] ReadList<T>(ref ByteReader reader, ReadItem<T> read)
     {
-        var items = new List<T>();
-        for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
+        var items = new T[reader.ShortCount()];
+        for (var i = 0; i < items.Length; i++)
         {
-            items.Add(read());
+            items[i] = read(ref reader);
         }
 
-        return [.. items];
+        return items;
     }
+
+    private delegate T ReadItem<out T>(ref ByteReader reader);
 }

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Grpc;
 using Sampan.Health;
@@ -44,9 +45,9 @@ internal sealed class RemovalGuard(StoreHost host, ClusterSurvey survey, Func<ul
     }
 
     /// <summary>Answers <see cref="Question.Removal"/>. The member 0 cancels an announcement.</summary>
-    public byte[] Answer(BinaryReader question)
+    public byte[] Answer(ByteReader question)
     {
-        var (removal, member) = (question.ReadUInt64(), question.ReadUInt64());
+        var (removal, member) = (question.UInt64(), question.UInt64());
         lock (_gate)
         {
             // A cancellation can overtake its announcement.
@@ -62,7 +63,7 @@ internal sealed class RemovalGuard(StoreHost host, ClusterSurvey survey, Func<ul
     /// <summary>Runs a removal, or throws a <see cref="GrpcException"/> that names the groups.</summary>
     public async Task RunAsync(ulong member, Func<Task> remove, CancellationToken cancellation)
     {
-        if (member != host.Store?.Identity.Store.Value && host.Transport?.IsConnected(new StoreId(member)) != true)
+        if (!host.CanReach(new StoreId(member)))
         {
             await remove().ConfigureAwait(false);
             return;
@@ -113,7 +114,7 @@ internal sealed class RemovalGuard(StoreHost host, ClusterSurvey survey, Func<ul
 
     private async Task<ulong[]> AnnounceAsync(ulong removal, ulong member, CancellationToken cancellation)
     {
-        var body = StoreQuestions.Encode(writer => Array.ForEach([removal, member], writer.Write));
+        var body = StoreQuestions.Encode(removal, member);
         var members = survey.Members.Select(one => one.Store.Value);
         var answers = await host.Questions.AskAsync(members, Question.Removal, body, cancellation)
             .ConfigureAwait(false);

@@ -18,7 +18,7 @@ internal sealed class RoleProblems(StoreHost host, UserDirectory users, RegionSt
     public IEnumerable<Problem> Find()
     {
         // The placement group exists once the key-value store or the queue has been used.
-        if (users.Current is { IsEnabled: true } state && host.Groups?.TryGet(RegionNumber.Placement, out _) == true
+        if (users.Current is { IsEnabled: true } state && host.ReplicaOf(RegionNumber.Placement) is not null
             && state.Users.Values.Any(user => !user.IsRoot && (user.Reads.Covers(_all) || user.Writes.Covers(_all))))
         {
             yield return new(

@@ -28,7 +28,7 @@ internal sealed record AuditedCommand(string Kind, string Subject, bool IsFreque
                 : null;
         }
 
-        if (QueueGroups.Has(group))
+        if (QueuePart.Has(group))
         {
             return QueueCommands.KindOf(command.Span) == QueueCommandKind.Trim
                 ? new("delete-messages", DescribeTrims(command.Span[1..], catalog.View), IsFrequent: true)
@@ -36,7 +36,7 @@ internal sealed record AuditedCommand(string Kind, string Subject, bool IsFreque
                 : null;
         }
 
-        var ranges = KeyValueGroups.Has(group) ? RequestedKeys.DeletedRangesOf(command) : [];
+        var ranges = KeyValuePart.Has(group) ? RequestedKeys.DeletedRangesOf(command) : [];
         var keys = string.Join(
             ", ", ranges.Select(one => AuditLog.DescribeRange(one.Start.Span, one.IsUnbounded ? [] : one.End.Span)));
         return keys.Length > 0 ? new("delete-keys", keys, IsFrequent: true) : null;

@@ -15,7 +15,7 @@ namespace Sampan.Server.KeyValues;
 /// The service <c>Groups</c> for the groups beside etcd's, which <c>SampanClient</c> and <c>sampan group</c> use.
 /// </summary>
 internal sealed class GroupService(
-    GroupRequests requests, KeyRights rights, UserSessions sessions, EtcdHosting etcd, CatalogAccess catalog)
+    GroupRequests requests, KeyRights rights, UserSessions sessions, EtcdPart etcd, CatalogAccess catalog)
 {
     private const int UnflushedBytesMax = 64 * 1024;
 
@@ -95,7 +95,7 @@ internal sealed class GroupService(
     // The snapshot of a queue region only names its files, and a catalog without the regions would name lost topics.
     private static void RefuseQueue(GroupId group)
     {
-        if (QueueGroups.Has(group))
+        if (QueuePart.Has(group))
         {
             throw new GrpcException(
                 GrpcStatusCode.InvalidArgument, $"group {group} belongs to the message queue: use `sampan backup`");

@@ -28,7 +28,7 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
     /// <summary>Returns why a user of <see cref="FindLimitedAsync"/> may not send a request; null if it may.</summary>
     public string? ObjectionTo(AuthUser? user, GroupId group, ReadOnlyMemory<byte> request, bool isCommand) =>
         user is null ? null
-        : !KeyValueGroups.Has(group) ? NeedsRoot
+        : !KeyValuePart.Has(group) ? NeedsRoot
         : RequestedKeys.Of(group, request, isCommand, RevisionMax) is { } keys ? ObjectionTo(user, keys)
         : RequestedKeys.Of(group, request, isCommand) is null ? NeedsRoot
         : $"{NeedsRoot}, because the write has a revision above {RevisionMax}";

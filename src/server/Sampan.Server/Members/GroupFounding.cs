@@ -26,18 +26,16 @@ internal sealed class GroupFounding
     private readonly StoreHost _host;
     private readonly IReadOnlyList<HostedGroup> _groups;
     private readonly ChangeSignal _records;
-    private readonly TimeProvider _time;
 
     // The applied index of etcd's group at which no replica was missing; 0 if none is known.
     private ulong _idleIndex;
 
     /// <summary>Creates it for these groups. The signal reports new records of etcd's group.</summary>
-    public GroupFounding(StoreHost host, IReadOnlyList<HostedGroup> groups, ChangeSignal records, TimeProvider time)
+    public GroupFounding(StoreHost host, IReadOnlyList<HostedGroup> groups, ChangeSignal records)
     {
         _host = host;
         _groups = groups;
         _records = records;
-        _time = time;
     }
 
     /// <summary>
@@ -112,7 +110,7 @@ internal sealed class GroupFounding
         var open = _groups.ToList();
         // Nothing is read while nothing is applied and no group is needed.
         var idleIndex = 0UL;
-        while (open.Count > 0 && _host.Groups?.TryGet(EtcdGroup.Id, out var etcd) == true)
+        while (open.Count > 0 && _host.ReplicaOf(EtcdGroup.Id) is { } etcd)
         {
             var (recorded, status) = (_records.Next, etcd.Status);
             if (status.AppliedIndex != idleIndex)
@@ -127,29 +125,27 @@ internal sealed class GroupFounding
                 }
             }
 
-            await ChangeSignal.WaitAsync(recorded, Interval, _time, term.Ended).ConfigureAwait(false);
+            await ChangeSignal.WaitAsync(recorded, Interval, _host.Time, term.Ended).ConfigureAwait(false);
             // The status gets its applied index only after the signal.
             idleIndex = recorded.IsCompleted ? 0 : idleIndex;
         }
     }
 
-    /// <summary>Creates the replicas of this store when they are decided on, until it is canceled.</summary>
-    public async Task CreateAsync(CancellationToken stopping)
+    /// <summary>Declares the job that decides, and the one that creates the replicas of this store.</summary>
+    public StoreJob[] DeclareJobs()
     {
-        var isWoken = false;
-        var absent = _groups.Where(group => group.Appeared is not null).ToList();
-        while (true)
-        {
-            var recorded = _records.Next;
-            await CreateMissingAsync(isWoken, stopping).ConfigureAwait(false);
-            while (absent.Find(group => _host.Groups?.TryGet(group.Id, out _) == true) is { } present)
-            {
-                absent.Remove(present);
-                present.Appeared?.Invoke();
-            }
+        Task? recorded = null;
+        return
+        [
+            StoreJob.AsLeader(_host, EtcdGroup.Id, "decide on groups", DecideAsync),
+            StoreJob.Every(Interval, "create groups", StepAsync) with { NextChange = () => _records.Next },
+        ];
 
-            await ChangeSignal.WaitAsync(recorded, Interval, _time, stopping).ConfigureAwait(false);
-            isWoken = recorded.IsCompleted;
+        Task StepAsync(CancellationToken stopping)
+        {
+            var isWoken = recorded?.IsCompleted == true;
+            recorded = _records.Next;
+            return CreateMissingAsync(isWoken, stopping);
         }
     }
 
@@ -159,13 +155,12 @@ internal sealed class GroupFounding
         // Only a group on demand has a request that waits for it.
         var checks = _groups.Where(group => group.IsOnDemand || !isWoken).Select(group => group.Id);
         var missing = _host.FindMissing().Intersect(checks).ToArray();
-        if (missing.Length == 0 || _host is not { Store: { } store, Groups: { } groups }
-            || !groups.TryGet(EtcdGroup.Id, out var etcd))
+        if (missing.Length == 0 || _host.ReplicaOf(EtcdGroup.Id) is not { } etcd)
         {
             return;
         }
 
-        var applied = etcd.Status.AppliedIndex;
+        var (store, groups, applied) = (_host.Store, _host.Groups, etcd.Status.AppliedIndex);
         if (applied == _idleIndex && !isWoken)
         {
             return;
@@ -225,7 +220,7 @@ internal sealed class GroupFounding
         var members = status.Configuration;
         foreach (var member in members.Members)
         {
-            if (members.IsVoter(member.Replica) && !(member.Incarnation.IsBound && IsConnected(member.Store)))
+            if (members.IsVoter(member.Replica) && !(member.Incarnation.IsBound && _host.CanReach(member.Store)))
             {
                 return false;
             }
@@ -233,9 +228,6 @@ internal sealed class GroupFounding
 
         return status.IsConfigurationCommitted && !members.IsJoint;
     }
-
-    private bool IsConnected(StoreId store) =>
-        store == _host.Store?.Identity.Store || _host.Transport?.IsConnected(store) == true;
 
     private async Task ProposeAsync(IRaftGroup etcd, GroupId group, Configuration founders, LeaderTerm term)
     {
@@ -250,7 +242,7 @@ internal sealed class GroupFounding
         catch (RaftException)
         {
             // The command may still be applied. The next leader will know.
-            await Task.Delay(Timeout.InfiniteTimeSpan, _time, term.Ended).ConfigureAwait(false);
+            await Task.Delay(Timeout.InfiniteTimeSpan, _host.Time, term.Ended).ConfigureAwait(false);
         }
     }
 

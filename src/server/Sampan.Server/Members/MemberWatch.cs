@@ -18,7 +18,7 @@ internal sealed class MemberWatch(MemberCore core)
     /// <summary>The interval between two checks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly IGroupDirectory _groups = core.Directory;
+    private readonly IGroupDirectory _groups = core.Host.Groups;
     private Configuration? _known;
 
     /// <summary>Runs all checks once.</summary>

@@ -10,6 +10,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
 using Sampan.Regions;
+using Sampan.Server.Alarms;
 using Sampan.Server.Health;
 using Sampan.Server.Logging;
 using Sampan.Server.Members;
@@ -22,7 +23,7 @@ namespace Sampan.Server.Parts;
 /// <summary>What the parts of a member share. It is complete before the first part is created.</summary>
 internal sealed class MemberCore
 {
-    private readonly SampanGroups _declared = new();
+    private readonly SampanGroups _declared;
 
     /// <summary>Creates everything, and opens nothing. The settings of the member complete those of the keys.</summary>
     public MemberCore(ServerOptions options, StoreEnvironment machine, KeyValueOptions keys, ILoggerFactory logs)
@@ -34,6 +35,7 @@ internal sealed class MemberCore
         Logger = Logs.CreateLogger("sampan");
         Text = new OperatorText(options.Members);
 
+        _declared = new SampanGroups { ReadHoldAsync = ReadHoldAsync };
         var settings = StoreSettings.Of(options, machine);
         var events = new StoreEvents(new Log(Logger, settings.Watch, Text, Time));
         var files = new TimedFileSystem(Files, Syncs.Add, Time) { OnFullSync = DataSyncs.Add };
@@ -42,7 +44,7 @@ internal sealed class MemberCore
         {
             EnsureGroupAsync = DemandAsync,
         };
-        Services = Memory.Fit(EtcdHosting.ServiceOptionsOf(options)) with
+        Services = Memory.Fit(EtcdPart.ServiceOptionsOf(options)) with
         {
             IsConnected = member => Host.Transport?.IsConnected(new StoreId(member)) == true,
             NextRandom = machine.NextRandom,
@@ -53,11 +55,11 @@ internal sealed class MemberCore
             StoreName = options.Name,
             Zone = options.Zone,
             ComparisonInterval = options.HashInterval,
+            FailsAlone = true,
         });
-        Regions.Database.FailsAlone = true;
-        var queue = QueueGroups.OptionsOf(options, Services, new QueueLog(Logger, Time));
+        var queue = QueuePart.OptionsOf(options, Services, new QueueLog(Logger, Time));
         Queue = new QueueStore(queue, Regions, Files, options.DataPath, Host, Time);
-        Cluster = new HealthHosting(Host, () => Regions.Replicas.State, Text.NameOf);
+        Cluster = new ClusterWatch(Host, () => Regions.Replicas.State, Text.NameOf);
     }
 
     /// <summary>The regions of keys, and the placement of all regions.</summary>
@@ -75,12 +77,8 @@ internal sealed class MemberCore
     /// <summary>The store.</summary>
     public StoreHost Host { get; }
 
-    /// <summary>The replicas of the store, after it was opened.</summary>
-    public IGroupDirectory Directory => Host.Groups
-        ?? throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, "the store has not started");
-
     /// <summary>The health of the cluster.</summary>
-    public HealthHosting Cluster { get; }
+    public ClusterWatch Cluster { get; }
 
     /// <summary>The settings.</summary>
     public ServerOptions Options { get; }
@@ -112,10 +110,10 @@ internal sealed class MemberCore
     /// <summary>
     /// Why this member cannot run its part of the key-value store; null if it can, or if the cluster has never used it.
     /// </summary>
-    public string? KeysProblem => RegionReplicas.HasKeys(Regions.Replicas.State, Host.Groups) ? Regions.Problem : null;
+    public string? KeysProblem => RegionReplicas.HasKeys(Regions.Replicas.State, Host) ? Regions.Problem : null;
 
     /// <summary>Creates a client of etcd's group, after the store was opened.</summary>
-    public GroupClient CreateEtcdClient() => new(EtcdGroup.Id, Directory, Services.RequestTimeout, Time);
+    public GroupClient CreateEtcdClient() => new(EtcdGroup.Id, Host.Groups, Services.RequestTimeout, Time);
 
     /// <summary>Declares groups to the store, before it is opened.</summary>
     public void Declare(IEnumerable<HostedGroup> groups)
@@ -124,13 +122,18 @@ internal sealed class MemberCore
         {
             _declared.Add(group.Kind
                 ?? new BytesRange(group.Id.Value, group.Last.Value, group.Machines) { Shared = group.Shared });
-            if (group.StoreJob is { } job)
-            {
-                _declared.AddJob($"serve group {group.Id}", job);
-            }
         }
     }
 
+    private async Task<string?> ReadHoldAsync(CancellationToken cancellation)
+    {
+        var query = EtcdCodec.Encode(EtcdQueryKind.History, []);
+        var read = await CreateEtcdClient().ReadAsync(query, ReadConsistency.Linearizable, cancellation)
+            .ConfigureAwait(false);
+        using var view = StoreAlarms.ViewOf(read);
+        return StoreAlarms.Find(view, FeatureTable.HoldKey);
+    }
+
     private Task DemandAsync(GroupId group, CancellationToken cancellation) => GroupFounding.DemandAsync(
-        Directory, CreateEtcdClient(), group, group == CatalogAccess.Id ? Services : null, Text, cancellation);
+        Host.Groups, CreateEtcdClient(), group, group == CatalogAccess.Id ? Services : null, Text, cancellation);
 }

@@ -4,6 +4,7 @@ using Sampan.Discovery.Server;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Grpc;
+using Sampan.Health;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Server.Alarms;
 using Sampan.Server.Damage;
@@ -31,27 +32,31 @@ internal sealed class ServerMember : IAsyncDisposable
     public ServerMember(MemberCore core, IReadOnlyList<HostedGroup> moreGroups)
     {
         Core = core;
-        var ofKeys = KeyValueGroups.Declare(core.Regions);
-        var ofQueue = QueueGroups.Declare(core.Queue);
+        var ofKeys = KeyValuePart.Declare(core.Regions);
+        var ofQueue = QueuePart.Declare(core.Queue);
         HostedGroup[] others = [.. moreGroups, .. ofKeys, .. ofQueue];
 
         var registry = new StoreRegistry(core.Host, core.Time);
-        var alarms = new AlarmHosting(core);
+        var alarms = new AlarmPart(core);
         var observers = new RevisionObservers(registry, alarms.Changes, new RestoreTime(core.Queue.Skips));
-        Etcd = new EtcdHosting(core, others, observers);
-        var queue = new QueueGroups(core, Etcd, alarms.Keys) { Groups = ofQueue };
+        Etcd = new EtcdPart(core, others, observers);
+        var queue = new QueuePart(core, Etcd, alarms.Keys) { Groups = ofQueue };
         ServerPart[] consul = core.Options.ConsulEndpoint is { } endpoint
-            ? [new StoreConsul(core.Options, endpoint, core.Time, core.Logs)]
+            ? [new ConsulPart(core.Options, endpoint, core.Time, core.Logs)]
             : [];
-        Parts =
+        var damage = new DamagePart(core);
+        ServerPart[] later =
         [
-            Etcd, new KeyValueGroups(core, Etcd, queue) { Groups = ofKeys }, queue, alarms,
-            new StoreDiscovery(core, Etcd, registry), new UpgradeHosting(core, Etcd, alarms.Keys),
-            new DamageHosting(core), .. consul,
+            queue, alarms, new DiscoveryPart(core, Etcd, registry), new UpgradePart(core, alarms.Keys), damage,
+            new CertificatePart(core), .. consul,
         ];
+        Backups = new BackupSources(core, Etcd, [Etcd, .. later]);
+        Parts = [Etcd, new KeyValuePart(core, Etcd, queue, Backups) { Groups = ofKeys }, .. later];
         Groups = [.. Etcd.Groups, .. others];
         core.Declare(Groups);
-        core.Regions.BackupSources = new BackupSources(core, Etcd, Parts);
+        var own = new MemberProblems(core.Host, core.Options.Name, core.Syncs);
+        core.Host.Questions.Answer(Question.Report, _ => core.Cluster
+            .Describe(Parts.SelectMany(part => part.FindProblems()).Concat(own.Find()), damage.Copies).Encode());
     }
 
     /// <summary>What the parts share.</summary>
@@ -64,7 +69,10 @@ internal sealed class ServerMember : IAsyncDisposable
     public IReadOnlyList<HostedGroup> Groups { get; }
 
     /// <summary>The etcd keys. Their group also has the members and the users.</summary>
-    public EtcdHosting Etcd { get; }
+    public EtcdPart Etcd { get; }
+
+    /// <summary>Sends backups of the cluster.</summary>
+    public BackupSources Backups { get; }
 
     /// <inheritdoc cref="StoreServer.Published"/>
     public Task Published { get; private set; } = Task.CompletedTask;
@@ -75,7 +83,6 @@ internal sealed class ServerMember : IAsyncDisposable
     public async Task StartStoreAsync(CancellationToken cancellation)
     {
         var store = Core.Host.Store;
-        Invariant.Holds(store is not null);
         var wasRemoved = store.WasRemoved(EtcdGroup.Id);
         if (wasRemoved && store.Groups.List().Count == 0)
         {
@@ -99,7 +106,7 @@ internal sealed class ServerMember : IAsyncDisposable
     /// <summary>Builds the services for the client port.</summary>
     public GrpcServiceDefinition[] BuildServices() =>
     [
-        .. Groups.SelectMany(group => group.BuildServices(Core.Directory)),
+        .. Groups.SelectMany(group => group.BuildServices(Core.Host.Groups)),
         .. Parts.SelectMany(part => part.BuildServices()),
     ];
 
@@ -110,7 +117,7 @@ internal sealed class ServerMember : IAsyncDisposable
         foreach (var part in Parts)
         {
             await part.StartAsync(cancellation).ConfigureAwait(false);
-            Core.Cluster.Add(part.FindProblems);
+            Jobs.Start(part.DeclareJobs());
         }
     }
 
@@ -118,11 +125,20 @@ internal sealed class ServerMember : IAsyncDisposable
     public void StartJobs()
     {
         var publisher = new MemberPublisher(Core.Options, Core.CreateEtcdClient(), Core.Logger);
-        Published = Jobs.Start("publish the member", publisher.PublishAsync);
-        Jobs.StartPeriodic("watch the members", MemberWatch.Interval, new MemberWatch(Core).CheckAsync);
-        Core.Cluster.Add(new MemberProblems(Core.Host, Core.Options.Name, Core.Syncs).Find);
-        _ = Jobs.Start("find problems", Core.Cluster.RunAsync);
-        StartGroupJobs(Core.Directory);
+        Published = Jobs.Start(new StoreJob("publish the member", publisher.PublishAsync));
+        var copy = new MemberCopy([.. Etcd.Options.GroupsWithAllMembers], Core.Host.Groups);
+        Jobs.Start(
+        [
+            StoreJob.Every(MemberWatch.Interval, "watch the members", new MemberWatch(Core).CheckAsync),
+            Core.Cluster.DeclareJob(),
+            .. new GroupFounding(Core.Host, [.. Groups.Skip(1)], Etcd.Records).DeclareJobs(),
+            StoreJob.Every(MemberCopy.Interval, "copy members to other groups", copy.CheckAsync),
+            .. Groups.Select(LeaderJobOf).OfType<StoreJob>(),
+        ]);
+        foreach (var problem in Groups.Select(group => group.Problem).OfType<string>())
+        {
+            Log.PartMissing(Core.Logger, problem);
+        }
     }
 
     /// <summary>Ends the jobs, and what needs the client port.</summary>
@@ -168,27 +184,7 @@ internal sealed class ServerMember : IAsyncDisposable
         }
     }
 
-    private void StartGroupJobs(IGroupDirectory directory)
-    {
-        var founding = new GroupFounding(Core.Host, [.. Groups.Skip(1)], Etcd.Records, Core.Time);
-        _ = Jobs.Start(
-            "decide on groups", stopping => Core.Host.LeadAsync(EtcdGroup.Id, founding.DecideAsync, stopping));
-        _ = Jobs.Start("create groups", founding.CreateAsync);
-        var copy = new MemberCopy([.. Etcd.Options.GroupsWithAllMembers], directory);
-        Jobs.StartPeriodic("copy members to other groups", MemberCopy.Interval, copy.CheckAsync);
-        foreach (var group in Groups)
-        {
-            if (group.Problem is { } problem)
-            {
-                Log.PartMissing(Core.Logger, problem);
-            }
-
-            if (group.LeaderJob is { } job)
-            {
-                _ = Jobs.Start(
-                    $"lead group {group.Id}",
-                    stopping => Core.Host.LeadAsync(group.Id, term => job(directory, term.Ended), stopping));
-            }
-        }
-    }
+    private StoreJob? LeaderJobOf(HostedGroup group) => group.LeaderJob is { } job
+        ? StoreJob.AsLeader(Core.Host, group.Id, $"lead group {group.Id}", term => job(Core.Host.Groups, term.Ended))
+        : null;
 }

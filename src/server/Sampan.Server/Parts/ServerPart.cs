@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Sampan.Composition;
 using Sampan.Grpc;
 using Sampan.Regions.Backups;
 using Sampan.Server.Endpoints;
@@ -27,8 +28,11 @@ internal abstract class ServerPart
     /// <summary>Answers its plain HTTP requests on the client port, and passes the others on.</summary>
     public virtual RequestDelegate Before(RequestDelegate next) => next;
 
-    /// <summary>Starts its jobs and listeners, after the client port.</summary>
+    /// <summary>Starts its listeners, after the client port.</summary>
     public virtual Task StartAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>Declares its background jobs, after its start.</summary>
+    public virtual IEnumerable<StoreJob> DeclareJobs() => [];
 
     /// <summary>Returns its problems on this member. Any thread calls it, and it must not use the disk.</summary>
     public virtual IEnumerable<Problem> FindProblems() => [];

@@ -52,7 +52,7 @@ internal sealed class KafkaDiversion(StoreHost host)
     public Task CheckAsync(CancellationToken stopping)
     {
         // In a large cluster, a region can keep its majority without that of the cluster.
-        var hasLeader = host.Groups?.List().Any(group => group.Status.Leader != ReplicaId.None) == true;
+        var hasLeader = host.Statuses.Any(status => status.Leader != ReplicaId.None);
         lock (_gate)
         {
             _leaderlessChecks = hasLeader ? 0 : _leaderlessChecks + 1;

@@ -91,16 +91,18 @@ internal sealed class StoreKafka : IDisposable
         _sockets.Listen([.. _listeners.Select(one => one.Endpoint)], "Kafka client", KafkaSettings.Listen);
     }
 
-    /// <summary>Begins to answer, in a job that closes all connections when the store stops.</summary>
-    public void Start(StoreHost host)
+    /// <summary>Declares the jobs that answer clients, and that close all connections when the store stops.</summary>
+    public StoreJob[] DeclareJobs(StoreHost host)
     {
-        var diversion = new KafkaDiversion(host);
-        host.Jobs.StartPeriodic("send Kafka clients elsewhere", host.Disk.Interval, diversion.CheckAsync);
-        _ = host.Jobs.Start(
-            "answer Kafka clients",
-            stopping => Task.WhenAll(_listeners.Select(port => AcceptAsync(port, host, diversion, _tls, stopping))));
         var addresses = string.Join(", ", _listeners.Select(one => one.Endpoint)) + (_tls is null ? null : " (TLS)");
         Log.ServesKafka(_logger, addresses);
+        var diversion = new KafkaDiversion(host);
+        return
+        [
+            StoreJob.Every(host.Disk.Interval, "send Kafka clients elsewhere", diversion.CheckAsync),
+            .. _listeners.Select(port => new StoreJob(
+                "answer Kafka clients", stopping => AcceptAsync(port, host, diversion, _tls, stopping))),
+        ];
     }
 
     /// <inheritdoc/>

@@ -18,7 +18,7 @@ internal sealed class EtcdMetrics(MemberCore member, EtcdObservers etcd)
     /// <summary>Writes the metrics with their current values.</summary>
     public async Task WriteAsync(MetricsText text, CancellationToken cancellation)
     {
-        if (member.Directory.TryGet(EtcdGroup.Id, out var group))
+        if (member.Host.ReplicaOf(EtcdGroup.Id) is { } group)
         {
             AddStatus(text, group.Status);
             var dataBytes = await AddDataAsync(text, group, cancellation).ConfigureAwait(false);

@@ -211,7 +211,11 @@ internal sealed class DocumentPublisher(
         var (state, revision, main) = seen;
         var stored = new StoredRelease
         {
-            Base = release.Base, Author = author, Time = time.GetUtcNow(), Note = note, Values = release.Values,
+            Base = release.Base,
+            Author = author,
+            Time = time.GetUtcNow(),
+            Note = note,
+            Values = release.Values,
         };
         var isMap = ReleaseFormats.IsTenantMap(document, release.Values);
         var parts = !isMap

@@ -81,7 +81,9 @@ internal sealed class DtmRequests
         {
             var submitted = new DtmDecision
             {
-                IsSubmitted = true, Due = due, BranchHeaders = transaction.Stored.BranchHeaders,
+                IsSubmitted = true,
+                Due = due,
+                BranchHeaders = transaction.Stored.BranchHeaders,
             };
             var decision = await _decisions.DecideAsync(result.Id, submitted, http.RequestAborted)
                 .ConfigureAwait(false);

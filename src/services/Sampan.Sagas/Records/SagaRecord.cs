@@ -111,7 +111,8 @@ internal sealed record SagaRecord
     public SagaRecord With(JsonElement? result) => result is { } value
         ? this with
         {
-            Format = Math.Max(Format, 2), Results = new(Results ?? [], StringComparer.Ordinal) { [Call] = value },
+            Format = Math.Max(Format, 2),
+            Results = new(Results ?? [], StringComparer.Ordinal) { [Call] = value },
         }
         : this;
 

@@ -27,11 +27,11 @@ internal sealed class SimulatedCatalog(CommandSet<CatalogState> commands, Genera
     /// <summary>The machines of a run. Clients of the registers send commands without a session, which fail.</summary>
     public static MachineUnderTest NewMachine(
         Dictionary<GroupId, GenerationChecker> checkers, CommandSet<CatalogState> commands) => new()
-    {
-        Create = () => throw new NotSupportedException("a catalog needs the checker of its group"),
-        CreateReplica = (_, group) => new SimulatedCatalog(commands, checkers[group]),
-        NextCommand = _ => commands.Encode(new DeleteTopic(Name)),
-    };
+        {
+            Create = () => throw new NotSupportedException("a catalog needs the checker of its group"),
+            CreateReplica = (_, group) => new SimulatedCatalog(commands, checkers[group]),
+            NextCommand = _ => commands.Encode(new DeleteTopic(Name)),
+        };
 
     /// <summary>The replica at a store; null if it has none.</summary>
     public static SimulatedCatalog? Find(SimulatedStore store) =>

@@ -157,7 +157,9 @@ internal sealed class MoveAgent
 
             var shorter = new RegionResult
             {
-                Status = RegionStatus.Done, Region = report, Chunk = KeyRange.Between(chunk.Start, end),
+                Status = RegionStatus.Done,
+                Region = report,
+                Chunk = KeyRange.Between(chunk.Start, end),
             };
             return read with { Answer = shorter.Encode() };
         }

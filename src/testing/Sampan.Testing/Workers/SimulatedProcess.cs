@@ -122,6 +122,9 @@ public sealed class SimulatedProcess
 
     internal SimulatedTimeline Timeline { get; }
 
+    // Unlike BusyUntil, it includes a slow round whose thread has continued with the other workers.
+    internal Instant LastRoundEnd => _threads.Aggregate(Instant.Zero, (end, one) => Instant.Max(end, one.SeenUntil));
+
     // Whether one of its workers is running, so that the local time may be ahead.
     internal bool IsInRound => _running is not null;
 

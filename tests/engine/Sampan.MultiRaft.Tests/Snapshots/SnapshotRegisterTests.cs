@@ -36,6 +36,17 @@ public sealed class SnapshotRegisterTests
         Assert.Equal(0, _register.CountAccepted(_group));
     }
 
+    [Fact]
+    public void The_previous_one_stays_while_a_kept_log_has_its_marker()
+    {
+        _register.Found(_group, At(10));
+        _register.Found(_group, At(20));
+        Accept(30);
+        _register.KeptLog(_group, At(30));
+
+        Assert.Equal([At(10)], _register.Installed(_group, At(30)));
+    }
+
     /// <summary>
     /// This store took a snapshot at the same index, whose marker is not durable yet. Both are the same directory on
     /// disk.

@@ -85,7 +85,10 @@ public sealed class FirstStateTests
         Assert.True(directory.IsComplete);
         var options = new LogOptions
         {
-            SegmentBytes = 16 << 20, EntryBytesMax = 4096, Owner = directory.Identity.Incarnation, MustExist = true,
+            SegmentBytes = 16 << 20,
+            EntryBytesMax = 4096,
+            Owner = directory.Identity.Incarnation,
+            MustExist = true,
         };
         using var log = SegmentedLog.Open(files, directory.LogPath, options, out var found);
         Assert.Equal(groups, found.Groups.Count);

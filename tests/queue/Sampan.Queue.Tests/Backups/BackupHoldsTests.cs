@@ -26,8 +26,7 @@ public sealed class BackupHoldsTests
 
         async Task AskAsync(int pauseSeconds)
         {
-            using var question = new BinaryReader(new MemoryStream(BackupHolds.Encode(7, true, pauseSeconds)));
-            await holds.AnswerAsync(question);
+            await holds.AnswerAsync(new Base.ByteReader(BackupHolds.Encode(7, true, pauseSeconds)));
         }
     }
 

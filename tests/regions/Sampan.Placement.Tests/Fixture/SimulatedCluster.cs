@@ -249,7 +249,9 @@ internal sealed class SimulatedCluster
         {
             _regions.Add(region, new SimulatedRegion
             {
-                Region = region, Members = Configuration.Of([NewMember(store)], []), Leader = store,
+                Region = region,
+                Members = Configuration.Of([NewMember(store)], []),
+                Leader = store,
             });
         }
 
@@ -262,7 +264,8 @@ internal sealed class SimulatedCluster
     {
         Store = TestPlacement.Store(store, freeBytes: _disks[store] - BytesOf(store)) with
         {
-            TotalBytes = _disks[store], Incarnation = IncarnationOf(store).ToString(),
+            TotalBytes = _disks[store],
+            Incarnation = IncarnationOf(store).ToString(),
             HasKafkaAddress = StateAt(store).HasQueue ? !WithoutKafka.Contains(store) : null,
         },
         Regions =

@@ -55,17 +55,17 @@ internal sealed class TestPlacement
     /// <summary>Describes a region, led by its first voter. The range is written as <c>a..p</c>.</summary>
     public static ReportedRegion Region(
         ulong region, string? keys, ulong[] voters, long mebibytes = 50, long requests = 0, ulong version = 1) => new()
-    {
-        Region = region,
-        Term = 1,
-        Version = version,
-        Keys = Keys(keys),
-        Leader = voters[0],
-        Voters = [.. voters.Order()],
-        Learners = [],
-        Bytes = mebibytes << 20,
-        RequestsPerSecond = requests,
-    };
+        {
+            Region = region,
+            Term = 1,
+            Version = version,
+            Keys = Keys(keys),
+            Leader = voters[0],
+            Voters = [.. voters.Order()],
+            Learners = [],
+            Bytes = mebibytes << 20,
+            RequestsPerSecond = requests,
+        };
 
     /// <summary>Reads a range such as <c>a..p</c>, whose ends can be missing.</summary>
     public static KeyBounds? Keys(string? range)

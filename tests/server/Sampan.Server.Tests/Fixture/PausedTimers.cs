@@ -23,16 +23,19 @@ internal sealed class PausedTimers(TimeSpan interval) : TimeProvider
 
     public override DateTimeOffset GetUtcNow() => _time.GetUtcNow();
 
+    // A job waits for its interval, less the time of its step.
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-        _time.CreateTimer(
-            given =>
-            {
-                if (period != interval || !_isPaused)
+        dueTime > interval * 0.9 && dueTime <= interval && period == Timeout.InfiniteTimeSpan
+            ? _time.CreateTimer(
+                given =>
                 {
-                    callback(given);
-                }
-            },
-            state,
-            dueTime,
-            period);
+                    if (!_isPaused)
+                    {
+                        callback(given);
+                    }
+                },
+                state,
+                dueTime,
+                period: interval)
+            : _time.CreateTimer(callback, state, dueTime, period);
 }

@@ -1,5 +1,4 @@
 using Sampan.Placement;
-using Sampan.Regions.Agents;
 using Sampan.Server.Alarms;
 
 namespace Sampan.Server.Tests.Health;
@@ -7,6 +6,10 @@ namespace Sampan.Server.Tests.Health;
 /// <summary>Purpose: each rescue that loses data raises one alarm, whichever member leads.</summary>
 public sealed class LossChecksTests
 {
+    // The reasons as the history of every release stores them.
+    private const string KeysLost = "no member has a copy of these keys: their values are lost";
+    private const string MessagesLost = "no member has a copy of it: its messages are lost, in the partitions ";
+
     private readonly PlacementState _state = new();
     private readonly Dictionary<string, string> _keys = new(StringComparer.Ordinal);
 
@@ -14,16 +17,16 @@ public sealed class LossChecksTests
     public async Task An_ended_alarm_returns_only_for_a_new_loss()
     {
         _keys[LossChecks.ReportedKey] = "no time";
-        Decide("it has 5 voters", RegionRescue.KeysLost, $"{QueueRescue.MessagesLost}orders-2");
+        Decide("it has 5 voters", KeysLost, $"{MessagesLost}orders-2");
         _state.Rescue = 1;
         Assert.Null(await RaiseAndEndAsync());
 
-        Decide($"{QueueRescue.MessagesLost}orders-7");
+        Decide($"{MessagesLost}orders-7");
         _state.Rescue = 0;
         Assert.Matches("key-value store, and .* partitions orders-2, orders-7[.]", await RaiseAndEndAsync());
         Assert.Null(await RaiseAndEndAsync());
 
-        Decide(QueueRescue.MessagesLost + new string('x', 2000));
+        Decide(MessagesLost + new string('x', 2000));
         var text = await RaiseAndEndAsync();
         Assert.Matches("copy: the messages in the partitions x.*alarms end cluster.loss`$", text);
         Assert.InRange(text?.Length ?? 0, 1, 500);

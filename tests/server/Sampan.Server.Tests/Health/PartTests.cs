@@ -24,7 +24,7 @@ public sealed class PartTests : IDisposable
         await HealthCalls.UseAllPartsAsync(first);
         await HealthCalls.UntilAsync(first, "/features", "\"producer-expiry\",\"obstacle\":null");
         await QueueMembers.UntilAsync(() => member.Groups.All(group =>
-            member.Core.Directory.TryGet(group.Id, out var found) && found.Status.Configuration.Voters.Length == 3));
+            member.Core.Host.Groups.TryGet(group.Id, out var found) && found.Status.Configuration.Voters.Length == 3));
 
         await cluster.Stores[2].Server.StopAsync();
         var health = await member.Core.Cluster.Survey.ReadAsync(CancellationToken.None);

@@ -17,16 +17,13 @@ public sealed class SickMemberTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Theory]
-    [InlineData("disk_stalled")]
-    [InlineData("disk_low")]
+    [Fact]
     [Trait("Level", "Slow")]
-    public async Task The_others_take_over_all_parts_and_name_the_fault(string code)
+    public async Task The_others_take_over_all_parts_from_a_hung_disk_and_name_the_fault()
     {
-        var (options, free) = (QueueMembers.OptionsOf(3, _folder), new[] { 0.5, 0.5, 0.5 });
+        var options = QueueMembers.OptionsOf(3, _folder);
         var files = Array.ConvertAll(options, _ => new FailingFiles());
         var members = options.Zip(files, (one, disk) => new TestStore(one, disk)).ToArray();
-        Array.ForEach([0, 1, 2], i => members[i].Server.Queue.Regions.Space = new(_ => free[i]));
         await using var cluster = await TestCluster.StartAsync(members);
         var topic = await HealthCalls.UseAllPartsAsync(members[0]);
         var index = -1;
@@ -38,28 +35,25 @@ public sealed class SickMemberTests : IDisposable
         using var socket = new KafkaSocket(sick);
         try
         {
-            (files[index].IsHung, free[index]) = code is "disk_low" ? (false, 0.01) : (true, 0.5);
+            files[index].IsHung = true;
             await well.PutAsync("begins", "a write");
-            await QueueMembers.UntilAsync(() => !sick.Server.Host.Groups!.List().Any(group => group.Status.IsLeader));
+            await QueueMembers.UntilAsync(() => !sick.Server.Host.Groups.List().Any(group => group.Status.IsLeader));
             await producer.ProduceAsync(new Confluent.Kafka.TopicPartition(topic.Name, 0), new() { Value = "during" });
             await client.KeyValues().PutAsync("during", "the fault");
             await HealthCalls.UntilAsync(
-                well, "/problems", $"\"{code}\",\"severity\":\"critical\",\"subject\":\"{sick.Options.Name}\"");
-            if (code is "disk_stalled")
-            {
-                Assert.Null(await socket.ReceiveAsync());
-                var refusal = await Assert.ThrowsAsync<RpcException>(
-                    () => sick.CallAsync<PutRequest, PutResponse>(new() { Key = ByteString.CopyFromUtf8("a") }));
-                Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
-                Assert.Equal("there is no connection available", refusal.Status.Detail);
-                await HealthCalls.UntilAsync(sick, "/readyz/linearizable_read", "does not respond");
-                var (status, _) = await HealthCalls.GetAsync(well, "/safe-to-stop");
-                Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
-            }
+                well, "/problems", $"\"disk_stalled\",\"severity\":\"critical\",\"subject\":\"{sick.Options.Name}\"");
+            Assert.Null(await socket.ReceiveAsync());
+            var refusal = await Assert.ThrowsAsync<RpcException>(
+                () => sick.CallAsync<PutRequest, PutResponse>(new() { Key = ByteString.CopyFromUtf8("a") }));
+            Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
+            Assert.Equal("there is no connection available", refusal.Status.Detail);
+            await HealthCalls.UntilAsync(sick, "/readyz/linearizable_read", "does not respond");
+            var (status, _) = await HealthCalls.GetAsync(well, "/safe-to-stop");
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
         }
         finally
         {
-            (files[index].IsHung, free[index]) = (false, 0.5);
+            files[index].IsHung = false;
         }
 
         await sick.Lines.WhenAsync("serves clients again");

@@ -69,11 +69,23 @@ public sealed class KafkaDefinitionTests : IDisposable
         Assert.Equal((KafkaError.None, 0), await socket.ProduceAsync(topic));
         _given = new(StringComparer.Ordinal)
         {
-            ["Acks"] = "-1", ["MaxBytes"] = "9999", ["PartitionMaxBytes"] = "9999", ["ResourceType"] = "2",
-            ["SessionTimeoutMs"] = "600000", ["MemberId"] = string.Empty, ["ProtocolType"] = "consumer",
-            ["Protocols.Name"] = "range", ["Mechanism"] = "PLAIN", ["NumPartitions"] = "1", ["Count"] = "2",
-            ["ReplicationFactor"] = "1", ["Configs.Name"] = "retention.ms", ["ConfigurationKeys"] = "retention.ms",
-            ["Value"] = "600000", ["IncludeSynonyms"] = "1", ["StatesFilter"] = "Stable",
+            ["Acks"] = "-1",
+            ["MaxBytes"] = "9999",
+            ["PartitionMaxBytes"] = "9999",
+            ["ResourceType"] = "2",
+            ["SessionTimeoutMs"] = "600000",
+            ["MemberId"] = string.Empty,
+            ["ProtocolType"] = "consumer",
+            ["Protocols.Name"] = "range",
+            ["Mechanism"] = "PLAIN",
+            ["NumPartitions"] = "1",
+            ["Count"] = "2",
+            ["ReplicationFactor"] = "1",
+            ["Configs.Name"] = "retention.ms",
+            ["ConfigurationKeys"] = "retention.ms",
+            ["Value"] = "600000",
+            ["IncludeSynonyms"] = "1",
+            ["StatesFilter"] = "Stable",
             ["TypesFilter"] = "Classic",
         };
         foreach (var field in "Name Topic TopicNames ResourceName GroupId Groups GroupsNames".Split(' '))
@@ -167,7 +179,8 @@ public sealed class KafkaDefinitionTests : IDisposable
 
             Action write = type.TrimStart('[', ']') switch
             {
-                _ when count == 0 => () => { },
+                _ when count == 0 => () => { }
+                ,
                 "bool" or "int8" => () => request.WriteInt8((sbyte)number),
                 "int16" => () => request.WriteInt16((short)number),
                 "int32" => () => request.WriteInt32((int)number),

@@ -36,7 +36,7 @@ public sealed class ListenerTests : IDisposable
         var coordinator = await AskAsync(named[0].Endpoint, "10 0 'g", response =>
             (response.ReadInt16(), response.ReadInt32(), response.ReadString()) is (0, _, var host) ? [host] : []);
         Assert.Equal(["outside.example"], coordinator);
-        var problem = Assert.Single(Sampan.Server.Queue.QueueGroups.FindMissingListeners(queue));
+        var problem = Assert.Single(Sampan.Server.Queue.QueuePart.FindMissingListeners(queue));
         Assert.Contains("listener lone", $"{problem}", StringComparison.Ordinal);
 
         Task<string[]> ListAsync(IPEndPoint? endpoint) => AskAsync(endpoint, "3 0 #0", response => response

@@ -76,7 +76,7 @@ public sealed class MessageBackupTests : IDisposable
         await CommitAsync(member, offset: 0);
         foreach (var change in (Func<Task>[])[() => SendAsync(producer, "orders", "b"), () => CommitAsync(member, 1)])
         {
-            var outdated = new MessageBackup(queue, member.Server.Host, hasAll: true, default);
+            var outdated = new MessageBackup(queue, member.Server.Host, member.Server.Member.Backups, true, default);
             Assert.False(await outdated.TryFreezeAsync(async () =>
             {
                 await change();
@@ -85,7 +85,8 @@ public sealed class MessageBackupTests : IDisposable
             await outdated.EndAsync();
         }
 
-        var (backup, kinds) = (new MessageBackup(queue, member.Server.Host, true, default), new List<RecordKind>());
+        var backup = new MessageBackup(queue, member.Server.Host, member.Server.Member.Backups, true, default);
+        var kinds = new List<RecordKind>();
         Assert.True(await backup.TryFreezeAsync(() => Task.FromResult(true)));
         var topic = Assert.Single(queue.Catalog.View.Topics);
         var machine = await queue.ReadLatestAsync(new GroupId(topic.Regions[0]), default);

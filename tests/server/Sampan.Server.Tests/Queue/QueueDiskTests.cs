@@ -101,33 +101,6 @@ public sealed class QueueDiskTests : IDisposable
     }
 
     [Fact]
-    public async Task A_leader_refuses_messages_while_the_disk_of_another_replica_is_nearly_full()
-    {
-        var members = QueueMembers.OptionsOf(2, _folder).Select(options => new TestStore(options)).ToArray();
-        await using var first = members[0];
-        await using var second = members[1];
-        var free = new[] { 0.5, 0.5 };
-        first.Server.Queue.Regions.Space = new(_ => free[0]);
-        second.Server.Queue.Regions.Space = new(_ => free[1]);
-        await Task.WhenAll(members.Select(member => member.StartAsync()));
-        var topic = await CreateAsync(first);
-        var region = new GroupId(topic.Regions[0]);
-        var append = QueueCommands.Append(new PartitionBatch(new(topic.Id, 0), KafkaFrames.Batch()));
-
-        free[1] = 0.069;
-        await QueueMembers.UntilAsync(() => first.Server.Queue.Range.ObjectionOfDisk(append, region) is not null);
-        var refused = await Assert.ThrowsAsync<RaftException>(
-            () => first.Server.Queue.ProposeAsync(region, append, CancellationToken.None).AsTask());
-        Assert.Contains("7 % of the disk of member store1", refused.Message, StringComparison.Ordinal);
-        Assert.NotNull(second.Server.Queue.Range.ObjectionOfDisk(append));
-        Assert.Null(second.Server.Queue.Regions.Space.Objection());
-
-        // So small a change would not be reported otherwise.
-        free[1] = 0.071;
-        await QueueMembers.UntilAsync(() => first.Server.Queue.Range.ObjectionOfDisk(append, region) is null);
-    }
-
-    [Fact]
     public async Task A_checkpoint_that_fails_does_not_keep_other_regions_from_deleting_their_files()
     {
         var files = new FailingFiles();

@@ -321,46 +321,6 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await RunAsync("topics delete orders");
     }
 
-    [Fact]
-    public async Task A_member_that_is_down_never_makes_a_gap_smaller()
-    {
-        await StartClusterAsync(3);
-        await RunAsync("topics create orders --partitions 1");
-        var region = GroupOf("orders");
-        Assert.Equal(QueueCommandKind.SkipToClock, await PlanAsync(1));
-
-        // The member that has kept running still knows the release of the stopped one.
-        await StopAsync(2);
-        await StopAsync(0);
-        await StartAsync(0);
-        Assert.Equal(QueueCommandKind.SkipToClock, await PlanAsync(0));
-
-        await StopAsync(0, 1);
-        await StartAsync(0, 1);
-        Assert.Null(await PlanAsync(0, finalError: "does not answer: start or remove it"));
-
-        async Task<QueueCommandKind?> PlanAsync(int member, string? finalError = null)
-        {
-            using var limit = new CancellationTokenSource(_limit, new BootTimeProvider());
-            var queue = _running[member].Server.Queue;
-            await queue.Catalog.WaitForReplicaAsync(limit.Token);
-            while (true)
-            {
-                try
-                {
-                    return QueueCommands.KindOf(await queue.Skips.PlanAsync(region, isEmpty: false, limit.Token));
-                }
-                catch (RaftException refusal) when (!limit.IsCancellationRequested)
-                {
-                    if (finalError is not null && refusal.Message.Contains(finalError, StringComparison.Ordinal))
-                    {
-                        return null;
-                    }
-                }
-            }
-        }
-    }
-
     private Task<long> HoldAsync() => _running[0].PutAsync(Sampan.Health.FeatureTable.HoldKey, "key-expiry");
 
     private static async Task SendAsync(IProducer<Null, string> producer, TopicPartition to, params string[] values)

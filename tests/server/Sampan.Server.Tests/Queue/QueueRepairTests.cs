@@ -43,34 +43,6 @@ public sealed class QueueRepairTests : IDisposable
         Assert.Equal(FilesOf(others[0]), FilesOf(back));
     }
 
-    [Fact]
-    public async Task A_member_that_replaces_a_lost_one_gets_all_messages_and_its_share_of_the_leaders()
-    {
-        var options = SmallOptions();
-        await using var cluster = await StartAsync(options);
-        var (first, second, lost) = (cluster.Stores[0], cluster.Stores[1], cluster.Stores[2]);
-        using var producer = Producer(AddressOf(first, second));
-        await SendAsync(producer);
-        var region = await CatchUpAsync(first, 1);
-        await lost.DisposeAsync();
-        var count = 1 + await CompactAsync(producer, [first, second], region);
-        await first.PutAsync("has", "a leader");
-        await HostedStores.RemoveAsync(first, lost.Options);
-
-        await using var joined = await HostedStores.JoinAsync(first, options[3], counter: null, other: second);
-        TestStore[] members = [first, second, joined];
-        var stores = members.Select(member => member.Server.Queue.StoreId).Order().ToArray();
-        await UntilAsync(() => first.Server.Queue.Regions.Replicas.State.Regions.Values.ToArray() is var regions
-            && regions.All(one => one.Report?.Voters.SequenceEqual(stores) == true)
-            && stores.All(store => regions.Count(one => one.Report?.Leader == store) == regions.Length / 3));
-
-        await Task.WhenAll(members.Select(member => CatchUpAsync(member, count)));
-        Assert.All(members, member => Assert.Equal(FilesOf(first), FilesOf(member)));
-        await UntilAsync(() => first.Server.Queue.Catalog.View.Members.Select(one => one.Store).Order()
-            .SequenceEqual(stores));
-        Assert.All(Read(AddressOf(joined), _orders, count), value => Assert.Equal(MessageBytes, value.Length));
-    }
-
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static Task<TestCluster> StartAsync(ServerOptions[] options) =>

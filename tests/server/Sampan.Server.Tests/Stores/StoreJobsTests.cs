@@ -1,9 +1,9 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Composition;
-using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Server.Logging;
+using Sampan.Server.Options;
+using Sampan.Server.Parts;
 using Sampan.Testing;
 
 namespace Sampan.Server.Tests.Stores;
@@ -18,13 +18,12 @@ public sealed class StoreJobsTests : IAsyncDisposable
 
     public StoreJobsTests()
     {
-        var limits = new WorkerThreadOptions
-        {
-            SlowCallLimit = TimeSpan.FromSeconds(1),
-            StallLimit = TimeSpan.FromSeconds(1),
-        };
-        _events = new StoreEvents(new Log(NullLogger.Instance, limits, new OperatorText([]), _time));
-        _jobs = new StoreJobs(_events, _time);
+        var none = new Dictionary<string, string>(StringComparer.Ordinal);
+        var options = ServerOptions.From(Settings.Gather(none, none, filePath: null));
+        var host = new MemberCore(
+            options, new StoreEnvironment { Time = _time }, new(), NullLoggerFactory.Instance).Host;
+        _events = host.Events;
+        _jobs = host.Jobs;
     }
 
     public ValueTask DisposeAsync() => _jobs.DisposeAsync();
@@ -33,9 +32,9 @@ public sealed class StoreJobsTests : IAsyncDisposable
     public async Task A_job_whose_request_failed_is_repeated_after_a_while()
     {
         var attempts = 0;
-        var job = _jobs.Start("test", _ => ++attempts < 3
+        var job = _jobs.Start(new StoreJob("test", _ => ++attempts < 3
             ? Task.FromException(new RaftException(RaftErrorCode.NoLeader, RequestOutcome.NotApplied, "none"))
-            : Task.CompletedTask);
+            : Task.CompletedTask));
         Assert.Equal(1, attempts);
         await MoveTimeUntilAsync(job);
         Assert.Equal(3, attempts);
@@ -46,7 +45,7 @@ public sealed class StoreJobsTests : IAsyncDisposable
     [Fact]
     public async Task A_job_that_fails_otherwise_stops_the_store()
     {
-        _ = _jobs.Start("count", _ => Task.FromException(new InvalidOperationException("a bug")));
+        _ = _jobs.Start(new StoreJob("count", _ => Task.FromException(new InvalidOperationException("a bug"))));
         Assert.Equal("The store stops because its job \"count\" failed: a bug", await _events.Failure);
         await _jobs.DisposeAsync();
     }
@@ -55,14 +54,55 @@ public sealed class StoreJobsTests : IAsyncDisposable
     public async Task A_periodic_job_runs_at_once_and_after_each_interval()
     {
         var count = 0;
-        _jobs.StartPeriodic(
-            "test", TimeSpan.FromSeconds(10), stopping => _runs.Writer.WriteAsync(++count, stopping).AsTask());
+        _ = _jobs.Start(StoreJob.Every(
+            TimeSpan.FromSeconds(10), "test", stopping => _runs.Writer.WriteAsync(++count, stopping).AsTask()));
         Assert.Equal(1, await _runs.Reader.ReadAsync());
         _time.Advance(TimeSpan.FromSeconds(9));
         Assert.Equal(1, count);
         _time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(2, await _runs.Reader.ReadAsync());
         await _jobs.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_change_during_a_step_triggers_the_next_one()
+    {
+        var (changes, count) = (new ChangeSignal(), 0);
+        _ = _jobs.Start(new StoreJob("test", StepAsync) { NextChange = () => changes.Next });
+
+        Assert.Equal(1, await _runs.Reader.ReadAsync());
+        Assert.Equal(2, await _runs.Reader.ReadAsync());
+
+        Task StepAsync(CancellationToken stopping)
+        {
+            if (++count == 1)
+            {
+                changes.Raise();
+            }
+
+            return _runs.Writer.WriteAsync(count, stopping).AsTask();
+        }
+    }
+
+    [Fact]
+    public async Task Work_runs_once_for_each_key_and_the_stop_waits_for_it()
+    {
+        var (released, begun) = (new TaskCompletionSource(), new List<int>());
+        Array.ForEach([1, 2, 1], Begin);
+
+        var stop = _jobs.DisposeAsync().AsTask();
+        Begin(3);
+
+        Assert.Equal([1, 2], begun);
+        Assert.False(stop.IsCompleted);
+        released.SetResult();
+        await stop;
+
+        void Begin(int key) => _jobs.Begin("test", (UInt128)key, _ =>
+        {
+            begun.Add(key);
+            return released.Task;
+        });
     }
 
     private async Task MoveTimeUntilAsync(Task ended)

@@ -36,7 +36,10 @@ public sealed class DeliveryTests : IDisposable
     {
         var settings = new ReceiverSettings
         {
-            Url = "http://127.0.0.1/robot/send", Token = "a b", Secret = "SEC-test-secret", Mention = ["13800000000"],
+            Url = "http://127.0.0.1/robot/send",
+            Token = "a b",
+            Secret = "SEC-test-secret",
+            Mention = ["13800000000"],
         };
         var receiver = new DingTalkReceiver("ops", settings, _origin, _http, _time);
         await receiver.SendAsync([New("backup", "No *backup*\n@all")], default);

@@ -95,7 +95,10 @@ internal sealed class MemoryCluster : ISagaCluster
             {
                 _keys[put.Key.ToStringUtf8()] = new KeyValue
                 {
-                    Key = put.Key, Value = put.Value, Lease = put.Lease, ModRevision = _revision,
+                    Key = put.Key,
+                    Value = put.Value,
+                    Lease = put.Lease,
+                    ModRevision = _revision,
                 };
             }
             else

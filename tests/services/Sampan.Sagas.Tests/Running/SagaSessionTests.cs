@@ -417,7 +417,11 @@ public sealed partial class SagaSessionTests
         const string Key = "/sampan/sagas/transfer/requests/1";
         var request = new SagaRequest
         {
-            Action = action, NoEffect = noEffect, By = "ann", Reason = "the bank called", Call = call,
+            Action = action,
+            NoEffect = noEffect,
+            By = "ann",
+            Reason = "the bank called",
+            Call = call,
         };
         await _cluster.WriteAsync(
             new EtcdTransaction().Put(Key, JsonSerializer.Serialize(request, SagaJson.Readable.SagaRequest)), default);

@@ -105,7 +105,8 @@ public sealed class PageTests
         using var http = new HttpClient { BaseAddress = new Uri($"http://{cluster.Endpoints[0]}") };
         using var client = new SampanClient(new SampanClientOptions
         {
-            Addresses = [$"http://{cluster.Endpoints[0]}"], RequestTimeout = TimeSpan.FromMinutes(3),
+            Addresses = [$"http://{cluster.Endpoints[0]}"],
+            RequestTimeout = TimeSpan.FromMinutes(3),
         });
         await client.KeyValues().PutAsync("key", "value");
 
@@ -309,7 +310,8 @@ public sealed class PageTests
         await using var cluster = await LocalCluster.StartAsync(hasPage: true);
         using var client = new SampanClient(new SampanClientOptions
         {
-            Addresses = [$"http://{cluster.Endpoints[0]}"], RequestTimeout = TimeSpan.FromMinutes(3),
+            Addresses = [$"http://{cluster.Endpoints[0]}"],
+            RequestTimeout = TimeSpan.FromMinutes(3),
         });
         await client.KeyValues().PutAsync("key", "value");
         using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");
@@ -360,7 +362,8 @@ public sealed class PageTests
         await AddUserAsync(http, "ann", "reader");
         await PostAsync(http, "auth/role/grant", new
         {
-            name = "reader", perm = new { key = Base64("/sampan/sagas/"), range_end = Base64("/sampan/sagas0") },
+            name = "reader",
+            perm = new { key = Base64("/sampan/sagas/"), range_end = Base64("/sampan/sagas0") },
         });
         await PostAsync(http, "auth/enable", new { });
         using var browser = new Browser($"http://{cluster.Endpoints[0]}/ui/");

@@ -26,8 +26,11 @@ public sealed class TestMap(Site site, string name)
             var document = new MapDocument(new ClusterAccess(site.Cluster, "test", time), name);
             return new ShardsRun(document, time, TextWriter.Null, CancellationToken.None)
             {
-                LockTimeout = Unlimited, AnnounceTimeout = Unlimited, StandbyTimeout = Unlimited,
-                StallTimeout = Unlimited, IsKill = exception => exception is EndOfStreamException,
+                LockTimeout = Unlimited,
+                AnnounceTimeout = Unlimited,
+                StandbyTimeout = Unlimited,
+                StallTimeout = Unlimited,
+                IsKill = exception => exception is EndOfStreamException,
             };
         }
     }

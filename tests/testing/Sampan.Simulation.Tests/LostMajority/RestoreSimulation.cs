@@ -136,7 +136,9 @@ internal sealed class RestoreSimulation
                 {
                     new FirstState(files, ScenarioStore.DataPath)
                     {
-                        Identity = identity, Origin = new byte[1], SegmentBytes = 128 * 1024,
+                        Identity = identity,
+                        Origin = new byte[1],
+                        SegmentBytes = 128 * 1024,
                     }.Write([backup()]);
                 }
             }));

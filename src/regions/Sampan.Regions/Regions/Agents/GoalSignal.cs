@@ -37,6 +37,6 @@ internal sealed class GoalSignal
         }
     }
 
-    /// <summary>Makes the jobs check now: this store has created the placement group, for example.</summary>
+    /// <summary>Makes the jobs check now: this store has begun to lead a queue region.</summary>
     public void Wake() => _changes.Raise();
 }

@@ -33,21 +33,19 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     private (long Timestamp, RegionWindow Window)? _survey;
 
     /// <summary>The message queue of this store; null if it has none.</summary>
-    public QueuePlacement? Queue { get; init; }
+    public IPlacedQueue? Queue { get; init; }
 
     /// <summary>Decides until the term ends.</summary>
     public async Task LeadAsync()
     {
         var begun = host.Time.GetTimestamp();
-        while (host.Groups is { } groups && groups.TryGet(RegionNumber.Placement, out var placement))
+        while (host.ReplicaOf(RegionNumber.Placement) is { } placement)
         {
             // Stores work on few goals at a time, so the end of one can allow the next decision.
             var changed = goals.Next;
-            if (!await TryDecideAsync(groups, placement, host.Time.GetElapsedTime(begun)).ConfigureAwait(false))
+            if (!await TryDecideAsync(host.Groups, placement, host.Time.GetElapsedTime(begun)).ConfigureAwait(false))
             {
-                await changed.WaitAsync(_interval, host.Time, term.Ended)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                term.Ended.ThrowIfCancellationRequested();
+                await ChangeSignal.WaitAsync(changed, _interval, host.Time, term.Ended).ConfigureAwait(false);
             }
         }
     }
@@ -109,7 +107,7 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
 
     private async Task<bool> DecideAsync(IGroupDirectory groups, IRaftGroup placement, PlacementState state)
     {
-        var (time, hasKeys) = (host.Time.GetUtcNow(), RegionReplicas.HasKeys(state, groups));
+        var (time, hasKeys) = (host.Time.GetUtcNow(), RegionReplicas.HasKeys(state, host));
         var joining = FindJoining(state);
         var overview = new ClusterOverview(state, Measure(state, _heardForKeys, hasKeys), time, options)
         { Joining = joining };
@@ -210,11 +208,8 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
         var silence = new Dictionary<ulong, TimeSpan>();
         foreach (var store in state.Stores.Keys)
         {
-            var isConnected = store == host.Store?.Identity.Store.Value
-                || host.Transport?.IsConnected(new StoreId(store)) == true;
-
             // A store whose replicas are stopped is of no more use than one that does not answer.
-            var isWorking = isConnected && host.Disk.StateOf(store) < DiskState.Stopped
+            var isWorking = host.CanReach(new StoreId(store)) && host.Disk.StateOf(store) < DiskState.Stopped
                 && (!needsLibrary || state.Stores[store].Report.Problem is null);
             if (isWorking || !heard.TryGetValue(store, out var since))
             {

@@ -21,9 +21,6 @@ namespace Sampan.Regions.Agents;
 internal sealed class QueueRescue(
     StoreHost host, IGroupDirectory groups, IRaftGroup placement, CommandClient<PlacementState> client, LeaderTerm term)
 {
-    /// <summary>Begins the reason in the history for lost partitions. An alarm looks for this text.</summary>
-    public const string MessagesLost = "no member has a copy of it: its messages are lost, in the partitions ";
-
     private static readonly TimeSpan _limit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(100);
 
@@ -34,7 +31,7 @@ internal sealed class QueueRescue(
     /// <param name="stores">The members of the cluster, which must all answer.</param>
     /// <param name="queue">The queue of this store; null if it has none.</param>
     /// <param name="isRecovery">Whether the cluster was recovered from one member.</param>
-    public async Task RunAsync(StoreId[] stores, QueuePlacement? queue, bool isRecovery)
+    public async Task RunAsync(StoreId[] stores, IPlacedQueue? queue, bool isRecovery)
     {
         var recovered = isRecovery ? queue : null;
         var state = await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false);
@@ -60,7 +57,7 @@ internal sealed class QueueRescue(
             if (best.Members is null || RegionRescue.IsLost(best.Members, _cluster))
             {
                 var (store, reason) = best.Members is null
-                    ? (host.Store?.Identity.Store ?? default, await NameLossAsync(region, queue).ConfigureAwait(false))
+                    ? (host.Self, await NameLossAsync(region, queue).ConfigureAwait(false))
                     : (best.Store, "that member has its newest copy; the last messages may be missing");
                 await KeepFilesAsync(stores.Except([best.Store]), region, state).ConfigureAwait(false);
                 await client.ProposeAsync(new RescueQueueRegion(region, store.Value, reason), term.Token, term.Ended)
@@ -84,10 +81,10 @@ internal sealed class QueueRescue(
         }
     }
 
-    private async Task<string> NameLossAsync(ulong region, QueuePlacement? queue) => queue is not null
+    private async Task<string> NameLossAsync(ulong region, IPlacedQueue? queue) => queue is not null
         && await queue.NamePartitionsAsync(RegionNumber.ToGroup(region), term.Ended).ConfigureAwait(false)
             is { Length: > 0 } partitions
-            ? MessagesLost + partitions
+            ? new DataLoss(partitions).ToReason()
             : "no member has a copy of it, and no topic has a partition in it";
 
     private async Task<(StoreId Store, Configuration? Members, ulong Index)> FindAsync(StoreId store, ulong region)
@@ -109,7 +106,7 @@ internal sealed class QueueRescue(
     private async Task KeepFilesAsync(IEnumerable<StoreId> stores, ulong region, PlacementState state)
     {
         ulong[] asked = [.. stores.Select(store => store.Value)];
-        var body = StoreQuestions.Encode(writer => writer.Write(RegionNumber.ToGroup(region).Value));
+        var body = StoreQuestions.Encode(RegionNumber.ToGroup(region).Value);
         var answers = await host.Questions.AskAsync(asked, Question.KeepFiles, body, term.Ended).ConfigureAwait(false);
         if (Array.FindAll(asked, store => answers.GetValueOrDefault(store) is not []) is [_, ..] failed)
         {
@@ -120,7 +117,7 @@ internal sealed class QueueRescue(
         }
     }
 
-    private async Task SkipAsync(GroupId region, QueuePlacement queue)
+    private async Task SkipAsync(GroupId region, IPlacedQueue queue)
     {
         var command = await queue.PlanSkipAsync(region, false, term.Ended).ConfigureAwait(false);
         if (command.Length > 0)

@@ -31,76 +31,52 @@ internal sealed class RegionAgent
     private readonly StoreHost _host;
     private readonly RegionReplicas _replicas;
     private readonly DurableRegions _machines;
-    private readonly QueuePlacement _queue;
+    private readonly QueuePlacement? _queue;
     private readonly RegionReporter _reporter;
     private readonly RegionMover _mover;
     private readonly CommandClient<PlacementState> _placement;
-    private readonly GoalSignal _goals;
     private readonly PlacementCopier _copier;
 
     // Guards a report until it is applied, so that an older report of a region cannot replace a newer one.
     private readonly SemaphoreSlim _reporting = new(1);
 
-    // The work on regions, by number.
-    private readonly Dictionary<ulong, Task> _running = [];
     private long _surveyedAt;
 
     /// <summary>The agent of a store that runs.</summary>
-    public RegionAgent(StoreHost host, RegionStore regions, RegionReporter reporter, TimeSpan requestTimeout)
+    public RegionAgent(
+        StoreHost host, RegionStore regions, RegionReporter reporter, TimeSpan requestTimeout, IPlacedQueue? queue)
     {
         _host = host;
         _replicas = regions.Replicas;
         _machines = regions.Machines;
-        _queue = regions.Queue;
+        _queue = queue is null ? null : new QueuePlacement(host, regions, queue);
         _reporter = reporter;
-        _goals = regions.Goals;
-        _copier = new PlacementCopier(_goals);
+        _copier = new PlacementCopier(regions.Goals);
         _mover = new RegionMover(group => new RegionClient(new LocalChannel(group, host), requestTimeout, host.Time));
         _placement = new CommandClient<PlacementState>(
             PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), requestTimeout, host.Time);
     }
 
-    /// <summary>Works until it is canceled.</summary>
-    public async Task RunAsync(CancellationToken stopping)
-    {
-        var (changed, interval) = (_goals.Next, _idleInterval);
-        try
-        {
-            while (true)
-            {
-                await changed.WaitAsync(interval, _host.Time, stopping)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                stopping.ThrowIfCancellationRequested();
-                (changed, interval) = (_goals.Next, _idleInterval);
-                if (_host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true
-                    && !placement.Status.IsRemoved)
-                {
-                    interval = await TryCheckAsync(placement, stopping).ConfigureAwait(false);
-                }
-                else if (_replicas.State.Stores.Count > 0 || _host.WasRemoved(RegionNumber.Placement))
-                {
-                    // The store was removed, and gets no goals anymore. The next leaders replace its replicas.
-                    await _host.HandOverAsync(group => RegionNumber.Of(group) > 0, stopping).ConfigureAwait(false);
-                }
-            }
-        }
-        finally
-        {
-            // The work uses the database, which is closed afterwards.
-            await Task.WhenAll(_running.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    /// <summary>The time until the next check, if no goal changes before.</summary>
+    public TimeSpan Interval { get; private set; } = _idleInterval;
 
-    private async Task<TimeSpan> TryCheckAsync(IRaftGroup placement, CancellationToken stopping)
+    /// <summary>Checks the regions once, and begins the work that they need. One caller at a time.</summary>
+    public async Task CheckAsync(CancellationToken stopping)
     {
-        try
+        Interval = _idleInterval;
+        if (_host.ReplicaOf(RegionNumber.Placement) is { Status.IsRemoved: false } placement)
         {
-            return await CheckAsync(placement, stopping).ConfigureAwait(false);
+            Interval = await CheckAsync(placement, stopping).ConfigureAwait(false);
         }
-        catch (RaftException)
+        else if (_replicas.State.Stores.Count > 0 || _host.WasRemoved(RegionNumber.Placement))
         {
-            // The placement group has no leader, for example. The next check tries again.
-            return _idleInterval;
+            // The store was removed, and gets no goals anymore. The next leaders replace its replicas.
+            await _host.HandOverAsync(group => RegionNumber.Of(group) > 0, stopping).ConfigureAwait(false);
+        }
+        else if (_host.ReplicaOf(RegionNumber.Placement) is null)
+        {
+            await _host.WaitForReplicaAsync(RegionNumber.Placement, stopping).ConfigureAwait(false);
+            Interval = TimeSpan.Zero;
         }
     }
 
@@ -113,8 +89,7 @@ internal sealed class RegionAgent
         var state = await (isPartial
             ? new PlacementPart([]).ReadAsync(placement, stopping)
             : SurveyAsync(placement, stopping)).ConfigureAwait(false);
-        var present = isPartial ? state.Regions.Keys
-            : (_host.Groups?.List() ?? []).Select(group => RegionNumber.Of(group.Id));
+        var present = isPartial ? state.Regions.Keys : _host.Groups.List().Select(group => RegionNumber.Of(group.Id));
         var led = present.Where(Leads).ToList();
 
         // After a recovery, the regions are at different points in time. No keys move until that is repaired.
@@ -122,31 +97,26 @@ internal sealed class RegionAgent
         var movable = generation == state.RecoveryGeneration ? led : [];
 
         // The keys of an open move are unavailable, so it does not wait until the placement group takes a report.
-        await BeginWorkAsync(movable.Where(region => FindOpenMove(region) is not null), state, stopping)
-            .ConfigureAwait(false);
+        BeginWork(movable.Where(region => FindOpenMove(region) is not null), state);
         var isRegular = !isPartial && _reporter.MaybeMeasure();
         await ReportAsync(state, led, isRegular, stopping).ConfigureAwait(false);
         var isCreating = await CreateAndDeleteAsync(state, generation, led, stopping).ConfigureAwait(false);
-        await BeginWorkAsync(
-            movable.Where(region => state.Regions.GetValueOrDefault(region)?.Goal is not null), state, stopping)
-            .ConfigureAwait(false);
-        await (isPartial ? Task.CompletedTask : _queue.ContinueAsync(_host, placement, stopping)).ConfigureAwait(false);
+        BeginWork(movable.Where(region => state.Regions.GetValueOrDefault(region)?.Goal is not null), state);
+        if (!isPartial && _queue is not null)
+        {
+            await _queue.ContinueAsync(placement, stopping).ConfigureAwait(false);
+        }
+
         var hasGoals = state.Rescue > 0
             || state.Regions.Values.Any(region => region.Goal is not null || region.Creator != 0);
         return isCreating ? _creationInterval : hasGoals ? _interval : _idleInterval;
     }
 
-    private async Task BeginWorkAsync(IEnumerable<ulong> regions, PlacementState state, CancellationToken stopping)
+    private void BeginWork(IEnumerable<ulong> regions, PlacementState state)
     {
-        foreach (var (region, ended) in _running.Where(one => one.Value.IsCompleted).ToArray())
+        foreach (var region in regions)
         {
-            _running.Remove(region);
-            await ended.ConfigureAwait(false);
-        }
-
-        foreach (var region in regions.Where(region => !_running.ContainsKey(region)))
-        {
-            _running.Add(region, WorkAsync(region, state, stopping));
+            _host.Jobs.Begin("change a region", region, stopping => WorkAsync(region, state, stopping));
         }
     }
 
@@ -160,8 +130,7 @@ internal sealed class RegionAgent
     }
 
     private bool Leads(ulong region) => region > 0
-        && _host.Groups?.TryGet(RegionNumber.ToGroup(region), out var group) == true
-        && group.Status is { IsLeader: true, Failure: null };
+        && _host.StatusOf(RegionNumber.ToGroup(region)) is { IsLeader: true, Failure: null };
 
     private async Task ReportAsync(
         PlacementState state, IReadOnlyCollection<ulong> led, bool isRegular, CancellationToken stopping)
@@ -185,11 +154,7 @@ internal sealed class RegionAgent
     private async Task<bool> CreateAndDeleteAsync(
         PlacementState state, ulong generation, List<ulong> led, CancellationToken stopping)
     {
-        if (_host is not { Store.Identity: { } self, Groups: { } groups })
-        {
-            return false;
-        }
-
+        var (self, groups) = (_host.Store.Identity, _host.Groups);
         var alone = StoreHost.VotersOn([self.Store.Value]);
         var first = new Configuration([.. alone.Voters], [], [], [], autoLeave: false, [.. alone.Members], generation);
         var created = state.FindRegionsToCreate(self.Store.Value, self.Incarnation.ToString()).Except(led)
@@ -255,8 +220,8 @@ internal sealed class RegionAgent
 
     // If only this store is cut off from the leader of the target region, another one must end the move.
     private Task HandOverIfCutOffAsync(ulong region, CancellationToken stopping) =>
-        FindOpenMove(region) is { } move && _host.Groups?.TryGet(move.Target, out var target) == true
-            && (target.Status.Leader == ReplicaId.None || target.Status.Failure is not null)
+        FindOpenMove(region) is { } move && _host.StatusOf(move.Target) is { } target
+            && (target.Leader == ReplicaId.None || target.Failure is not null)
             ? _host.HandOverAsync(group => RegionNumber.Of(group) == region, stopping)
             : Task.CompletedTask;
 
@@ -277,7 +242,7 @@ internal sealed class RegionAgent
     public async Task<bool> StepAsync(ulong region, PlacementState state, MoveSeries series, CancellationToken stopping)
     {
         var group = RegionNumber.ToGroup(region);
-        if (_host.Groups is not { } groups || !groups.TryGet(group, out var found) || !found.Status.IsLeader
+        if (_host.ReplicaOf(group) is not { Status.IsLeader: true } found
             || _reporter.Find(region, series.MiddleKey) is not { } present)
         {
             return false;

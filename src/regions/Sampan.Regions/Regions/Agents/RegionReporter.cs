@@ -13,38 +13,25 @@ using Sampan.Regions.Storage;
 namespace Sampan.Regions.Agents;
 
 /// <summary>Describes this store and its regions to the placement group. One caller at a time measures.</summary>
-internal sealed class RegionReporter
+internal sealed class RegionReporter(StoreHost host, RegionStore regions, KeyValueOptions options, IPlacedQueue? queue)
 {
-    private readonly StoreHost _host;
-    private readonly RegionStore _regions;
-    private readonly KeyValueOptions _options;
-
     // The latest measurements of the regions of this store. The next ones replace the table, which others may read.
     private Dictionary<ulong, (RegionLoad.Measured Load, long PerSecond)> _measured = [];
-    private long _measuredAt;
+    private long _measuredAt = host.Time.GetTimestamp();
     private long _measuredBytes;
-
-    /// <summary>A reporter for the regions of a store.</summary>
-    public RegionReporter(StoreHost host, RegionStore regions, KeyValueOptions options)
-    {
-        _host = host;
-        _regions = regions;
-        _options = options;
-        _measuredAt = host.Time.GetTimestamp();
-    }
 
     /// <summary>
     /// Measures every 10 s. After many writes it does so earlier, or regions would be far too large when they split.
     /// </summary>
     public bool MaybeMeasure()
     {
-        var (seconds, written) = (_host.Time.GetElapsedTime(_measuredAt).TotalSeconds, _regions.Database.WrittenBytes);
-        if (seconds < (written - _measuredBytes > _options.Placement.SplitBytes / 8 ? 1 : 10))
+        var (seconds, written) = (host.Time.GetElapsedTime(_measuredAt).TotalSeconds, regions.Database.WrittenBytes);
+        if (seconds < (written - _measuredBytes > options.Placement.SplitBytes / 8 ? 1 : 10))
         {
             return false;
         }
 
-        (_measuredAt, _measuredBytes) = (_host.Time.GetTimestamp(), written);
+        (_measuredAt, _measuredBytes) = (host.Time.GetTimestamp(), written);
         Measure(seconds);
         return true;
     }
@@ -53,9 +40,9 @@ internal sealed class RegionReporter
     public void Measure(double seconds)
     {
         var measured = new Dictionary<ulong, (RegionLoad.Measured, long)>();
-        foreach (var group in _host.Groups?.List() ?? [])
+        foreach (var group in host.Groups.List())
         {
-            if (_regions.Machines.Find(group.Id) is { } machine)
+            if (regions.Machines.Find(group.Id) is { } machine)
             {
                 var load = machine.TakeLoad();
                 measured[RegionNumber.Of(group.Id)] = (load, load.PerSecond(seconds));
@@ -69,7 +56,7 @@ internal sealed class RegionReporter
     public PresentRegion? Find(ulong region, byte[]? middleKey = null)
     {
         var group = RegionNumber.ToGroup(region);
-        if (_host.Groups?.TryGet(group, out var found) != true || found is null)
+        if (host.ReplicaOf(group) is not { } found)
         {
             return null;
         }
@@ -80,20 +67,20 @@ internal sealed class RegionReporter
             return new PresentRegion
             {
                 Region = region,
-                Store = Store.Value,
+                Store = host.Self.Value,
                 Members = status.Configuration,
                 HasUncommittedMembers = !status.IsConfigurationCommitted,
                 IsConnected = IsConnected,
                 Range = null,
-                Bytes = _regions.Queue.SizeOf(group),
+                Bytes = queue?.SizeOf(group) ?? 0,
             };
         }
 
-        return _regions.Machines.Find(group) is { } machine && machine.Report is var report
+        return regions.Machines.Find(group) is { } machine && machine.Report is var report
             ? new PresentRegion
             {
                 Region = region,
-                Store = Store.Value,
+                Store = host.Self.Value,
                 Members = found.Status.Configuration,
                 Range = report.Range,
                 Bytes = SizeOf(group, report.Range),
@@ -105,7 +92,7 @@ internal sealed class RegionReporter
     }
 
     /// <summary>Returns the key that divides a region in halves; null if it is unknown.</summary>
-    public byte[]? FindMiddle(GroupId group) => _regions.Machines.Find(group)?.Report.Range is { } range
+    public byte[]? FindMiddle(GroupId group) => regions.Machines.Find(group)?.Report.Range is { } range
         ? RangeMiddle.Find(range, part => SizeOf(group, part))
         : null;
 
@@ -139,19 +126,17 @@ internal sealed class RegionReporter
             : null;
     }
 
-    private StoreId Store => _host.Store?.Identity.Store ?? default;
-
-    private bool IsConnected(ulong store) => _host.Transport?.IsConnected(new StoreId(store)) != false;
+    private bool IsConnected(ulong store) => host.Transport?.IsConnected(new StoreId(store)) != false;
 
     private ReportedRegion? Describe(ulong region, PlacementState state, bool isMeasured)
     {
         var group = RegionNumber.ToGroup(region);
-        if (_host.Groups is not { } groups || !groups.TryGet(group, out var found))
+        if (host.ReplicaOf(group) is not { } found)
         {
             return null;
         }
 
-        if (_regions.Machines.Find(group) is not { } machine)
+        if (regions.Machines.Find(group) is not { } machine)
         {
             return RegionNumber.IsQueue(region) ? DescribeQueueRegion(found, state) : null;
         }
@@ -165,7 +150,7 @@ internal sealed class RegionReporter
             Term = status.Term,
             Version = report.Version,
             Keys = KeyBounds.Of(report.Range),
-            Leader = Store.Value,
+            Leader = host.Self.Value,
             Voters = members.Voters,
             Learners = members.Learners,
             Bytes = isMeasured ? SizeOf(group, report.Range) : 0,
@@ -188,8 +173,8 @@ internal sealed class RegionReporter
 
         // A leader without a majority still leads for a while. Its report would count as that of the continued group.
         if (state.Regions.GetValueOrDefault(RegionNumber.Of(group.Id))?.Rescuer > 0
-            && _host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true
-            && RegionRescue.IsLost(status.Configuration, placement.Status.Configuration))
+            && host.StatusOf(RegionNumber.Placement) is { } placement
+            && RegionRescue.IsLost(status.Configuration, placement.Configuration))
         {
             return null;
         }
@@ -200,10 +185,10 @@ internal sealed class RegionReporter
             Region = RegionNumber.Of(group.Id),
             Term = status.Term,
             Version = status.Configuration.RecoveryGeneration,
-            Leader = Store.Value,
+            Leader = host.Self.Value,
             Voters = members.Voters,
             Learners = members.Learners,
-            Bytes = _regions.Queue.SizeOf(group.Id),
+            Bytes = queue?.SizeOf(group.Id) ?? 0,
         };
     }
 
@@ -211,27 +196,27 @@ internal sealed class RegionReporter
     private bool IsNearEnd(GroupId group, KeyRange? range, byte[]? key) =>
         key is not null && range is { } keys && keys.Contains(key)
         && SizeOf(group, keys.IsUnbounded ? KeyRange.From(key) : KeyRange.Between(key, keys.End))
-            <= _options.Placement.SplitBytes / 16;
+            <= options.Placement.SplitBytes / 16;
 
     // Keys that have left the range count until a compaction, so they are excluded.
     private long SizeOf(GroupId group, KeyRange? range) =>
-        range is { } keys ? _regions.Database.EstimateBytes(new RegionKeys(group).Range(keys)) : 0;
+        range is { } keys ? regions.Database.EstimateBytes(new RegionKeys(group).Range(keys)) : 0;
 
     private ReportedStore DescribeStore(PlacementState state)
     {
-        var disk = _options.ReadUsage(_regions.Database.DataPath);
+        var disk = options.ReadUsage(regions.Database.DataPath);
         return new ReportedStore
         {
-            Store = Store.Value,
-            Incarnation = _host.Store?.Identity.Incarnation.ToString() ?? string.Empty,
-            Name = _options.StoreName,
-            Zone = _options.Zone,
-            Problem = _regions.Problem,
-            HasKafkaAddress = state.HasQueue ? _regions.Queue.HasKafkaAddress : null,
+            Store = host.Self.Value,
+            Incarnation = host.Store.Identity.Incarnation.ToString(),
+            Name = options.StoreName,
+            Zone = options.Zone,
+            Problem = regions.Problem,
+            HasKafkaAddress = state.HasQueue ? queue?.HasKafkaAddress == true : null,
             TotalBytes = disk.TotalBytes,
 
             // The leaders of queue regions refuse messages by this number, so it is the one by which this store does.
-            FreeBytes = state.HasQueue && _regions.Space.FreePart is { } part
+            FreeBytes = state.HasQueue && regions.Space.FreePart is { } part
                 ? (long)(part * disk.TotalBytes)
                 : disk.FreeBytes,
             Release = typeof(RegionReporter).Assembly.GetName().Version?.ToString(3) ?? string.Empty,

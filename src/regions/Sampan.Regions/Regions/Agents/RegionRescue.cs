@@ -23,9 +23,6 @@ namespace Sampan.Regions.Agents;
 internal sealed class RegionRescue(
     StoreHost host, IGroupDirectory groups, IRaftGroup placement, CommandClient<PlacementState> client, LeaderTerm term)
 {
-    /// <summary>The reason in the history for keys without a copy. An alarm looks for this text.</summary>
-    public const string KeysLost = "no member has a copy of these keys: their values are lost";
-
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(200);
 
@@ -41,13 +38,13 @@ internal sealed class RegionRescue(
     private ulong _version = (ulong)(host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / 10;
 
     /// <summary>Returns when each key has one owner, or when the rescue has ended with a reason why not.</summary>
-    public async Task RunAsync(QueuePlacement? queue)
+    public async Task RunAsync(IPlacedQueue? queue)
     {
         _state = await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false);
         var isRecovery = _cluster.RecoveryGeneration != _state.RecoveryGeneration;
         await ProposeAsync(new BeginRescue("the cluster was recovered from one member")).ConfigureAwait(false);
         var stores = _cluster.Members.ToArray().Select(member => member.Store).ToArray();
-        var absent = stores.Where(store => store != Self && host.Transport?.IsConnected(store) != true).ToArray();
+        var absent = stores.Where(store => !host.CanReach(store)).ToArray();
         if (absent.Length > 0 && !isRecovery)
         {
             var failure = $"there is no connection to {_state.NamesOf(absent.Select(store => store.Value))}, which may "
@@ -63,7 +60,7 @@ internal sealed class RegionRescue(
         await writes.ListAsync(ReadAsync).ConfigureAwait(false);
 
         // A cluster that only uses the message queue gets no region of keys.
-        var hasKeys = claims.Count > 0 || RegionReplicas.HasKeys(_state, groups);
+        var hasKeys = claims.Count > 0 || RegionReplicas.HasKeys(_state, host);
         while (hasKeys
             && RescueSteps.FindNext(claims, recovered) is var step && (step is not null || !AreReported(claims)))
         {
@@ -87,7 +84,7 @@ internal sealed class RegionRescue(
         !HasMajority(region, region.Voters, cluster)
         || (region.IsJoint && !HasMajority(region, region.VotersOutgoing, cluster));
 
-    private StoreId Self => host.Store?.Identity.Store ?? default;
+    private StoreId Self => host.Self;
 
     // Clients find the new owners by the reports.
     private bool AreReported(List<RangeClaim> claims) => claims.All(claim => claim.IsLost
@@ -209,7 +206,7 @@ internal sealed class RegionRescue(
             return;
         }
 
-        var reason = step.Source is not { } source ? KeysLost
+        var reason = step.Source is not { } source ? DataLoss.Keys.ToReason()
             : $"{_state.NameOf(source.Store.Value)} has their newest copy, in region {RegionNumber.Of(source.Region)}; "
                 + "the last writes may be missing";
         await ProposeAsync(step.Region is { } known

@@ -15,90 +15,68 @@ using Sampan.Routing;
 namespace Sampan.Regions.Agents;
 
 /// <summary>
-/// The job that proposes what is due by the clock: it deletes expired keys, cleans up after abandoned backups and
-/// writes, and upgrades the regions. An attempt that fails is repeated a second later.
+/// The jobs that propose what is due by the clock: they delete expired keys, clean up after abandoned backups and
+/// writes, and upgrade the regions. An attempt that fails is repeated a second later.
 /// </summary>
 internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan requestTimeout)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<GroupId, Task> _running = [];
-
-    /// <summary>Works until it is canceled.</summary>
-    public async Task RunAsync(CancellationToken stopping)
-    {
-        using var timer = new PeriodicTimer(_interval, host.Time);
-        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
-        {
-            foreach (var (group, ended) in _running.Where(pair => pair.Value.IsCompleted).ToArray())
-            {
-                _running.Remove(group);
-                await ended.ConfigureAwait(false);
-            }
-
-            if (store.Replicas.State is { AreRegionsUpgraded: false } state && Leads(RegionNumber.Placement)
-                && RegionReplicas.HasKeys(state, host.Groups))
-            {
-                Begin(RegionNumber.Placement, () => store.Upgrade.EnsureAsync(host));
-            }
-
-            if (host.Groups?.TryGet(RegionNumber.Placement, out var placement) == true)
-            {
-                // The first write across regions can come while a member is down.
-                var members = placement.Status.Configuration;
-                Feature[] features = [Feature.Transactions, Feature.IfPresent];
-                Begin(default, () => host.Features.PrepareAsync(members, stopping, features));
-            }
-
-            var now = host.Time.GetUtcNow().UtcTicks;
-            foreach (var (group, region) in store.Machines.All)
-            {
-                // Only this replica knows of its view, so a follower proposes the command too.
-                var (expiry, view, hold, _, _) = region.Deadlines;
-                if (IsDue(view, now) || ((IsDue(expiry, now) || (hold.IsOpen && hold.EndTicks > now)) && Leads(group)))
-                {
-                    BeginWork(group, region, stopping);
-                }
-            }
-        }
-    }
-
-    /// <summary>Looks for abandoned writes until it is canceled. They block keys, so it does so more often.</summary>
-    public async Task CheckWritesAsync(AbandonedWrites abandoned, CancellationToken stopping)
-    {
-        using var timer = new PeriodicTimer(_interval / 2, host.Time);
-        while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
+    /// <summary>Declares the jobs. Abandoned writes block keys, so they are searched more often.</summary>
+    public StoreJob[] DeclareJobs(AbandonedWrites abandoned) =>
+    [
+        StoreJob.Every(_interval, "find expired keys", _ => CheckAsync()) with { Needs = RegionNumber.Placement },
+        StoreJob.Every(_interval / 2, "complete abandoned writes", _ =>
         {
             abandoned.Check(store.Machines.All.Select(pair => (pair.Key, pair.Value.Deadlines)), Leads);
-        }
-    }
+            return Task.CompletedTask;
+        }) with { Needs = RegionNumber.Placement },
+    ];
 
     private static bool IsDue(long ticks, long nowTicks) => ticks != 0 && ticks <= nowTicks;
 
-    private static async Task TryAsync(Task work)
+    private Task CheckAsync()
+    {
+        if (store.Replicas.State is { AreRegionsUpgraded: false } state && Leads(RegionNumber.Placement)
+            && RegionReplicas.HasKeys(state, host))
+        {
+            host.Jobs.Begin("upgrade the regions", key: 0, _ => TryUpgradeAsync());
+        }
+
+        if (host.StatusOf(RegionNumber.Placement)?.Configuration is { } members)
+        {
+            // The first write across regions can come while a member is down.
+            Feature[] features = [Feature.Transactions, Feature.IfPresent];
+            host.Jobs.Begin("ask for features", key: 0, ended => host.Features.PrepareAsync(members, ended, features));
+        }
+
+        var now = host.Time.GetUtcNow().UtcTicks;
+        foreach (var (group, region) in store.Machines.All)
+        {
+            // Only this replica knows of its view, so a follower proposes the command too.
+            var (expiry, view, hold, _, _) = region.Deadlines;
+            if (IsDue(view, now) || ((IsDue(expiry, now) || (hold.IsOpen && hold.EndTicks > now)) && Leads(group)))
+            {
+                host.Jobs.Begin("delete expired keys", group.Value, stopping => WorkAsync(group, region, stopping));
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private async Task TryUpgradeAsync()
     {
         try
         {
-            await work.ConfigureAwait(false);
+            await store.Upgrade.EnsureAsync(host).ConfigureAwait(false);
         }
         catch (RaftException)
         {
-            // The group has no leader, or a member is not upgraded yet.
+            // A member is not upgraded yet, which is no failure.
         }
     }
 
-    private bool Leads(GroupId group) => host.Groups?.TryGet(group, out var found) == true && found.Status.IsLeader;
-
-    private void BeginWork(GroupId group, DurableRegion region, CancellationToken stopping) =>
-        Begin(group, () => WorkAsync(group, region, stopping));
-
-    private void Begin(GroupId group, Func<Task> work)
-    {
-        if (!_running.ContainsKey(group))
-        {
-            _running.Add(group, TryAsync(work()));
-        }
-    }
+    private bool Leads(GroupId group) => host.StatusOf(group)?.IsLeader == true;
 
     private async Task WorkAsync(GroupId group, DurableRegion region, CancellationToken stopping)
     {

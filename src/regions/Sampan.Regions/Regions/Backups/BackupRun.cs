@@ -16,7 +16,11 @@ namespace Sampan.Regions.Backups;
 
 /// <summary>Freezes a cluster, and sends it as a <see cref="BackupArchive"/>, one page at a time.</summary>
 internal sealed class BackupRun(
-    StoreHost host, RegionStore store, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken cancellation)
+    StoreHost host,
+    RegionStore store,
+    IBackupSources? sources,
+    Func<ReadOnlyMemory<byte>, Task> send,
+    CancellationToken cancellation)
 {
     private const int AttemptsMax = 8;
     private const int MessageBytesMax = 256 << 10;
@@ -31,7 +35,7 @@ internal sealed class BackupRun(
     /// <summary>Sends the file. Throws a <see cref="RaftException"/> if a part of the cluster is unavailable.</summary>
     public async Task RunAsync(bool hasMessages)
     {
-        _messages = store.BackupSources?.BeginMessages(hasMessages, cancellation);
+        _messages = sources?.BeginMessages(hasMessages, cancellation);
         try
         {
             await RepeatAsync(hasMessages && _messages is not null).ConfigureAwait(false);
@@ -83,7 +87,7 @@ internal sealed class BackupRun(
     }
 
     private Task<bool> HasAsync(GroupId group) =>
-        store.BackupSources?.HasGroupAsync(group, cancellation) ?? Task.FromResult(true);
+        sources?.HasGroupAsync(group, cancellation) ?? Task.FromResult(true);
 
     private async Task<bool> TryFreezeAsync(FrozenRegions regions)
     {
@@ -113,7 +117,7 @@ internal sealed class BackupRun(
         var time = new ByteWriter();
         time.UInt64((ulong)host.Time.GetUtcNow().UtcTicks);
         _parts.Add(FrozenPart.Of(RecordKind.Time, time.Finish()));
-        if (store.BackupSources is { } server)
+        if (sources is { } server)
         {
             _parts.AddRange(await server.FreezeAsync(cancellation).ConfigureAwait(false));
         }
@@ -174,10 +178,10 @@ internal sealed class BackupRun(
     {
         foreach (var other in store.Replicas.Of(region))
         {
-            var read = host.Groups?.ReadReplicaAsync(other, region, query, ended).AsTask();
-            await (read ?? Task.CompletedTask).WaitAsync(_timeout, host.Time, ended)
+            var read = host.Groups.ReadReplicaAsync(other, region, query, ended).AsTask();
+            await ((Task)read).WaitAsync(_timeout, host.Time, ended)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (read?.IsCompletedSuccessfully == true
+            if (read.IsCompletedSuccessfully
                 && RegionResult.TryDecode((await read.ConfigureAwait(false)).Read.Answer)
                     is { Status: RegionStatus.Done } page)
             {

@@ -32,4 +32,9 @@ internal enum RecordKind : byte
 
     /// <summary>The topics that could not be read completely. Absent if the release could not save messages.</summary>
     Omissions = 10,
+
+    /// <summary>
+    /// The voters of the cluster, as the setting <c>initial-cluster</c> lists them. Absent before 0.3.
+    /// </summary>
+    Members = 11,
 }

@@ -28,65 +28,32 @@ internal sealed class RegionComparison(StoreHost host, RegionStore store)
 
     private readonly ConcurrentDictionary<GroupId, string> _differences = new();
 
-    // Guards the answers in progress. The job waits for them, because the database is closed after it.
-    private readonly Lock _gate = new();
-    private readonly Dictionary<GroupId, Task> _answering = [];
-    private CancellationToken _stopping = new(canceled: true);
-
     /// <summary>Describes the first region whose replicas differ; null if none is known.</summary>
     public string? Warning => _differences.ToArray().OrderBy(one => one.Key).FirstOrDefault().Value;
 
     /// <summary>Answers <see cref="Question.RegionHash"/>. The answer is empty if there is no hash.</summary>
-    public Task<byte[]> AnswerAsync(BinaryReader question)
+    public Task<byte[]> AnswerAsync(ByteReader question)
     {
-        var region = new GroupId(question.ReadUInt64());
-        var timeTicks = question.ReadInt64();
-        lock (_gate)
-        {
-            if (_stopping.IsCancellationRequested || _answering.GetValueOrDefault(region) is { IsCompleted: false })
-            {
-                return Task.FromResult<byte[]>([]);
-            }
+        var (region, timeTicks) = (new GroupId(question.UInt64()), question.Int64());
+        var answer = Task.FromResult<byte[]>([]);
 
-            var answer = TryHashAsync(region, timeTicks, _stopping);
-            _answering[region] = answer;
-            return answer;
-        }
+        // As work of the jobs, it ends before the database is closed.
+        host.Jobs.Begin("hash a region", region.Value, stopping => answer = TryHashAsync(region, timeTicks, stopping));
+        return answer;
     }
 
-    /// <summary>A job: compares each region that this store leads once per interval; none if that is null.</summary>
-    public async Task RunAsync(TimeSpan? interval, CancellationToken stopping)
+    /// <summary>Declares the job that compares each region that this store leads; none without an interval.</summary>
+    public StoreJob[] DeclareJobs(TimeSpan? interval) => interval is { } time
+        ? [StoreJob.Every(time, "compare regions", CompareAllAsync) with { IsDelayed = true, IsOptional = true }]
+        : [];
+
+    private async Task CompareAllAsync(CancellationToken stopping)
     {
-        lock (_gate)
+        // In a fixed order, a store that restarts often would never reach its last regions.
+        var all = store.Machines.All.Select(one => one.Key).Union(_differences.Keys);
+        foreach (var region in all.OrderBy(_ => host.NextRandom()).ToArray())
         {
-            _stopping = stopping;
-        }
-
-        try
-        {
-            while (true)
-            {
-                await Task.Delay(interval ?? Timeout.InfiniteTimeSpan, host.Time, stopping).ConfigureAwait(false);
-
-                // In a fixed order, a store that restarts often would never reach its last regions.
-                var all = store.Machines.All.Select(one => one.Key).Union(_differences.Keys);
-                foreach (var region in all.OrderBy(_ => host.NextRandom()).ToArray())
-                {
-                    await CompareAsync(region, stopping).ConfigureAwait(false);
-                }
-            }
-        }
-        finally
-        {
-            await EndAnswersAsync().ConfigureAwait(false);
-        }
-    }
-
-    private Task EndAnswersAsync()
-    {
-        lock (_gate)
-        {
-            return Task.WhenAll(_answering.Values);
+            await CompareAsync(region, stopping).ConfigureAwait(false);
         }
     }
 
@@ -105,7 +72,7 @@ internal sealed class RegionComparison(StoreHost host, RegionStore store)
 
         var stores = Array.ConvertAll(status.Configuration.Members.ToArray(), member => member.Store.Value);
         var time = (ulong)(host.Time.GetUtcNow() + _notice).UtcTicks;
-        var question = StoreQuestions.Encode(writer => Array.ForEach([region.Value, time], writer.Write));
+        var question = StoreQuestions.Encode(region.Value, time);
         var answers = await host.Questions.AskAsync(stores, Question.RegionHash, question, _timeLimit, stopping)
             .ConfigureAwait(false);
 

@@ -22,27 +22,33 @@ internal sealed class DiskSpace
     // The warning ends later than it begins, so that it does not come and go.
     private const double LowBeginPart = 0.10, LowEndPart = 0.12;
 
-    private const string Refusing = "less than 5 % of the disk is free, so the key-value store only accepts deletions: "
-        + "free space on the disk, or delete keys";
+    private const string DeleteKeys = "free space on the disk, or delete keys";
+    private const string DeleteAny = "free space on the disk, or delete topics or keys";
 
-    private const string Low = "the disk is nearly full, and below 5 % of free space the key-value store only accepts "
-        + "deletions: free space on the disk, or delete keys";
+    private static readonly SpaceWarning _refusing = new(
+        "less than 5 % of the disk is free, so the key-value store only accepts deletions", DeleteKeys);
 
-    private const string RefusingMessages = "less than 5 % of the disk is free, so the message queue and the key-value "
-        + "store only accept deletions: free space on the disk, or delete topics or keys";
+    private static readonly SpaceWarning _low = new(
+        "the disk is nearly full, and below 5 % of free space the key-value store only accepts deletions", DeleteKeys);
 
-    private const string LowForMessages = "the disk is nearly full, and messages are refused below 7 % of free space, "
-        + "keys of the key-value store below 5 %: free space on the disk, or delete topics or keys";
+    private static readonly SpaceWarning _refusingMessages = new(
+        "less than 5 % of the disk is free, so the message queue and the key-value store only accept deletions",
+        DeleteAny);
 
-    private const string RefusingOnlyMessages = "less than 7 % of the disk is free, so the message queue refuses new "
-        + "messages: free space on the disk, or delete topics or keys";
+    private static readonly SpaceWarning _lowForMessages = new(
+        "the disk is nearly full, and messages are refused below 7 % of free space, keys of the key-value store below "
+        + "5 %",
+        DeleteAny);
+
+    private static readonly SpaceWarning _refusingOnlyMessages = new(
+        "less than 7 % of the disk is free, so the message queue refuses new messages", DeleteAny);
 
     private readonly Func<string, double> _readFreePart;
 
     // Guards the fields below.
     private readonly Lock _gate = new();
     private double? _freePart;
-    private string? _warning;
+    private SpaceWarning? _warning;
 
     /// <summary>A disk with all its space, until <see cref="Check"/> is called.</summary>
     public DiskSpace(Func<string, double> readFreePart) => _readFreePart = readFreePart;
@@ -63,7 +69,7 @@ internal sealed class DiskSpace
     }
 
     /// <summary>What operators must know, also before writes are refused; null if there is enough space.</summary>
-    public string? Warning
+    public SpaceWarning? Warning
     {
         get
         {
@@ -75,12 +81,12 @@ internal sealed class DiskSpace
     }
 
     /// <summary>Why writes are refused; null if they are accepted.</summary>
-    public string? Refusal => FreePart < FreePartMin ? (HasMessages ? RefusingMessages : Refusing) : null;
+    public SpaceWarning? Refusal => FreePart < FreePartMin ? (HasMessages ? _refusingMessages : _refusing) : null;
 
     /// <summary>Whether the queue refuses messages, which begins before keys are refused.</summary>
     public bool RefusesMessages => HasMessages && FreePart < MessagesFreePartMin;
 
-    private string? MessageRefusal => Refusal ?? (RefusesMessages ? RefusingOnlyMessages : null);
+    private SpaceWarning? MessageRefusal => Refusal ?? (RefusesMessages ? _refusingOnlyMessages : null);
 
     /// <summary>Returns the free part of a disk.</summary>
     public static double FreePartOf(DiskUsage disk) =>
@@ -100,9 +106,9 @@ internal sealed class DiskSpace
         {
             var before = _warning;
             _freePart = part;
-            var low = HasMessages ? LowForMessages : Low;
+            var low = HasMessages ? _lowForMessages : _low;
             _warning = MessageRefusal ?? (part < (before is null ? LowBeginPart : LowEndPart) ? low : null);
-            return !string.Equals(before, _warning, StringComparison.Ordinal);
+            return before != _warning;
         }
     }
 
@@ -112,6 +118,6 @@ internal sealed class DiskSpace
     /// <summary>Like <see cref="Objection"/>, for new messages.</summary>
     public RaftException? ObjectionToMessages() => ObjectionOf(MessageRefusal);
 
-    private static RaftException? ObjectionOf(string? reason) =>
-        reason is null ? null : new RaftException(RaftErrorCode.NoSpace, RequestOutcome.NotApplied, reason);
+    private static RaftException? ObjectionOf(SpaceWarning? reason) =>
+        reason is null ? null : new RaftException(RaftErrorCode.NoSpace, RequestOutcome.NotApplied, $"{reason}");
 }

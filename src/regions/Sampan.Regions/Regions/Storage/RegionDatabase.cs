@@ -48,12 +48,18 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
 
     /// <summary>
     /// Whether damage and an exceeded disk quota fail only the calls that meet them, so that the store's other parts
-    /// continue. The owner then watches <see cref="Damage"/>. Set before <see cref="Locate"/>.
+    /// continue. The owner then watches <see cref="Damage"/>.
     /// </summary>
-    public bool FailsAlone { get; set; }
+    public bool FailsAlone { get; init; }
 
     /// <summary>The first damage that a call has met; null if there was none.</summary>
     public string? Damage => _damage;
+
+    /// <summary>Whether the owner's last <see cref="Check"/> of all keys has failed.</summary>
+    public bool HasFailedCheck { get; set; }
+
+    /// <summary>Whether a call or a check has found damage.</summary>
+    public bool IsDamaged => Damage is not null || HasFailedCheck;
 
     /// <summary>Whether a write waits, because the disk has no space for the database.</summary>
     public bool IsOutOfSpace => Volatile.Read(ref _waitingWrites) > 0;

@@ -22,7 +22,7 @@ internal static class IntentReads
     {
         var read = await ExpiryReads.ReadAsync(region, query, consistency, time, cancellation).ConfigureAwait(false);
         var (delay, waited) = (TimeSpan.Zero, TimeSpan.Zero);
-        while (RegionResult.FindDelay(read.Answer) is { } lastRow && waited < _waitMax)
+        while (RegionResult.FindIntent(read.Answer) is { LastRow: var lastRow } && waited < _waitMax)
         {
             await Task.Delay(delay, time, cancellation).ConfigureAwait(false);
             var again = BlockedReads.Repeat(query.Span, consistency == ReadConsistency.Local ? 0 : lastRow);

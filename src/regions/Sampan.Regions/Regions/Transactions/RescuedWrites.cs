@@ -28,9 +28,12 @@ internal sealed class RescuedWrites(
     private const int DecisionsMax = PlacementState.DecisionsMax / 5;
     private const int KeysMax = 10;
 
+    // Begins the text of each such decision, by which a later attempt counts them.
+    private const string Assume = "assume";
+
     private readonly List<(RangeClaim Claim, TransactionRow Row)> _found = [];
     private int _decisions = state.Decisions.Count(
-        one => one.Number > state.Rescue && one.Text.StartsWith("assume", StringComparison.Ordinal));
+        one => one.Number > state.Rescue && one.Text.StartsWith(Assume, StringComparison.Ordinal));
 
     /// <summary>Reads all regions, and reports each unfinished write that has a rescued key.</summary>
     public async Task ListAsync(Func<RangeClaim, byte[], Task<RegionResult>> read)
@@ -104,12 +107,12 @@ internal sealed class RescuedWrites(
         {
             < DecisionsMax => record(new(region, Creator: 0, text, reason)),
             DecisionsMax => record(
-                new(region, Creator: 0, "assume more outcomes, which only the log lists", "there are too many")),
+                new(region, Creator: 0, $"{Assume} more outcomes, which only the log lists", "there are too many")),
             _ => Task.CompletedTask,
         };
 
         string Describe(int count) =>
-            $"assume that the write of {string.Join(", ", keys.Take(count).Select(key => KeyText.Of(key.Span)))}"
+            $"{Assume} that the write of {string.Join(", ", keys.Take(count).Select(key => KeyText.Of(key.Span)))}"
             + $"{(keys.Count > count ? $" and {keys.Count - count} more" : string.Empty)} is {outcome}";
     }
 }

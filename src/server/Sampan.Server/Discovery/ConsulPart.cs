@@ -15,7 +15,7 @@ namespace Sampan.Server.Discovery;
 /// Lets clients of Consul use this store, at an address of their own. It is a client of the store's API, so all limits
 /// of that API apply.
 /// </summary>
-internal sealed class StoreConsul : ServerPart, IDisposable
+internal sealed class ConsulPart : ServerPart, IDisposable
 {
     private readonly IPEndPoint _endpoint;
     private readonly ILoggerFactory _logs;
@@ -25,7 +25,7 @@ internal sealed class StoreConsul : ServerPart, IDisposable
     private WebApplication? _web;
 
     /// <summary>Creates it for a store that has an address for clients of Consul.</summary>
-    public StoreConsul(ServerOptions options, IPEndPoint endpoint, TimeProvider time, ILoggerFactory logs)
+    public ConsulPart(ServerOptions options, IPEndPoint endpoint, TimeProvider time, ILoggerFactory logs)
     {
         (_endpoint, _logs, _logger) = (endpoint, logs, logs.CreateLogger("sampan"));
         var store = options.ClientEndpoints.First(client => !options.TlsClientEndpoints.Contains(client));

@@ -11,7 +11,7 @@ using Sampan.Server.Parts;
 namespace Sampan.Server.Damage;
 
 /// <summary>Runs the check and the repair of this member's files, and reports their results. Any thread.</summary>
-internal sealed class DamageHosting : ServerPart
+internal sealed class DamagePart : ServerPart
 {
     private readonly StoreHost _host;
     private readonly QueueStore _queue;
@@ -20,21 +20,22 @@ internal sealed class DamageHosting : ServerPart
     private readonly KeyRepair _keys;
 
     /// <summary>Creates it for a store that has not started.</summary>
-    public DamageHosting(MemberCore member)
+    public DamagePart(MemberCore member)
     {
         var host = member.Host;
         (_host, _queue, _options) = (host, member.Queue, member.Options);
         _repairs = new RepairJob(_queue, host, member.Logger);
         Checks = new FileCheckJob(host, _queue, member.Files, member.Logger);
-        _keys = new KeyRepair(member, Checks);
-        host.Disk.HasDamagedKeys = () => _keys.IsDamaged;
-        member.Cluster.DescribeCopies = _keys.DescribeCopies;
+        _keys = new KeyRepair(member);
         host.Questions.Answer(Question.FilePart, _repairs.AnswerPart);
         host.Questions.Answer(Question.KeepFiles, _repairs.AnswerKeep);
     }
 
     /// <summary>The background check.</summary>
     public FileCheckJob Checks { get; }
+
+    /// <inheritdoc cref="MemberReport.Copies"/>
+    public KeyCopy[] Copies => _keys.DescribeCopies();
 
     private string Name => _options.Name;
 
@@ -46,17 +47,11 @@ internal sealed class DamageHosting : ServerPart
         new[] { DescribeMessages(), DescribeReplicas(), DescribeFiles() ?? _keys.FindProblem() }.OfType<Problem>();
 
     /// <inheritdoc/>
-    public override Task StartAsync(CancellationToken cancellation)
-    {
-        _ = _host.Jobs.Start("repair files of messages", _repairs.RunAsync);
-        _host.Jobs.StartPeriodic("repair keys", KeyRepair.Interval, _keys.CheckAsync);
-        if (_options.FileCheckInterval is var interval && interval > TimeSpan.Zero)
-        {
-            _ = _host.Jobs.Start("check files", stopping => Checks.RunAsync(interval, stopping), isOptional: true);
-        }
-
-        return Task.CompletedTask;
-    }
+    public override IEnumerable<StoreJob> DeclareJobs() =>
+    [
+        _repairs.Declare(), StoreJob.Every(KeyRepair.Interval, "repair keys", _keys.CheckAsync),
+        .. Checks.DeclareJobs(_options.FileCheckInterval),
+    ];
 
     /// <inheritdoc/>
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
@@ -100,7 +95,7 @@ internal sealed class DamageHosting : ServerPart
 
     private Problem? DescribeReplicas()
     {
-        var stopped = (_host.Groups?.List() ?? []).Select(group => group.Status)
+        var stopped = _host.Statuses
             .Where(status => status is { IsRemoved: false, Failure: not null })
             .Where(status => IsReported(RegionNumber.Of(status.Group))).ToArray();
         return stopped is not [var first, ..] ? null : new(

@@ -1,3 +1,4 @@
+using Sampan.Composition;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Receivers;
 using Sampan.Server.Discovery;
@@ -11,7 +12,7 @@ namespace Sampan.Server.Alarms;
 /// <summary>
 /// The alarms of a store: their keys, the receivers, and the job that sends them while the store leads.
 /// </summary>
-internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
+internal sealed class AlarmPart : ServerPart, IAsyncDisposable
 {
     // The first root is the default, which also has the alarms about the cluster itself.
     private readonly RootAlarms[] _roots;
@@ -20,7 +21,7 @@ internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
     private readonly MemberCore _member;
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
-    public AlarmHosting(MemberCore member)
+    public AlarmPart(MemberCore member)
     {
         (_member, var options, var time) = (member, member.Options, member.Time);
         var requestTimeout = member.Services.RequestTimeout;
@@ -43,23 +44,25 @@ internal sealed class AlarmHosting : ServerPart, IAsyncDisposable
     /// <summary>Reads the receivers. Throws a <see cref="ServerFailedException"/> if their file is wrong.</summary>
     public override void Listen(ClientTls? tls) => _file?.Open();
 
-    /// <summary>Starts the jobs.</summary>
-    public override Task StartAsync(CancellationToken cancellation)
+    /// <inheritdoc/>
+    public override IEnumerable<StoreJob> DeclareJobs()
     {
-        var (jobs, host, queue, health) = (_member.Host.Jobs, _member.Host, _member.Queue, _member.Cluster);
-        _roots[0].Start(host, () =>
+        var (host, queue, health) = (_member.Host, _member.Queue, _member.Cluster);
+        yield return _roots[0].DeclareJob(host, () =>
         [
             new ProblemAlarms(health.Problems, health.IsUnreported, host.Time), new DeadLetterChecks(queue),
             new BackupChecks(Keys.ReadAsync, host.Time),
             new LossChecks(() => queue.Regions.Replicas.State, Keys.ReadAsync),
         ]);
-        Array.ForEach(_roots[1..], root => root.Start(host, () => []));
-        if (_file is not null)
+        foreach (var root in _roots[1..])
         {
-            jobs.StartPeriodic("read the receivers of alarms", AlarmFile.Interval, _file.CheckAsync);
+            yield return root.DeclareJob(host, () => []);
         }
 
-        return Task.CompletedTask;
+        if (_file is not null)
+        {
+            yield return StoreJob.Every(AlarmFile.Interval, "read the receivers of alarms", _file.CheckAsync);
+        }
     }
 
     /// <inheritdoc/>

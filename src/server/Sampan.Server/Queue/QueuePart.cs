@@ -1,3 +1,4 @@
+using Sampan.Composition;
 using Sampan.Etcd;
 using Sampan.Grpc;
 using Sampan.Health;
@@ -23,19 +24,19 @@ namespace Sampan.Server.Queue;
 /// The groups of the message queue: its catalog and its regions. Every member hosts them, also one without a port for
 /// Kafka clients. The cluster creates them when a client uses the queue for the first time.
 /// </summary>
-internal sealed class QueueGroups : ServerPart, IDisposable
+internal sealed class QueuePart : ServerPart, IDisposable
 {
     // A remembered producer needs about 250 bytes, so all of them get an eighth of the memory.
     private const int MemoryBytesPerProducer = 2048;
 
     private readonly MemberCore _member;
-    private readonly EtcdHosting _etcd;
+    private readonly EtcdPart _etcd;
     private readonly StoreAlarms _alarms;
     private readonly CompactionJob _compaction;
     private StoreKafka? _kafka;
 
     /// <summary>Creates the part. No file is created before the first topic.</summary>
-    public QueueGroups(MemberCore member, EtcdHosting etcd, StoreAlarms alarms)
+    public QueuePart(MemberCore member, EtcdPart etcd, StoreAlarms alarms)
     {
         _member = member;
         _etcd = etcd;
@@ -63,13 +64,16 @@ internal sealed class QueueGroups : ServerPart, IDisposable
         : [];
 
     /// <inheritdoc/>
-    public override Task StartAsync(CancellationToken cancellation)
+    public override IEnumerable<StoreJob> DeclareJobs()
     {
-        new QueueJobs(Store, _member.Host, new ExpiryAlarms(_alarms, _member.Logger).ReportAsync).Start();
-        _ = _member.Host.Jobs.Start("deliver delayed messages", new DelayJob(Store, _member.Logger).RunAsync);
-        _ = _member.Host.Jobs.Start("compact topics", _compaction.RunAsync, isOptional: true);
-        _kafka?.Start(_member.Host);
-        return Task.CompletedTask;
+        StoreJob[] ofData =
+        [
+            .. new QueueJobs(Store, _member.Host, new ExpiryAlarms(_alarms, _member.Logger).ReportAsync).Declare(),
+            new DelayJob(Store, _member.Host.Jobs, _member.Logger).Declare(),
+            _compaction.Declare(),
+        ];
+        return [.. ofData.Select(job => job with { Needs = CatalogAccess.Id }), .. _kafka?.DeclareJobs(_member.Host)
+            ?? []];
     }
 
     /// <inheritdoc/>
@@ -141,7 +145,6 @@ internal sealed class QueueGroups : ServerPart, IDisposable
             IsOnDemand = true,
             Machines = queue.Catalog.Range.Machines,
             Kind = queue.Catalog.Range,
-            Appeared = queue.Catalog.Changes.Raise,
         },
         new HostedGroup
         {

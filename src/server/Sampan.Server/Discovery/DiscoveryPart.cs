@@ -15,7 +15,7 @@ namespace Sampan.Server.Discovery;
 /// Lets programs without .NET packages follow the registry of services in this store: by DNS, if the settings have an
 /// address for it, and by the HTTP discovery of Prometheus.
 /// </summary>
-internal sealed class StoreDiscovery : ServerPart, IAsyncDisposable
+internal sealed class DiscoveryPart : ServerPart, IAsyncDisposable
 {
     private readonly ServerOptions _options;
     private readonly RegistryFollower _registry;
@@ -24,7 +24,7 @@ internal sealed class StoreDiscovery : ServerPart, IAsyncDisposable
     private readonly DnsServer? _dns;
 
     /// <summary>Creates it for the registry of a store. It reads nothing until there is a request.</summary>
-    public StoreDiscovery(MemberCore member, EtcdHosting etcd, IRegistrySource source)
+    public DiscoveryPart(MemberCore member, EtcdPart etcd, IRegistrySource source)
     {
         var (options, time, logger) = (_options = member.Options, member.Time, member.Logger);
         _readers = new HttpReaders(etcd.Options, etcd.Observers.Users, etcd.Audit, options.AreCertificatesUsers, time);

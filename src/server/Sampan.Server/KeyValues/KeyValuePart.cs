@@ -1,4 +1,5 @@
 using Sampan.Answers;
+using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Grpc;
 using Sampan.Health;
@@ -17,7 +18,8 @@ namespace Sampan.Server.KeyValues;
 /// The groups of the key-value store: its regions, and the placement group that knows them. The cluster creates them
 /// when a client uses the store for the first time, so others pay nothing for it.
 /// </summary>
-internal sealed class KeyValueGroups(MemberCore member, EtcdHosting etcd, QueueGroups messages) : ServerPart
+internal sealed class KeyValuePart(MemberCore member, EtcdPart etcd, QueuePart messages, BackupSources backups)
+    : ServerPart
 {
     private KeyValueMetrics? _metrics;
 
@@ -40,8 +42,6 @@ internal sealed class KeyValueGroups(MemberCore member, EtcdHosting etcd, QueueG
                 IsOnDemand = true,
                 Machines = placement.Machines,
                 Kind = placement,
-                StoreJob = store.DecideAsync,
-                Appeared = store.Goals.Wake,
             },
             new HostedGroup
             {
@@ -52,7 +52,6 @@ internal sealed class KeyValueGroups(MemberCore member, EtcdHosting etcd, QueueG
                 Kind = regions,
                 CopiesMembers = false,
                 Problem = store.Problem,
-                StoreJob = store.ManageAsync,
             },
         ];
     }
@@ -62,14 +61,17 @@ internal sealed class KeyValueGroups(MemberCore member, EtcdHosting etcd, QueueG
     {
         var (host, queue) = (member.Host, member.Queue);
         var (rights, users) = (new KeyRights(etcd.Users, host.Time), etcd.Observers.Users);
-        _metrics = new KeyValueMetrics(Store, member.Directory);
+        _metrics = new KeyValueMetrics(Store, host.Groups);
         var requests = new GroupRequests(
             host,
             queue.StoreId,
             host.Find,
             group => Has(group) ? RegionChannel.Open(group, host)
                 : group == CatalogAccess.Id ? new CatalogChannel(queue, host)
-                : new LocalChannel(group, host));
+                : new LocalChannel(group, host))
+        {
+            SendBackupAsync = backups.SendAsync,
+        };
         var keys = SampanKeyValueExtensions.KeyValues(host, etcd.Options.RequestTimeout);
         return
         [
@@ -77,6 +79,9 @@ internal sealed class KeyValueGroups(MemberCore member, EtcdHosting etcd, QueueG
             new KvService(new KeyValueRequests(keys), rights).Build(),
         ];
     }
+
+    /// <inheritdoc/>
+    public override IEnumerable<StoreJob> DeclareJobs() => Store.DeclareJobs(member.Host, member.Queue);
 
     /// <inheritdoc/>
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
@@ -124,7 +129,7 @@ internal sealed class KeyValueGroups(MemberCore member, EtcdHosting etcd, QueueG
                 "Delete other files, or enlarge the disk. Deletions of keys need this space too.");
         }
 
-        if (Store.Space.Warning?.Split(": ", 2) is [var warning, var advice])
+        if (Store.Space.Warning is var (warning, advice))
         {
             yield return new(
                 "disk_low", host.IsShortOfSpace ? Severity.Critical : Severity.Warning, name,

@@ -24,14 +24,14 @@ namespace Sampan.Server.Stores;
 /// <summary>
 /// The group that stores etcd's keys, its services, and what this store knows of its leases, watchers and users.
 /// </summary>
-internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
+internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
 {
     private readonly MemberCore _member;
     private readonly HostedGroup[] _hosted;
     private EtcdProblems? _problems;
 
     /// <summary>Creates the group, which also records the other groups. The observer gets all changes.</summary>
-    public EtcdHosting(MemberCore member, HostedGroup[] others, IRevisionObserver changes)
+    public EtcdPart(MemberCore member, HostedGroup[] others, IRevisionObserver changes)
     {
         (_member, var time) = (member, member.Time);
         var options = Options = member.Services with
@@ -119,57 +119,42 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
             : throw new RaftException(RaftErrorCode.ReadFailed, RequestOutcome.NotApplied, "etcd's group has no state");
 
     /// <inheritdoc/>
-    public override Task StartAsync(CancellationToken cancellation)
+    public override IEnumerable<StoreJob> DeclareJobs()
     {
-        var (jobs, directory, time) = (_member.Host.Jobs, _member.Directory, _member.Time);
-        var watch = new StoreWatch(
-            _hosted, directory, _member.Host.Events, _member.Options.QuotaBytes, time, _member.Logger)
+        var (options, groups, time) = (_member.Options, _member.Host.Groups, _member.Time);
+        var watch = new StoreWatch(_hosted, groups, _member.Host.Events, options.QuotaBytes, time, _member.Logger)
         {
             Quota = Observers.Quota,
         };
-        _problems = new EtcdProblems(Observers, _member.Options, () => watch.DataBytes);
-        jobs.StartPeriodic("watch the store", StoreWatch.Interval, async stopping =>
-        {
-            var exclusion = _member.Host.Exclusion;
-            if (await exclusion.MaybeRecordAsync().ConfigureAwait(false) && exclusion.Refusal is { } excluded)
-            {
-                _member.Host.Events.FailRemoved(excluded);
-            }
-
-            await watch.CheckAsync(stopping).ConfigureAwait(false);
-        });
-        _ = jobs.Start("record the members", RecordMembersAsync, isOptional: true);
-        jobs.StartPeriodic(
-            "end expired leases", LeaseExpiry.Interval, stopping => Expiry.CheckAsync(directory, stopping));
-        if (_member.Options.Retention is { } retention)
+        _problems = new EtcdProblems(Observers, options, () => watch.DataBytes);
+        yield return StoreJob.Every(StoreWatch.Interval, "watch the store", ended => WatchAsync(watch, ended));
+        yield return new MemberRecords(_member, this).DeclareJob();
+        yield return StoreJob.Every(LeaseExpiry.Interval, "end leases", ended => Expiry.CheckAsync(groups, ended));
+        yield return new("serve watches", stopping => Observers.Watches.RunAsync(groups, time, stopping));
+        if (options.Retention is { } retention)
         {
             var compaction = new AutoCompaction(retention, Options.RequestTimeout, time);
-            jobs.StartPeriodic(
-                "compact the history",
-                compaction.Interval,
-                stopping => compaction.CheckAsync(directory, stopping));
+            yield return StoreJob.Every(
+                compaction.Interval, "compact the history", stopping => compaction.CheckAsync(groups, stopping));
         }
-        else if (_member.Options is { CompactsNearLimit: true, QuotaBytes: var quota })
+        else if (options.CompactsNearLimit)
         {
             var history = new HistoryWatch(
-                directory, Packages, quota, _member.Memory, Observers.Memory, _member.Logger,
-                _member.Options.HasDefaults03);
-            jobs.StartPeriodic("limit the history", HistoryWatch.Interval, history.CheckAsync);
+                groups, Packages, options.QuotaBytes, _member.Memory, Observers.Memory, _member.Logger,
+                options.HasDefaults03);
+            yield return StoreJob.Every(HistoryWatch.Interval, "limit the history", history.CheckAsync);
         }
 
         if (Observers.Hashes is { } hashes)
         {
-            jobs.StartPeriodic("compare the data of members", HashComparison.Interval, async stopping =>
+            yield return StoreJob.Every(HashComparison.Interval, "compare the data of members", async stopping =>
             {
-                if (await hashes.CheckAsync(directory, stopping).ConfigureAwait(false) is { } difference)
+                if (await hashes.CheckAsync(groups, stopping).ConfigureAwait(false) is { } difference)
                 {
                     _member.Host.Events.FailGroup(EtcdGroup.Id, difference);
                 }
             });
         }
-
-        _ = jobs.Start("serve watches", stopping => Observers.Watches.RunAsync(directory, time, stopping));
-        return Task.CompletedTask;
     }
 
     /// <inheritdoc/>
@@ -207,35 +192,19 @@ internal sealed class EtcdHosting : ServerPart, IRecordObserver, IDisposable
         LeaseTtlMin = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds),
     };
 
-    private async Task RecordMembersAsync(CancellationToken stopping)
+    private async Task WatchAsync(StoreWatch watch, CancellationToken stopping)
     {
-        while (true)
+        var exclusion = _member.Host.Exclusion;
+        if (await exclusion.MaybeRecordAsync().ConfigureAwait(false) && exclusion.Refusal is { } excluded)
         {
-            var published = Records.Next;
-            var records = (await ReadRecordsAsync(stopping).ConfigureAwait(false)).Members;
-            var present = _member.Cluster.Survey.Members;
-            ClusterMember[] members =
-            [
-                .. from id in present.Select(member => member.Store.Value).Order()
-                   let record = records.FirstOrDefault(one => one.ID == id && one.Name.Length > 0)
-                   let known = record?.PeerURLs is [var url, ..]
-                       ? new ClusterMember { Id = id, Name = record.Name, PeerUrl = new Uri(url) }
-                       : _member.Options.Members.FirstOrDefault(one => one.Id == id)
-                   where known is not null
-                   select known,
-            ];
-            await _member.Host.RunBlockingAsync("members", Write).ConfigureAwait(false);
-            while (!published.IsCompleted && present.SequenceEqual(_member.Cluster.Survey.Members))
-            {
-                await ChangeSignal.WaitAsync(published, MemberWatch.Interval, _member.Time, stopping)
-                    .ConfigureAwait(false);
-            }
-
-            bool Write() => KnownMembers.MaybeWrite(_member.Files, _member.Options.DataPath, members);
+            _member.Host.Events.FailRemoved(excluded);
         }
+
+        await watch.CheckAsync(stopping).ConfigureAwait(false);
     }
 
-    private async Task<MemberListResponse> ReadRecordsAsync(CancellationToken cancellation)
+    /// <summary>Returns the records of members and groups, after a linearizable read.</summary>
+    public async Task<MemberListResponse> ReadRecordsAsync(CancellationToken cancellation)
     {
         var read = await ReadAsync(EtcdQueryKind.MemberList, cancellation).ConfigureAwait(false);
         EtcdCodec.Decode(read.Answer, out var bytes);
