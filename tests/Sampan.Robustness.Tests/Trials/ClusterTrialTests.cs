@@ -53,7 +53,7 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
 
     // If the changelog gets a change that cannot be undone, only the first rollback remains possible.
     [EarlierReleaseFact(EarlierReleaseFactAttribute.Previous)]
-    [Trait("Part", "upgrades")]
+    [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
     public async Task All_parts_survive_a_rolling_upgrade_from_the_previous_release_and_a_rollback()
     {
         var previous = EarlierReleaseFactAttribute.ProgramOf(EarlierReleaseFactAttribute.Previous);
