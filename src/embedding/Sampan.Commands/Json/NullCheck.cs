@@ -30,8 +30,8 @@ internal sealed class NullCheck(JsonSerializerOptions json)
         {
             JsonTypeInfoKind.Object => FindInMembers(value),
             // A sequence that is computed may be read only once, by the serializer.
-            JsonTypeInfoKind.Enumerable when value is IEnumerable all && (value is ICollection || !type.Type.IsInterface) =>
-                FindInElements(all, type, declared),
+            JsonTypeInfoKind.Enumerable when value is IEnumerable all
+                && (value is ICollection || !type.Type.IsInterface) => FindInElements(all, type, declared),
             JsonTypeInfoKind.Dictionary when value is IDictionary pairs => FindInElements(pairs.Values, type, declared),
             _ => null,
         };
