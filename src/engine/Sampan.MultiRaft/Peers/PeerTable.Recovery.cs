@@ -8,8 +8,8 @@ internal sealed partial class PeerTable
     /// <inheritdoc cref="StoreOptions.MayBeReadmitted"/>
     public bool MayBeReadmitted { get; init; }
 
-    // The store has created groups, but none of its replicas was ever active, and it has accepted no other store.
-    private bool HasNeverTakenPart => _records.Count == 0 && _live.Count == 0 && _own.Count > 0
+    // The store has created groups, but none of its replicas was ever active. It may have accepted a handshake.
+    private bool HasNeverTakenPart => _own.Count > 0 && _own.Count == _groups.Count
         && !_own.Keys.Except(_activation.Groups).Except(_overtaken.Keys).Any();
 
     private string? FencingRefusalOf(Handshake other)

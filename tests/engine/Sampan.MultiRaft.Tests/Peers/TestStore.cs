@@ -33,6 +33,9 @@ internal sealed class TestStore : IRecordLog
     public Incarnation Incarnation { get; }
 
     /// <summary>Its peer table.</summary>
+    /// <summary>Applies from the next restart on.</summary>
+    public bool MayBeReadmitted { get; set; }
+
     public PeerTable Table { get; private set; }
 
     /// <summary>The boot ID of its process run.</summary>
@@ -181,7 +184,10 @@ internal sealed class TestStore : IRecordLog
             },
             this,
             _durable,
-            _listed);
+            _listed)
+        {
+            MayBeReadmitted = MayBeReadmitted,
+        };
         foreach (var (group, initial) in _bootstrapped)
         {
             var isAdmitted = _durable.Exists(

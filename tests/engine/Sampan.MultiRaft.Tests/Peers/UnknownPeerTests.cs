@@ -27,6 +27,20 @@ public sealed class UnknownPeerTests
     }
 
     [Fact]
+    public void An_empty_founder_that_has_accepted_a_recovered_store_is_not_excluded_by_it()
+    {
+        var wiped = new TestStore(2, incarnation: 200, listed: 1) { MayBeReadmitted = true };
+        wiped.Restart();
+        _one.Recover(_group, generation: 1);
+        Assert.True(wiped.Ask(_one).IsAccepted);
+
+        wiped.Bootstrap(_group, Configuration.Of([new(new(1), _one.Id), new(new(2), wiped.Id)], []));
+        wiped.Ask(_one);
+
+        Assert.DoesNotContain("is excluded", wiped.Table.Explain());
+    }
+
+    [Fact]
     public void Strangers_without_number_leave_room_for_everybody()
     {
         _one.Commit(_group, Bound(_one, _two));
