@@ -1,3 +1,4 @@
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.MultiRaft.Peers;
@@ -20,8 +21,7 @@ internal sealed partial class PeerTable
             foreach (var group in _activation.Groups.ToArray())
             {
                 _activation.Settle(group);
-                _overtaken[group] =
-                    Refusals.Overtaken(_self.Store, group, _recovery.Generation, other.RecoveryGeneration);
+                Overtake(group, _recovery.Generation, other.RecoveryGeneration);
             }
 
             _recovery.Reopen();
@@ -32,6 +32,9 @@ internal sealed partial class PeerTable
         _view = refusal is null ? _view : null;
         return refusal;
     }
+
+    private void Overtake(GroupId group, ulong initial, ulong generation) =>
+        _overtaken[group] = Refusals.Overtaken(_self.Store, group, initial, generation, MayBeReadmitted);
 
     // Stores without data wait for a store to join, so they are notified at once.
     private void Hold(ulong recoveryGeneration)

@@ -38,6 +38,7 @@ internal sealed partial class PeerTable
         {
             Addresses = KnownAddresses(out var contacts),
             Contacts = contacts,
+            MayBeReadmitted = MayBeReadmitted,
             UnknownCommands = _live.Where(pair => pair.Value.UnknownCommands.Count > 0)
                 .ToDictionary(pair => pair.Key, pair => pair.Value.UnknownCommands),
             Connected = [.. _live.Where(pair => pair.Value.OpenStream > 0).Select(pair => pair.Key)],

@@ -134,8 +134,7 @@ internal sealed partial class PeerTable
         var needsOthers = !isActive && others.Length > 0;
         if (needsOthers && initial.RecoveryGeneration < _recovery.Generation)
         {
-            _overtaken[group] =
-                Refusals.Overtaken(_self.Store, group, initial.RecoveryGeneration, _recovery.Generation);
+            Overtake(group, initial.RecoveryGeneration, _recovery.Generation);
         }
         else if (needsOthers && !IsCommittedHere(initial))
         {

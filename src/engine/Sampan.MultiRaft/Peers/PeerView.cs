@@ -41,6 +41,9 @@ internal sealed class PeerView
     /// <summary>Connected stores, in ascending order.</summary>
     public IReadOnlyList<StoreId> Connected { get; init; } = [];
 
+    /// <inheritdoc cref="StoreOptions.MayBeReadmitted"/>
+    public bool MayBeReadmitted { get; init; }
+
     /// <summary>Whether a store tried to connect and was refused, here or elsewhere.</summary>
     public bool HasRefused => _pending.Count > 0;
 
@@ -168,10 +171,10 @@ internal sealed class PeerView
 
     /// <summary>
     /// Whether this store's replica of a group waits for its activation. It then only asks whether it is a member. A
-    /// replica from before the store joined a recovery never becomes active, and waits until it is replaced.
+    /// replica from before the store joined a recovery never becomes active. It waits if a readmission can replace it.
     /// </summary>
     public bool IsWaiting(GroupId group) => Fenced is null && !Facts.FencedGroups.Contains(group)
-        && (Facts.Waiting.Contains(group) || Facts.Overtaken.ContainsKey(group));
+        && (Facts.Waiting.Contains(group) || (MayBeReadmitted && Facts.Overtaken.ContainsKey(group)));
 
     /// <summary>
     /// Why the store is fenced in a group, as a sentence: a recovery excluded it, or it created the group before it

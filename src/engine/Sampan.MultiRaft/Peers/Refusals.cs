@@ -55,10 +55,12 @@ internal static class Refusals
     /// <summary>
     /// A group was created here with its first configuration, although the store had joined a recovery.
     /// </summary>
-    public static string Overtaken(StoreId self, GroupId group, ulong initial, ulong generation) =>
+    public static string Overtaken(
+        StoreId self, GroupId group, ulong initial, ulong generation, bool mayBeReadmitted) =>
         $"store {self} is not active in group {group}: it was created here with recovery generation "
         + $"{initial}, but the store has {generation}, so the group may be one whose majority "
-        + $"`recover` excluded; add or readmit store {self} to the group by a membership change";
+        + "`recover` excluded; "
+        + (mayBeReadmitted ? $"add or readmit store {self} to the group by a membership change" : Remedy);
 
     /// <summary>The first configuration of a new group has another recovery generation.</summary>
     public static string OtherGeneration(StoreId self, GroupId group, Configuration initial, ulong generation) =>

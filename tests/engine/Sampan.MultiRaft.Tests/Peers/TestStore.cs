@@ -32,10 +32,10 @@ internal sealed class TestStore : IRecordLog
     /// <summary>Its incarnation.</summary>
     public Incarnation Incarnation { get; }
 
-    /// <summary>Its peer table.</summary>
     /// <summary>Applies from the next restart on.</summary>
     public bool MayBeReadmitted { get; set; }
 
+    /// <summary>Its peer table.</summary>
     public PeerTable Table { get; private set; }
 
     /// <summary>The boot ID of its process run.</summary>
