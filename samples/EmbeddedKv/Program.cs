@@ -35,7 +35,7 @@ app.Run();
 /// <summary>The replicated state. Snapshots contain it as JSON.</summary>
 sealed class Keys
 {
-    public SortedDictionary<string, Entry> All { get; } = [];
+    public SortedDictionary<string, Entry> All { get; } = new(StringComparer.Ordinal);
 }
 
 /// <summary>A value, and how often it was written. Immutable, so reads may return it.</summary>

@@ -25,6 +25,9 @@ public sealed class GroupCommandTests : IDisposable
             Assert.Matches("│ 3 +│ [0-9]+ +│ learner +│", status);
             Assert.Matches("Term [0-9]+, answer of store [123]: [0-9]+ of [0-9]+ committed entries applied.$", status);
 
+            var readmitted = await CommandRun.OfAsync("group", "readmit", "3", "--endpoint", hosts[0].Address);
+            Assert.Equal("Store 3 already has all its groups.", (readmitted.Output + readmitted.Error).TrimEnd());
+
             Assert.Equal("Store 3 has replaced store 2 of group 1.", await RunAsync("replace", "2", "3"));
             Assert.Equal("Store 3 is the leader of group 1.", await RunAsync("transfer", "3"));
             Assert.Equal("Store 1 is no longer a member of group 1.", await RunAsync("remove", "1"));
@@ -113,7 +116,9 @@ public sealed class GroupCommandTests : IDisposable
     [InlineData("--founders is '1,b'", "group", "restore", "x", "--founders", "1,b")]
     [InlineData("--user has no effect", "group", "restore", "/missing", "--data-path", "/missing/a", "--user", "a:x")]
     [InlineData("there is no file /missing", "group", "restore", "/missing", "--data-path", "/missing/data")]
-    public async Task A_wrong_argument_of_a_restore_is_named(string expected, params string[] command)
+    [InlineData("readmit covers all groups", "group", "1", "readmit", "3")]
+    [InlineData("--endpoints is missing", "group", "readmit", "3")]
+    public async Task A_wrong_argument_is_named(string expected, params string[] command)
     {
         var run = await CommandRun.OfAsync(command);
         Assert.Equal(1, run.Code);

@@ -10,7 +10,12 @@ namespace Sampan.Lives.Tests;
 /// </summary>
 internal static class Program
 {
-    public static Action<World> ScenarioOf(string kind) => kind is "members" ? Lifetime.Run : Operator.Run;
+    public static Action<World> ScenarioOf(string kind) => kind switch
+    {
+        "members" => Lifetime.Run,
+        "deployments" => Deployments.Deployer.Run,
+        _ => Operator.Run,
+    };
 
     private static int Main(string[] arguments)
     {

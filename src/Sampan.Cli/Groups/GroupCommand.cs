@@ -12,7 +12,8 @@ namespace Sampan.Cli.Groups;
 /// <summary><c>sampan group</c>: shows and changes the members of a group in programs that embed stores.</summary>
 internal static class GroupCommand
 {
-    private const int InterruptedCode = 130;
+    /// <summary>The exit code after Ctrl+C.</summary>
+    public const int InterruptedCode = 130;
 
     /// <summary>Creates the command.</summary>
     public static Command Create()
@@ -70,6 +71,7 @@ internal static class GroupCommand
             one.Validators.Add(target.Check);
         }
 
+        command.Add(GroupReadmitCommand.Create(target));
         command.Add(new GroupRestoreCommand().Create(target.Group));
         return command;
     }

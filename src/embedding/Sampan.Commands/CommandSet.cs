@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
@@ -12,8 +13,8 @@ namespace Sampan;
 /// a group use the same set. Fill it before its first use.
 /// </summary>
 /// <remarks>
-/// A name never changes its meaning: entries that are in the log are applied again after a restart. A command with
-/// another effect gets a new name, and is refused until all voters of the group have its code.
+/// A name never changes its meaning: two versions apply the same entries during an upgrade. A command with
+/// another effect gets a new name, and is refused until all members of the group have its code.
 /// </remarks>
 /// <typeparam name="TState">The replicated state. Its JSON is the content of snapshots.</typeparam>
 public sealed class CommandSet<TState>
@@ -25,8 +26,8 @@ public sealed class CommandSet<TState>
     private readonly List<StoredType> _all = [];
     private readonly Dictionary<Type, StoredType> _byType = [];
     private readonly JsonSerializerOptions _contract;
-    private readonly ValueWriter _values;
-    private readonly Lazy<ValueWriter> _wholeValues;
+    private readonly Lazy<Form> _numbered;
+    private readonly Form _named;
     private readonly bool? _refusesPartialValues;
     private readonly NullCheck _nulls;
 
@@ -56,13 +57,10 @@ public sealed class CommandSet<TState>
     private CommandSet(JsonSerializerOptions json)
     {
         _contract = json;
-        _values = new ValueWriter(json);
-        _wholeValues = new(() => new ValueWriter(json) { RefusesLoss = true });
+        _named = new Form(json);
+        _numbered = new(() => json.Converters.Count == 0 ? _named : new Form(JsonContract.WithEnumNumbers(json)));
         _nulls = new NullCheck(Json);
         ContractCheck.OfState(json, typeof(TState));
-        var deep = new JsonSerializerOptions(Json) { MaxDepth = JsonContract.DepthMax };
-        deep.MakeReadOnly();
-        StateJson = (JsonTypeInfo<TState>)deep.GetTypeInfo(typeof(TState));
     }
 
     /// <summary>
@@ -77,11 +75,15 @@ public sealed class CommandSet<TState>
         init => _refusesPartialValues = value;
     }
 
-    /// <summary>The JSON settings of all types in the set.</summary>
-    internal JsonSerializerOptions Json => _values.Json;
+    /// <summary>The JSON settings that read all types in the set.</summary>
+    internal JsonSerializerOptions Json => _named.Values.Json;
 
     /// <summary>The JSON form of the state, which may be nested more deeply than a command.</summary>
-    internal JsonTypeInfo<TState> StateJson { get; }
+    internal JsonTypeInfo<TState> StateJson => _named.State;
+
+    /// <summary>The state and the commands.</summary>
+    internal IEnumerable<Type> Types =>
+        _all.Where(type => type.IsCommand).Select(type => type.Json.Type).Prepend(typeof(TState));
 
     /// <summary>The names of all commands.</summary>
     internal IReadOnlyList<string> CommandNames =>
@@ -105,9 +107,11 @@ public sealed class CommandSet<TState>
         return this;
     }
 
-    /// <summary>Returns the writer of commands, queries and results. Several stores can share this set.</summary>
-    internal ValueWriter ValuesFor(LossPolicy? losses) =>
-        _refusesPartialValues ?? losses?.RefusesByDefault ?? false ? _wholeValues.Value : _values;
+    /// <summary>Returns the writer of results, in which enums are numbers. Several stores can share this set.</summary>
+    internal ValueWriter ValuesFor(LossPolicy? losses) => ValuesOf(_numbered.Value, losses);
+
+    /// <summary>Returns the form in which the state is written.</summary>
+    internal JsonTypeInfo<TState> StateFor(LossPolicy? losses) => FormFor(losses).State;
 
     /// <summary>
     /// Encodes a command without its position in a session. Throws if it cannot be read back, because then the group
@@ -119,7 +123,7 @@ public sealed class CommandSet<TState>
         var type = Find(command.GetType(), nameof(Command));
         // Before the serializer reads properties that are computed from others.
         Check(command);
-        var json = ValuesFor(losses).Write(command, type.Json.Type, losses?.Warn);
+        var json = ValuesOf(FormFor(losses), losses).Write(command, type.Json.Type, losses?.Warn);
         Check(JsonSerializer.Deserialize(json, type.Json) as IStateCommand<TState>);
         return RequestFormat.EncodeCommand(type, json);
 
@@ -145,15 +149,17 @@ public sealed class CommandSet<TState>
     internal byte[] Encode(IStateQuery<TState> query, LossPolicy? losses = null)
     {
         var type = Find(query.GetType(), nameof(Query));
-        return RequestFormat.EncodeQuery(type, ValuesFor(losses).Write(query, type.Json.Type, losses?.Warn));
+        return RequestFormat.EncodeQuery(
+            type, ValuesOf(FormFor(losses), losses).Write(query, type.Json.Type, losses?.Warn));
     }
 
     /// <summary>Reads a stored state. Throws an <see cref="InvalidDataException"/> if the class cannot.</summary>
-    internal TState ReadState(byte[] json)
+    internal TState ReadState(ReadOnlySequence<byte> json)
     {
         try
         {
-            return JsonSerializer.Deserialize(json, StateJson)
+            var reader = JsonImage.ReaderOf(json);
+            return JsonSerializer.Deserialize(ref reader, StateJson)
                 ?? throw new InvalidDataException("The state in the snapshot is null.");
         }
         catch (JsonException exception)
@@ -185,6 +191,11 @@ public sealed class CommandSet<TState>
         return null;
     }
 
+    private Form FormFor(LossPolicy? losses) => losses?.NamesEnums() == true ? _named : _numbered.Value;
+
+    private ValueWriter ValuesOf(Form form, LossPolicy? losses) =>
+        _refusesPartialValues ?? losses?.RefusesByDefault ?? false ? form.WholeValues : form.Values;
+
     private void Add(string name, Type type, bool isCommand)
     {
         var bytes = Encoding.UTF8.GetBytes(name);
@@ -209,5 +220,30 @@ public sealed class CommandSet<TState>
         var stored = new StoredType(bytes, Json.GetTypeInfo(type), isCommand);
         _all.Add(stored);
         _byType.Add(type, stored);
+    }
+
+    // The writers for one form of enums.
+    private sealed class Form
+    {
+        private readonly Lazy<ValueWriter> _whole;
+        private readonly Lazy<JsonTypeInfo<TState>> _state;
+
+        public Form(JsonSerializerOptions json)
+        {
+            Values = new ValueWriter(json);
+            _whole = new(() => new ValueWriter(json) { RefusesLoss = true });
+            _state = new(() =>
+            {
+                var deep = new JsonSerializerOptions(Values.Json) { MaxDepth = JsonContract.DepthMax };
+                deep.MakeReadOnly();
+                return (JsonTypeInfo<TState>)deep.GetTypeInfo(typeof(TState));
+            });
+        }
+
+        public ValueWriter Values { get; }
+
+        public ValueWriter WholeValues => _whole.Value;
+
+        public JsonTypeInfo<TState> State => _state.Value;
     }
 }

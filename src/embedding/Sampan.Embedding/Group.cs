@@ -41,7 +41,7 @@ public sealed class Group<TState>
     {
         _group = group;
         _store = store;
-        _channel = new LocalChannel(group, store.Host);
+        _channel = new LocalChannel(group, store.Host) { Guards = store.Guards };
         var timeout = store.Options.RequestTimeout;
         _client = new CommandClient<TState>(commands, _channel, timeout, store.Time) { Losses = store.Guards.Losses };
         _retries = new RequestRetries(timeout, store.Time);
@@ -83,7 +83,7 @@ public sealed class Group<TState>
 
     /// <summary>
     /// Reads the state on this store, after all commands that were completed before. The function runs while no command
-    /// is applied; it changes nothing, and returns values or copies, never parts of the state.
+    /// is applied; it must change nothing. The caller gets a copy of the objects that it returns.
     /// </summary>
     public ValueTask<TResult> ReadAsync<TResult>(
         Func<TState, TResult> read, CancellationToken cancellation = default) =>
@@ -122,19 +122,20 @@ public sealed class Group<TState>
 
     /// <summary>
     /// Returns a value of the state on this store, and then each new value. A slow caller skips to the newest value,
-    /// and does not delay the group. It ends when the store stops or deletes its replica, and throws a
+    /// and does not delay the group. It ends when the store stops or leaves the group, and throws a
     /// <see cref="RaftException"/> if the group fails.
     /// </summary>
     /// <param name="read">
-    /// Returns a value or a copy, as in a read with <see cref="ReadConsistency.Local"/>. A value that equals the
-    /// previous one is skipped; collections are compared by their elements.
+    /// Runs like a read with <see cref="ReadConsistency.Local"/>. A value with the same contents as the previous one is
+    /// skipped.
     /// </param>
     /// <param name="cancellation">Ends the watch with an <see cref="OperationCanceledException"/>.</param>
     public IAsyncEnumerable<TValue> WatchAsync<TValue>(
         Func<TState, TValue> read, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(read);
-        return StateWatch<TState, TValue>.RunAsync(_channel, _retries, read, cancellation);
+        return StateWatch<TState, TValue>.RunAsync(
+            _channel, _retries, _store.Options.RequestTimeout, read, cancellation);
     }
 
     /// <summary>
@@ -187,19 +188,34 @@ public sealed class Group<TState>
     public Task RemoveMemberAsync(ulong store, CancellationToken cancellation = default) =>
         ChangeAsync(MembershipChange.Remove(new StoreId(store)), cancellation);
 
-    private async Task ChangeAsync(MembershipChange change, CancellationToken cancellation) =>
-        await _channel.Group.ChangeMembershipAsync(change, cancellation).ConfigureAwait(false);
+    // A change can take much longer than other requests, so only the wait for a leader has their time limit.
+    private async Task ChangeAsync(MembershipChange change, CancellationToken cancellation)
+    {
+        for (var begin = _store.Time.GetTimestamp(); ; await _retries.WaitAsync(cancellation).ConfigureAwait(false))
+        {
+            try
+            {
+                await _channel.Group.ChangeMembershipAsync(change, cancellation).ConfigureAwait(false);
+                return;
+            }
+            catch (RaftException failure) when (failure is { Code: RaftErrorCode.NoLeader, IsRetryable: true }
+                && _store.Time.GetElapsedTime(begin) < _store.Options.RequestTimeout)
+            {
+                // A new group elects its first leader.
+            }
+        }
+    }
 
     private async ValueTask<TResult> ReadOnceAsync<TResult>(
         Func<TState, TResult> read, ReadConsistency consistency, CancellationToken cancellation)
     {
-        var reader = new StateReader<TState, TResult>(read);
+        var reader = new StateReader<TState, TResult>(read) { Copies = true };
         await _retries.SendAsync(
             (_channel, Reader: reader, Consistency: consistency),
             consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,
             static async (request, limit) =>
             {
-                await request._channel.Group.ReadAsync(request.Reader, request.Consistency, limit)
+                await request._channel.Admit(isCommand: false).ReadAsync(request.Reader, request.Consistency, limit)
                     .ConfigureAwait(false);
                 return true;
             },

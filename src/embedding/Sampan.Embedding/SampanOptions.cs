@@ -86,8 +86,8 @@ public sealed record SampanOptions
 
     /// <summary>
     /// Whether the store refuses likely mistakes that it otherwise only logs: empty <see cref="Stores"/>, a restore
-    /// that lacks a group, <c>MapSampan</c> without a decision about access, and a renamed property in a snapshot of
-    /// an earlier release. The default is true with <see cref="Defaults"/> 0.3, except that a host in the environment
+    /// that lacks a group, <c>MapSampan</c> without a decision about access, a renamed property, and a replay that it
+    /// cannot verify. The default is true with <see cref="Defaults"/> 0.3, except that a host in the environment
     /// Development can run alone.
     /// </summary>
     public bool Strict
@@ -95,6 +95,12 @@ public sealed record SampanOptions
         get => _strict ?? HasDefaults03;
         set => _strict = value;
     }
+
+    /// <summary>
+    /// Lets one build of the application start although it changes a stored state, or drops a part of it. The value is
+    /// the ID of that build, which the refusal prints. It has no effect on any other build.
+    /// </summary>
+    public string? AcceptChanges { get; set; }
 
     /// <summary>
     /// Certificates for the connections between stores; null: no TLS. All stores of a cluster use TLS, or none does.

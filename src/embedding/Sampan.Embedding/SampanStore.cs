@@ -28,6 +28,7 @@ public sealed class SampanStore : IAsyncDisposable
     private readonly Log _log;
     private readonly Meter _instruments = new("Sampan");
     private readonly ConcurrentDictionary<ulong, object> _handles = new();
+    private bool _hasStarted;
     private bool _isStopped;
 
     /// <summary>A store that does not run yet. The options are checked.</summary>
@@ -47,7 +48,10 @@ public sealed class SampanStore : IAsyncDisposable
             Files = new TimedFileSystem(_files, StoreInstruments.AddSyncs(_instruments), Time),
             Time = new Health.StoreClock(Time),
         });
-        Guards = groups.Guards = new StateGuards(Host, options, _log);
+        Guards = groups.Guards = new StateGuards(
+            Host, options, environment, _log, () => [.. groups.Ranges.SelectMany(range => range.GuardedTypes)]);
+        Presence = new GroupPresence(Host, options);
+        Readiness = new Health.Readiness(Host);
         Creation = new GroupCreation(Host, options);
         StoreInstruments.Add(_instruments, this, _events);
         foreach (var range in groups.Ranges)
@@ -120,6 +124,12 @@ public sealed class SampanStore : IAsyncDisposable
     /// <summary>Checks and compares the states of the application.</summary>
     internal StateGuards Guards { get; }
 
+    /// <summary>Finds the groups that this store should have, and readmits other stores.</summary>
+    internal GroupPresence Presence { get; }
+
+    /// <summary>Finds replicas that cannot answer yet.</summary>
+    internal Health.Readiness Readiness { get; }
+
     /// <summary>Returns what the store uses instead of its transport; for tests that cut connections.</summary>
     internal Func<ITransport, ITransport> Intercept { get; init; } = static transport => transport;
 
@@ -177,6 +187,13 @@ public sealed class SampanStore : IAsyncDisposable
     /// <summary>The file system.</summary>
     internal IFileSystem Files => _files;
 
+    /// <summary>
+    /// Gives a store that has lost its disk a new member in each of its groups, and returns the number of these groups.
+    /// Call it on another store, while that store runs. After a <see cref="RaftException"/>, call it again.
+    /// </summary>
+    public Task<int> ReadmitAsync(ulong store, CancellationToken cancellation = default) =>
+        Presence.ReadmitAsync(store, cancellation);
+
     /// <summary>Describes the store, its groups and its connections, as text for an operator.</summary>
     public string Describe() => StoreDescription.Of(this);
 
@@ -204,8 +221,8 @@ public sealed class SampanStore : IAsyncDisposable
     }
 
     /// <summary>
-    /// Hands over the leadership and stops. Waiting requests are answered; their outcome says whether they may have
-    /// been applied.
+    /// Hands over the leadership, saves the states, and stops. Waiting requests are answered; their outcome says
+    /// whether they may have been applied.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -234,6 +251,7 @@ public sealed class SampanStore : IAsyncDisposable
 
             Host.Listen();
             Host.Open(Intercept);
+            Guards.Enums.Open();
         }
         catch (SocketException exception)
         {
@@ -272,6 +290,13 @@ public sealed class SampanStore : IAsyncDisposable
 
         Host.StartJobs();
         Host.Jobs.Start(Guards.DeclareJobs());
+        if (_groups.Ranges.Any(range => range is { IsDynamic: true, IsOfApplication: true }))
+        {
+            _ = Host.Jobs.Start(
+                StoreJob.Every(2 * Options.ElectionTimeout, "find missing groups", Presence.CompareAsync));
+        }
+
+        _hasStarted = true;
         if (Options.SpreadLeaders)
         {
             _ = Host.Jobs.Start(new StoreJob(
@@ -285,11 +310,22 @@ public sealed class SampanStore : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the jobs, then stops the store without a transfer of leadership. Can be called again.</summary>
+    /// <summary>Saves the states and stops the store, without a transfer of leadership. Can be called again.</summary>
     internal async Task StopAsync()
     {
-        await Host.Jobs.DisposeAsync().ConfigureAwait(false);
+        await EndJobsAsync().ConfigureAwait(false);
         Stop();
+    }
+
+    /// <summary>Saves the states, and then ends the jobs.</summary>
+    internal async Task EndJobsAsync()
+    {
+        if (_hasStarted && !Failure.IsCompleted && !Host.Jobs.Stopping.IsCancellationRequested)
+        {
+            await Task.WhenAny(Guards.CloseAsync(), Failure).Unwrap().ConfigureAwait(false);
+        }
+
+        await Host.Jobs.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Stops a store whose jobs have ended or never began. Can be called again.</summary>
@@ -302,6 +338,7 @@ public sealed class SampanStore : IAsyncDisposable
 
         _isStopped = true;
         Host.Dispose();
+        Guards.Dispose();
         EndMetrics();
         _log.Stopped(Options.Store);
     }
@@ -312,6 +349,10 @@ public sealed class SampanStore : IAsyncDisposable
         _instruments.Dispose();
         Meter.Dispose();
     }
+
+    /// <summary>Why a group does not serve here until an operator acts; null if it does, or may soon.</summary>
+    internal string? FailureOf(GroupStatus group) => group.Failure
+        ?? (Guards.Find(group.Group)?.Trust.Refusal is { Code: RaftErrorCode.Poisoned } final ? final.Reason : null);
 
     /// <summary>Releases the handle of a deleted group.</summary>
     internal void Forget(ulong group) => _handles.TryRemove(group, out _);

@@ -173,6 +173,10 @@ public sealed class MultiRaftStore : IGroupDirectory
         return Post(request, cancellation);
     }
 
+    /// <summary>The incarnation with which a store is connected, or has tried to connect; otherwise null.</summary>
+    internal Incarnation? IncarnationOf(StoreId store) =>
+        _workers.Membership.View is var view && view.HasConnected(store) ? view.NewcomerAt(store).Incarnation : null;
+
     private ValueTask Post(
         RequestKind kind, GroupId group, Configuration? initial, CancellationToken cancellation)
     {

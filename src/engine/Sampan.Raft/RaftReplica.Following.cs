@@ -6,6 +6,9 @@ namespace Sampan.Raft;
 /// <content>The follower's part of the protocol (dissertation, 3.5, 3.6, 5).</content>
 public sealed partial class RaftReplica
 {
+    /// <summary>Lets a follower whose state is wrong apply nothing until a snapshot has replaced it.</summary>
+    public void AskForSnapshot() => _follower.AskForSnapshot();
+
     private void HandleAppend(Message message)
     {
         OnLeaderContact(message.From);
@@ -20,12 +23,6 @@ public sealed partial class RaftReplica
         OnLeaderContact(message.From);
         _follower.CommitAcknowledged(message);
         _follower.Answer(message, MessageKind.HeartbeatResponse, 0, Hibernation.Follow(message, IsBusy));
-    }
-
-    private void HandleCommit(Message message)
-    {
-        OnLeaderContact(message.From);
-        _follower.CommitAcknowledged(message);
     }
 
     private void HandleSnapshot(Message message)

@@ -396,7 +396,8 @@ public sealed partial class RaftReplica
                 HandleHeartbeatResponse(message);
                 break;
             case MessageKind.Commit:
-                HandleCommit(message);
+                OnLeaderContact(message.From);
+                _follower.CommitAcknowledged(message);
                 break;
             case MessageKind.Snapshot:
                 HandleSnapshot(message);

@@ -58,6 +58,9 @@ public sealed class BuiltStore : IDisposable
     /// <summary>The handshake of the last store that has tried to connect; null if none has.</summary>
     internal Handshake? LastCaller => _store.Inbox.LastCaller;
 
+    /// <inheritdoc cref="MultiRaftStore.IncarnationOf"/>
+    internal Incarnation? IncarnationOf(StoreId store) => _store.IncarnationOf(store);
+
     /// <summary>Sets the function that decides whether the votes of a store count, before the start.</summary>
     internal void CountVotesIf(Func<StoreId, bool> mayElect) => _store.Inbox.MayElect = mayElect;
 

@@ -35,6 +35,11 @@ internal sealed class GroupRequests(
     public Func<bool, Func<ReadOnlyMemory<byte>, Task>, CancellationToken, Task> SendBackupAsync { get; init; } =
         (_, receive, cancellation) => host.SendBackupAsync(receive, cancellation);
 
+    /// <summary>
+    /// Readmits a store to all its groups; null if stores never keep their ID after the loss of a disk.
+    /// </summary>
+    public Func<ulong, CancellationToken, Task<int>>? ReadmitAsync { get; init; }
+
     /// <summary>Proposes a command once.</summary>
     public async Task<ProposeResponse> ProposeAsync(ProposeRequest request, CancellationToken cancellation)
     {
@@ -156,6 +161,15 @@ internal sealed class GroupRequests(
     /// <summary>Changes the members or the leader.</summary>
     public async Task<ChangeResponse> ChangeAsync(ChangeRequest request, CancellationToken cancellation)
     {
+        if (request.ChangeCase == ChangeRequest.ChangeOneofCase.ReadmittedStore)
+        {
+            var readmit = ReadmitAsync ?? throw new RaftException(
+                RaftErrorCode.InvalidRequest,
+                RequestOutcome.NotApplied,
+                "Only embedded stores are readmitted. For a member, use `sampan member replace`.");
+            return new() { Groups = (uint)await readmit(request.ReadmittedStore, cancellation).ConfigureAwait(false) };
+        }
+
         var group = Find(request.Group);
         if (request.ChangeCase == ChangeRequest.ChangeOneofCase.Transfer)
         {

@@ -62,6 +62,10 @@ public sealed class RemoteGroup
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(CancellationToken cancellation = default) =>
         _channel.ReadBackupAsync(hasMessages: false, cancellation);
 
+    /// <summary>Readmits a store to all its groups, and returns their number.</summary>
+    internal async Task<uint> ReadmitAsync(ulong store, CancellationToken cancellation) =>
+        (await _channel.ChangeAsync(new() { ReadmittedStore = store }, cancellation).ConfigureAwait(false)).Groups;
+
     /// <summary>For group 0, reads the file of <c>sampan backup</c>, with or without all messages.</summary>
     internal IAsyncEnumerable<ReadOnlyMemory<byte>> ReadClusterAsync(
         bool hasMessages, CancellationToken cancellation) => _channel.ReadBackupAsync(hasMessages, cancellation);

@@ -4,7 +4,7 @@ internal sealed class Stock
     /// <summary>The commands that change the state. Their names are stored, so they stay as they are.</summary>
     public static CommandSet<Stock> Commands => new CommandSet<Stock>().Command<Change>("change");
 
-    public SortedDictionary<string, int> Items { get; } = [];
+    public SortedDictionary<string, int> Items { get; } = new(StringComparer.Ordinal);
 }
 
 /// <summary>Adds to the stock of an item, or takes from it, and returns the new count.</summary>

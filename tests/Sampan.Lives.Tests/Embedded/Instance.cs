@@ -30,7 +30,6 @@ internal sealed class Instance(World world, ulong id)
     /// <summary>Begins the start of a version that declares the groups from 1 to <paramref name="version"/>.</summary>
     public void Start(SampanOptions options, ulong version)
     {
-        world.Note($"  start {id}, with founders [{string.Join(' ', options.Founders)}]");
         var groups = new SampanGroups();
         groups.AddGroups<Journal>(FirstTenant, 999).Command<Journal.Append>("append");
         for (var group = 1UL; group <= version; group++)
@@ -46,29 +45,35 @@ internal sealed class Instance(World world, ulong id)
                 (keys.FindProblem, keys.OpenStorage, keys.ReadUsage, placement));
         }
 
+        Start(options, groups);
+    }
+
+    public void Start(SampanOptions options, SampanGroups groups)
+    {
+        world.Note($"  start {id}, with founders [{string.Join(' ', options.Founders)}]");
         var store = new SampanStore(options, groups, Computer.Launch(), new LoggerFactory([Computer]));
         _endMetrics = store.EndMetrics;
         _ = StartAsync(store, Computer.OpenAsync(() => store.Open()));
     }
 
     /// <summary>Stops the process in an orderly way, kills it, or cuts its power.</summary>
-    public void Stop()
+    public void Stop(bool? isOrderly = null, bool? losesPower = null)
     {
-        if (Running is { } store && world.Random.Chance(1, 3))
+        if (Running is { } store && (isOrderly ?? world.Random.Chance(1, 3)))
         {
-            Assert.Null(Call(_ => store.HandOverAsync()) ?? Call(_ => store.Host.Jobs.DisposeAsync().AsTask()));
+            Assert.Null(Call(_ => store.HandOverAsync()) ?? Call(_ => store.EndJobsAsync()));
             Computer.Join(store.Stop);
         }
 
-        Kill();
+        Kill(losesPower);
     }
 
-    public void Kill()
+    public void Kill(bool? losesPower = null)
     {
         if (_endMetrics is not null)
         {
             world.Note($"  stop {id}");
-            Computer.Kill(losesPower: world.Random.Chance(1, 2));
+            Computer.Kill(losesPower ?? world.Random.Chance(1, 2));
             _endMetrics();
             _endMetrics = null;
             Running = null;

@@ -10,7 +10,7 @@ internal sealed class Journal
     {
         public int Apply(Journal state, CommandContext context)
         {
-            state.Entries.Add(Number);
+            state.Entries.Add(Number >= 0 ? Number : throw new InvalidOperationException("a bug"));
             return state.Entries.Count - 1;
         }
     }

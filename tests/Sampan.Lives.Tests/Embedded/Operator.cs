@@ -72,7 +72,15 @@ internal sealed class Operator(World world, Application application)
         }
 
         world.Pass(world.UpTo(5));
-        ChangeAll(MembershipChange.Replace(new(wiped.Id), new(wiped.Id)), members => Votes(wiped, members));
+        if (world.Random.Chance(1, 2))
+        {
+            ChangeAll(MembershipChange.Replace(new(wiped.Id), new(wiped.Id)), members => Votes(wiped, members));
+            return;
+        }
+
+        world.Repeat(
+            $"readmit store {wiped.Id}", () =>
+                world.Choose(Members.Except([wiped])).Call(store => store.ReadmitAsync(wiped.Id)));
     }
 
     public void Recover()

@@ -36,6 +36,22 @@ public sealed class ClockTests(Simulator simulator)
         });
 
     [Fact]
+    public Task The_clock_of_a_learner_blocks_no_write() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 1).UseAllParts();
+        var (cluster, voter) = (admin.Cluster, admin.Cluster.Members[0]);
+        var learner = admin.Add(cluster.CreateNode(), isLearner: true);
+        world.Pass(TimeSpan.FromSeconds(20));
+        Array.ForEach([voter, learner], node => node.Stop());
+
+        learner.Computer.ClockError = TimeSpan.FromDays(-30);
+        admin.Start([learner, voter]);
+        world.Pass(TimeSpan.FromSeconds(20));
+
+        Assert.Null(voter.Call(cluster.Transfers.WriteAsync) ?? voter.Call(cluster.Messages.WriteAsync));
+    });
+
+    [Fact]
     public Task Only_the_clocks_of_a_majority_expire_keys() => simulator.RunAsync(world =>
     {
         var cluster = new Administrator(world).Found(members: 3).Cluster;

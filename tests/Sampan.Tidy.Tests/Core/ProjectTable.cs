@@ -25,7 +25,7 @@ internal static class ProjectTable
             [
                 "Embedding.Tests", "Queue.Tests", "Server.Tests",
                 "Fuzz.Tests", "KeyValues", "Queue", "Queue.Machine", "Regions", "Regions.Machine", "Regions.Tests",
-                "Server", "Transport", Workloads, "Cli", "Client", "Embedding", "EtcdClient",
+                "Server", "Transport", Workloads, "Cli", "Client", "Commands", "Embedding", "EtcdClient",
             ],
         },
         new("Protocol", ProjectKind.Async, []) { Packages = [Protobuf, "Grpc.Tools"] },
@@ -43,7 +43,7 @@ internal static class ProjectTable
         new("Mvcc", ProjectKind.Pure, ["Base", "Engine"]),
         new("MultiRaft.Abstractions", ProjectKind.Worker, ["Base", "Model"])
         {
-            Friends = ["Commands", "Embedding", "KeyValues", "Queue"],
+            Friends = ["Commands", "Embedding", "Embedding.Tests", "KeyValues", "MultiRaft", "Queue"],
         },
         new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000)
         {

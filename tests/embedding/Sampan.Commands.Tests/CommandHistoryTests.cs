@@ -1,3 +1,4 @@
+using Sampan.Guard;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;

@@ -49,7 +49,12 @@ public sealed class GeneratedStateTests
         {
             var step = new Step<TState>(random.Next());
             Assert.Equal((typeof(TState), steady.Run(step)), (typeof(TState), restarted.Run(step)));
-            if (random.Chance(1, 15))
+            if (random.Chance(1, 10))
+            {
+                Assert.Equal(steady.Check(), restarted.Check());
+            }
+
+            if (random.Chance(1, 30))
             {
                 var need = random.Chance(1, 2) ? ReloadNeed.Due : ReloadNeed.Overdue;
                 steady.Reload(need);
@@ -63,7 +68,11 @@ public sealed class GeneratedStateTests
         }
 
         Assert.Equal(steady.Json, restarted.Json);
-        Assert.Equal(steady.Warnings, restarted.Warnings);
+        Assert.Equal(
+            steady.Reports.Where(IsChange).Distinct(StringComparer.Ordinal),
+            restarted.Reports.Where(IsChange).Distinct(StringComparer.Ordinal));
+
+        static bool IsChange(string report) => !report.StartsWith("JSON cannot", StringComparison.Ordinal);
     }
 
     // The last two keys are cut inside an emoji, so JSON makes them equal.

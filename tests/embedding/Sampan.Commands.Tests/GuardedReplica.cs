@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Sampan.Guard;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -7,66 +8,86 @@ using Sampan.Sessions;
 
 namespace Sampan.Commands.Tests;
 
-/// <summary>A state machine with a guard, which gets its entries from a test.</summary>
-internal sealed class GuardedReplica<TState> : IGuardEvents
+/// <summary>A guarded state machine, which gets its entries from a test.</summary>
+internal sealed class GuardedReplica<TState> : IGuardHost
     where TState : class, new()
 {
     private readonly CommandSet<TState> _commands;
+    private readonly GuardRules _rules;
     private ulong _index;
 
-    public GuardedReplica(CommandSet<TState> commands, bool isStrict = false, long timeTicks = 0)
+    public GuardedReplica(CommandSet<TState> commands, GuardRules? rules = null, byte[]? record = null)
     {
-        _commands = commands;
-        TimeTicks = timeTicks;
-        Machine = new(commands)
-        {
-            Guard = new(commands, this, TimeProvider.System) { IsStrict = isStrict, FreeBytes = () => FreeBytes },
-        };
+        (_commands, Record) = (commands, record);
+        _rules = (rules ?? new()) with { Store = 1, IsRecovered = true, FreeBytes = () => FreeBytes };
+        Trust = new(this);
+        Machine = new(commands, _rules, Trust, this, record);
         Apply(RequestFormat.EncodeOpen());
     }
 
-    public CommandStateMachine<TState> Machine { get; private set; }
+    public GuardedMachine<TState> Machine { get; private set; }
 
-    public string Json => JsonSerializer.Serialize(Machine.State, _commands.StateJson);
+    public ReplicaTrust Trust { get; private set; }
 
-    public long TimeTicks { get; set; }
+    public TState State => Machine.Inner.State;
+
+    public string Json => JsonSerializer.Serialize(State, _commands.StateJson);
 
     public long FreeBytes { get; set; } = long.MaxValue;
 
-    public ReloadNeed Need { get; private set; }
+    /// <summary>Whether the state is hashed after each command.</summary>
+    public bool HasBudget { get; set; } = true;
 
-    public StateCheck? Check { get; private set; }
+    public byte[]? Record { get; private set; }
 
-    public List<string> Warnings { get; } = [];
+    public List<string> Reports { get; } = [];
 
-    public string Run(IStateCommand<TState> command) => Run(_commands.Encode(command));
+    public string Run(IStateCommand<TState> command) => Run(_commands.Encode(command, _rules.Losses));
 
     public string Run(Memory<byte> command)
     {
         RequestFormat.Place(command, new SessionPosition(1, _index, _index));
-        return Encoding.UTF8.GetString(Apply(command).Span[1..]);
+        return Apply(command).Span is [_, .. var result] ? Encoding.UTF8.GetString(result) : string.Empty;
     }
 
     public void Reload(ReloadNeed need) => Apply(RequestFormat.EncodeReload(need));
 
+    /// <summary>Applies a check entry, and returns what JSON would lose.</summary>
+    public string? Check()
+    {
+        Apply(RequestFormat.EncodeCheck(proposer: 0));
+        Machine.EndStep();
+        return Trust.State.Loss;
+    }
+
+    public MemorySnapshot Snapshot() => new(Machine.TryBeginSnapshot()!) { Last = new(1, _index) };
+
     public void Restart()
     {
-        var snapshot = new MemorySnapshot(Machine);
-        Machine = new(_commands) { Guard = new(_commands, this, TimeProvider.System) };
+        var snapshot = Snapshot();
+        Trust = new(this);
+        Machine = new(_commands, _rules, Trust, this, Record);
         Machine.Install(snapshot);
     }
 
-    public void OnChanged(ReloadNeed need) => Need = need;
+    public void Report(string problem) => Reports.Add(problem);
 
-    public void OnChecked(StateCheck check) => Check = check;
+    public void Save(ReadOnlySpan<byte> record, bool isUrgent) => Record = record.ToArray();
 
-    public void OnMismatch(string warning) => Warnings.Add(warning);
+    public void OnDoubt()
+    {
+        // The test reads the level.
+    }
+
+    public void RunAside(Action work) => work();
+
+    public bool MaySpend(long bytes) => HasBudget;
 
     private ReadOnlyMemory<byte> Apply(ReadOnlyMemory<byte> entry)
     {
         var context = new ApplyContext();
         context.Add(isResultWanted: true);
-        Machine.Apply(context, [new Command(new LogId(1, ++_index), TimeTicks, entry)]);
+        Machine.Apply(context, [new Command(new LogId(1, ++_index), 0, entry)]);
         return context.ResultOf(0);
     }
 }

@@ -22,7 +22,9 @@ internal sealed class MemorySnapshot : ISnapshotSink, ISnapshotSource
         }
     }
 
-    public SnapshotMeta Meta => throw new NotSupportedException();
+    public LogId Last { get; init; } = new(1, 1);
+
+    public SnapshotMeta Meta => new(Last, new ConfigurationEntry(0, Configuration.Empty), 0);
 
     public ReadOnlyMemory<byte> Manifest => default;
 

@@ -78,9 +78,9 @@ public sealed class ReloadTests
                 replica.Restart();
             }
 
-            var before = replica.Machine.State;
+            var before = replica.State;
             replica.Reload(ReloadNeed.Due);
-            return (replica.Check?.Problem, before != replica.Machine.State);
+            return (replica.Trust.State.Loss, before != replica.State);
         });
         return Assert.Single(results.Distinct());
     }

@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Json.Serialization;
+using Sampan.Guard;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.Sessions;
@@ -24,136 +26,228 @@ public sealed class StateGuardTests
         _shop.Run(new Edit(edit));
         _shop.Reload(ReloadNeed.Due);
         _shop.Restart();
-        _shop.Machine.Install(new MemorySnapshot(_shop.Machine.BeginBackup()));
-        _shop.Machine.CheckIfSmall();
-        Assert.Contains(problem, _shop.Check?.Problem);
+        _shop.Machine.Install(new MemorySnapshot(_shop.Machine));
+        Assert.Contains(problem, _shop.Check());
+    }
+
+    [Theory]
+    [InlineData("shared", "$.Items[a] is also referenced from another place")]
+    [InlineData("derived", "$.Last loses its type Gift")]
+    public void A_large_state_that_JSON_would_change_stays_in_the_log(string edit, string problem)
+    {
+        var strict = new GuardedReplica<Shop>(new CommandSet<Shop>().Command<Edit>("edit"), new() { IsStrict = true });
+        foreach (var replica in new[] { _shop, strict })
+        {
+            replica.Run(new Edit("large"));
+            Assert.Null(replica.Check());
+            replica.Run(new Edit(edit));
+            Assert.Null(replica.Machine.TryBeginSnapshot());
+            Assert.Contains(problem, replica.Machine.SnapshotObjection);
+        }
+
+        Assert.Contains(problem, Assert.Throws<InvalidOperationException>(strict.Machine.BeginSnapshot).Message);
+        _shop.Machine.BeginSnapshot().Dispose();
+        Assert.StartsWith("A backup differs from the state.", _shop.Reports[^1]);
     }
 
     [Theory]
     [InlineData("deep")]
     [InlineData("harmless")]
-    public void An_ordinary_state_is_reloaded_when_its_history_is_long(string edit)
+    public void The_snapshot_of_an_ordinary_state_has_no_commands(string edit)
     {
         _shop.Run(new Edit(edit));
-        Assert.Equal(ReloadNeed.None, _shop.Need);
-        _shop.Run(new Edit(new string('x', 300_000)));
-        Assert.Equal(ReloadNeed.Due, _shop.Need);
-        Assert.InRange(new MemorySnapshot(_shop.Machine.BeginBackup()).LengthBytes, 1, 10_000);
-        var json = _shop.Json;
-        _shop.Reload(ReloadNeed.Due);
-        Assert.Equal((ReloadNeed.None, null, json), (_shop.Need, _shop.Check?.Problem, _shop.Json));
-        Assert.InRange(new MemorySnapshot(_shop.Machine).LengthBytes, 1, 10_000);
+        _shop.Run(new Edit(new string('x', 100_000)));
+        var (json, later) = (_shop.Json, new GuardedReplica<Shop>(new()));
+        Assert.InRange(_shop.Snapshot().LengthBytes, 1, 10_000);
+        later.Machine.Install(_shop.Snapshot());
+        Assert.Equal((json, 0), (later.Json, later.Reports.Count));
     }
 
     [Fact]
-    public void A_loss_postpones_the_reload_until_memory_is_short()
+    public void Lack_of_memory_leaves_the_history_to_the_log_and_changes_no_state()
     {
         _shop.Run(new Edit("shared"));
-        _shop.Machine.CheckIfSmall();
-        var large = new Edit(new string('x', 6_000_000));
-        var needs = Enumerable.Range(0, 12).Select(_ => (_shop.Run(large), _shop.Need).Need);
-        Assert.Equal(Enumerable.Repeat(ReloadNeed.None, 12), needs);
-        Assert.Equal(ReloadNeed.Overdue, NeedWith(freeBytes: 400_000_000));
+        _shop.Check();
+        _shop.FreeBytes = 50_000_000;
+        Assert.Null(_shop.Machine.SnapshotObjection);
+        _shop.Run(new Edit(new string('x', 17_000_000)));
+        Assert.Contains("is also referenced", _shop.Machine.SnapshotObjection);
+        Assert.Equal((false, _shop.State.Last), (_shop.Trust.Progress.IsOverdue, _shop.State.Items["a"]));
 
-        // If no reload comes, the history is dropped.
-        Assert.Equal(ReloadNeed.None, NeedWith(freeBytes: 200_000_000));
         _shop.Reload(ReloadNeed.Overdue);
-        Assert.Contains("A reload has changed the state", Assert.Single(_shop.Warnings));
-
-        ReloadNeed NeedWith(long freeBytes)
-        {
-            _shop.FreeBytes = freeBytes;
-            _shop.Run(new Edit("nothing"));
-            return _shop.Need;
-        }
-    }
-
-    [Fact]
-    public void The_first_command_of_each_minute_is_checked_unless_it_is_old()
-    {
-        _shop.TimeTicks += TimeSpan.TicksPerMinute;
-        _shop.Run(new Edit("harmless"));
-        Assert.Null(_shop.Check);
-        var current = new GuardedReplica<Shop>(
-            new CommandSet<Shop>().Command<Edit>("edit"), timeTicks: new DateTime(9000, 1, 1).Ticks);
-        for (var i = 0; i < 4; i++)
-        {
-            current.Run(new Edit("harmless"));
-            current.TimeTicks += TimeSpan.TicksPerMinute / 2;
-            Assert.Equal(i < 2 ? 2UL : 4UL, current.Check?.Index);
-        }
+        Assert.Contains("A reload has changed the state", _shop.Reports[^1]);
+        Assert.Null(_shop.Machine.SnapshotObjection);
     }
 
     [Fact]
     public void A_changed_or_removed_command_does_not_change_the_saved_state()
     {
+        _shop.Run(new Edit("shared"));
         _shop.Run(new Edit("random"));
         var json = _shop.Json;
         var later = new GuardedReplica<Shop>(new());
-        later.Machine.Install(new MemorySnapshot(_shop.Machine));
+        later.Machine.Install(_shop.Snapshot());
         _shop.Restart();
         Assert.Equal((json, json), (_shop.Json, later.Json));
-        Assert.Contains("now give another value at $.Last.Name", Assert.Single(_shop.Warnings));
-        Assert.Contains("now fail with InvalidDataException", Assert.Single(later.Warnings));
+        Assert.Contains("now give another value at $.Last.Name", _shop.Reports[^1]);
+        Assert.Contains("now fail with InvalidDataException", Assert.Single(later.Reports));
     }
 
     [Fact]
     public void A_renamed_property_is_refused_and_a_removed_one_is_reported()
     {
-        var first = new GuardedReplica<Of<List<Named>>>(new());
-        first.Machine.State.Value.Add(new("tea"));
-        var snapshot = new MemorySnapshot(first.Machine);
+        var snapshot = SnapshotOf(new Named("tea"));
         Assert.StartsWith(
             "The snapshot has Renamed.Name, but the class has Title instead. Nothing is lost.",
-            Assert.Throws<InvalidDataException>(() => WarningsOf<Renamed>(snapshot)).Message);
-        Assert.Contains("that data is dropped", Assert.Single(WarningsOf<Removed>(snapshot)));
-        Assert.Empty(WarningsOf<Discarded>(snapshot));
-        Assert.Empty(WarningsOf<Item>(snapshot));
+            Assert.Throws<InvalidDataException>(() => ReportsOf<Renamed>(snapshot)).Message);
+        Assert.Contains("loading drops that data", Assert.Single(ReportsOf<Removed>(snapshot)));
+        Assert.Empty(ReportsOf<Discarded>(snapshot));
+        Assert.Empty(ReportsOf<Item>(snapshot));
+        Assert.Empty(ReportsOf<Extended>(snapshot));
 
         // A machine without a guard reads and writes the files of an earlier release.
         var earlier = new CommandStateMachine<Of<List<Named>>>(new());
         earlier.Install(snapshot);
-        Assert.Single(WarningsOf<Renamed>(new MemorySnapshot(earlier)));
-        Assert.Throws<InvalidDataException>(() => WarningsOf<Renamed>(new MemorySnapshot(earlier), isStrict: true));
+        Assert.Single(ReportsOf<Renamed>(new MemorySnapshot(earlier)));
+        Assert.Throws<InvalidDataException>(
+            () => ReportsOf<Renamed>(new MemorySnapshot(earlier), new() { IsStrict = true }));
     }
 
     [Fact]
-    public void A_renamed_property_of_a_command_is_reported()
+    public void The_new_defaults_drop_data_only_if_the_operator_accepts_it()
     {
-        _shop.Run(RequestFormat.EncodeCommand("edit"u8, """{"Sort":"deep"}"""u8));
-        Assert.Contains("\"edit\" with Edit.Sort instead of Kind", Assert.Single(_shop.Warnings));
+        var (snapshot, rules) = (SnapshotOf(new Named("tea")), new GuardRules { HasDefaults03 = true, Build = 0xabc });
+        Assert.EndsWith(
+            "set the option AcceptChanges to 00000abc.",
+            Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(snapshot, rules)).Message);
+        Assert.Single(ReportsOf<Removed>(snapshot, rules with { AcceptsChanges = true }));
+        Assert.Single(ReportsOf<Removed>(SnapshotOf(new Named(string.Empty)), rules));
+        Assert.Single(ReportsOf<Removed>(SnapshotOf(new Named($"{Guid.Empty}")), rules));
+    }
+
+    [Fact]
+    public void A_collection_that_merges_stored_keys_is_noticed()
+    {
+        var snapshot = SnapshotOf(new Counts { All = { ["tea"] = 1, ["TEA"] = 2 } });
+        Assert.StartsWith("Loading the snapshot changes $.Value[*].All.", Assert.Single(ReportsOf<Merged>(snapshot)));
+        Assert.Throws<InvalidDataException>(() => ReportsOf<Merged>(snapshot, new() { HasDefaults03 = true }));
+    }
+
+    [Fact]
+    public void An_inserted_member_of_an_enum_changes_no_stored_value()
+    {
+        var names = new GuardRules { Losses = new(_ => { }, RefusesByDefault: true) };
+        var replica = new GuardedReplica<Of<List<Later.Side>>>(new());
+        replica.Machine.Install(SnapshotOf(Earlier.Side.Sell, names));
+        Assert.Equal([Later.Side.Sell], replica.State.Value);
+
+        Assert.Empty(ReportsOf<Later.Mode>(SnapshotOf(Later.Mode.Settled, names)));
+        Assert.Empty(ReportsOf<Later.Side>(SnapshotOf(Earlier.Side.Buy)));
+        Assert.StartsWith(
+            "Side.Sell was stored as 1 at $.Value[*], but is now 2. Nothing is lost.",
+            Assert.Throws<InvalidDataException>(() => ReportsOf<Later.Side>(SnapshotOf(Earlier.Side.Sell))).Message);
+    }
+
+    [Fact]
+    public void A_renamed_property_of_a_command_is_reported_or_stops_a_strict_store()
+    {
+        var command = RequestFormat.EncodeCommand("edit"u8, """{"Sort":"deep"}"""u8);
+        var strict = new GuardedReplica<Shop>(new CommandSet<Shop>().Command<Edit>("edit"), new() { IsStrict = true });
+        _shop.Run(command);
+        Assert.Contains("\"edit\" with Edit.Sort instead of Kind", Assert.Single(_shop.Reports));
+        Assert.Contains("Nothing is lost", Assert.Throws<InvalidDataException>(() => strict.Run(command)).Message);
+    }
+
+    [Fact]
+    public void A_command_that_changes_the_state_before_it_refuses_is_reported()
+    {
+        _shop.Run(new Edit("harmless"));
+        _shop.Run(new Edit("refuse"));
+        Assert.Empty(_shop.Reports);
+        _shop.Run(new Edit("refuse late"));
+        Assert.Contains("has changed $.Tags, and then thrown a CommandException", Assert.Single(_shop.Reports));
     }
 
     [Theory]
-    [InlineData("""{"Items":{"b":{},"a":{"Name":"x"}},"Tags":[2,1],"Last":null,"Later":1}""", null)]
-    [InlineData("""{"Items":{"a":{"Name":"y"},"b":{}},"Tags":[1,2]}""", "$.Items[a].Name")]
-    [InlineData("""{"Items":{"a":{"Name":"x"},"b":{},"\n":{}},"Tags":[1,2]}""", "$.Items[?]")]
-    [InlineData("""{"Items":{"a":{"Name":"x"},"b":{}},"Tags":[1]}""", "$.Tags[1]")]
-    public void Only_different_values_are_a_difference(string other, string? path) => Assert.Equal(
-        path,
-        StoredJson.FindDifference(
-            """{"Items":{"a":{"Name":"x"},"b":{}},"Tags":[1,2]}"""u8.ToArray(),
-            Encoding.UTF8.GetBytes(other),
-            new CommandSet<Shop>().StateJson));
-
-    [Fact]
-    public void Format_1_of_the_history_restores_the_free_slot_of_a_dictionary()
+    [InlineData("""{"Items":{"b":{},"a":{"Name":"x","Next":null}},"Tags":[2,1],"Later":1}""", null)]
+    [InlineData("""{"Items":{"a":{"Name":"y"},"b":{}},"Tags":[1,2]}""", "$.Items[*].Name")]
+    [InlineData("""{"Items":{"b":{"Name":"x"},"a":{}},"Tags":[1,2]}""", "$.Items[*].Name")]
+    [InlineData("""{"Items":{"a":{"Next":{"Name":"x"}},"b":{}},"Tags":[1,2]}""", "$.Items[*]")]
+    [InlineData("""{"Items":{"a":{"Name":"x"},"c":{}},"Tags":[1,2]}""", "$.Items")]
+    [InlineData("""{"Items":{"a":{"Name":"x"},"b":{}},"Tags":[1,3]}""", "$.Tags[*]")]
+    public void Only_different_values_are_a_difference(string other, string? path)
     {
-        var lines = File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests/compatibility/state-history-1.txt"));
-        var files = lines.Select(line => line.Split(": ")).Select(file => (file[0], Convert.FromHexString(file[1])));
+        var scan = new JsonScan(new CommandSet<Shop>().StateJson);
+        var digest = scan.Run(new("""{"Items":{"a":{"Name":"x"},"b":{}},"Tags":[1,2]}"""u8.ToArray()));
+        Assert.Equal(path, digest.FindDifference(scan.Run(new(Encoding.UTF8.GetBytes(other))).Bytes.Span));
+    }
+
+    [Theory]
+    [InlineData("state-history-1.txt")]
+    [InlineData("state-notes-1.txt")]
+    public void A_stored_snapshot_restores_the_free_slot_of_a_dictionary(string name)
+    {
+        var files = LinesOf(name).Select(line => line.Split(": "))
+            .Select(file => (file[0], new ReadOnlySequence<byte>(Convert.FromHexString(file[1]))));
         var replica = new GuardedReplica<Of<Dictionary<string, int>>>(
             new CommandSet<Of<Dictionary<string, int>>>().Command<Remove>("step"));
         replica.Machine.Install(new MemorySnapshot(new FrozenFiles([.. files])));
-        Assert.Equal(lines, new MemorySnapshot(replica.Machine).Contents);
-        replica.Machine.State.Value["c"] = 1;
+        Assert.Equal(LinesOf("state-notes-1.txt"), replica.Snapshot().Contents);
+        replica.State.Value["c"] = 1;
         Assert.Equal("""{"Value":{"c":1,"b":1}}""", replica.Json);
+
+        static string[] LinesOf(string file) =>
+            File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests/compatibility", file));
     }
 
-    private static List<string> WarningsOf<TItem>(MemorySnapshot snapshot, bool isStrict = false)
+    private static MemorySnapshot SnapshotOf<TItem>(TItem item, GuardRules? rules = null)
     {
-        var replica = new GuardedReplica<Of<List<TItem>>>(new(), isStrict);
+        var replica = new GuardedReplica<Of<List<TItem>>>(new(), rules);
+        replica.State.Value.Add(item);
+        return replica.Snapshot();
+    }
+
+    private static List<string> ReportsOf<TItem>(MemorySnapshot snapshot, GuardRules? rules = null)
+    {
+        var replica = new GuardedReplica<Of<List<TItem>>>(new(), rules);
         replica.Machine.Install(snapshot);
-        return replica.Warnings;
+        return replica.Reports;
+    }
+
+    private static class Earlier
+    {
+        public enum Side
+        {
+            Buy,
+            Sell,
+        }
+    }
+
+    private static class Later
+    {
+        public enum Side
+        {
+            Buy,
+            Hold,
+            Sell,
+        }
+
+        public enum Mode
+        {
+            Open,
+            [JsonStringEnumMemberName("Paid")]
+            Settled,
+        }
+    }
+
+    private sealed class Counts
+    {
+        public Dictionary<string, int> All { get; } = [];
+    }
+
+    private sealed class Merged
+    {
+        public Dictionary<string, int> All { get; } = new(StringComparer.OrdinalIgnoreCase);
     }
 
     private sealed class Of<TValue>
@@ -173,6 +267,8 @@ public sealed class StateGuardTests
     private sealed record Renamed(string Title);
 
     private sealed record Removed;
+
+    private sealed record Extended(string Name, string Unit = "kg");
 
     private sealed record Discarded(string Title)
     {
@@ -215,6 +311,9 @@ public sealed class StateGuardTests
                 "deep" => state.Last = Enumerable.Range(0, 200).Aggregate(new Item(), (to, _) => new() { Next = to }),
                 "harmless" => state.Items = new(StringComparer.Ordinal),
                 "random" => state.Last.Name = $"{Guid.NewGuid()}",
+                "large" => state.Last.Name = new string('x', 5_000_000),
+                "refuse" => throw new CommandException("no"),
+                "refuse late" when state.Tags.Add(1) => throw new CommandException("no"),
                 _ => null,
             };
             // An object that cannot change may be shared.

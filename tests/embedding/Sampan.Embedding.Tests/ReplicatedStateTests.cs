@@ -1,7 +1,3 @@
-using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Sampan.Guarding;
-using Sampan.Health;
-using Sampan.Hosts;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.TestSupport;
@@ -19,18 +15,10 @@ public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
         .ToDictionary(port => (ulong)port.Index + 1, port => $"127.0.0.1:{port.Item}");
 
     [Fact]
-    public async Task Each_job_is_handed_out_once_across_reloads_and_a_restart()
+    public async Task Each_job_is_handed_out_once_across_a_restart()
     {
         await On(1).ProposeAsync(new Put("a b c"));
-        var original = await On(3).ReadAsync(state => new WeakReference(state));
-        for (var i = 0; i < 20_000 && await On(3).ReadAsync(state => state == original.Target); i++)
-        {
-            await On(1).ProposeAsync(new Put(new string(' ', 20_000)));
-        }
-
-        Assert.False(await On(3).ReadAsync(state => state == original.Target));
         List<string> taken = [await On(3).ProposeAsync(new Take())];
-        await On(3).Raft.TakeSnapshotAsync(default);
         await RestartAsync(3);
         await On(1).ProposeAsync(new Put("d"));
         foreach (var store in new ulong[] { 1, 3, 3 })
@@ -38,41 +26,17 @@ public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
             taken.Add(await On(store).ProposeAsync(new Take()));
         }
 
-        Assert.Equal(["a", "b", "c", "d"], taken.Order(StringComparer.Ordinal));
+        Assert.Equal(["a", "d", "b", "c"], taken);
     }
 
     [Fact]
-    public async Task A_replica_that_differs_from_the_majority_names_the_path_and_is_not_ready()
+    public async Task A_replica_that_differs_from_the_majority_names_the_path_and_repairs_itself()
     {
         await On(3).ReadAsync(state => state.Waiting["x"] = 1);
         await On(1).ProposeAsync(new Put("a"));
-        Assert.Contains("of store 1 and 2 at $.Waiting[x].", await _lines.WhenAsync("readmit this store"));
-        var health = await new StoreHealth(_stores[3]).CheckHealthAsync(new());
-        Assert.Equal(HealthStatus.Degraded, health.Status);
-        Assert.Contains("$.Waiting[x]", health.Description);
-        Assert.DoesNotContain(_stores[1].Guards.Problems, problem => problem.IsOutvoted);
-    }
-
-    [Fact]
-    public async Task A_member_of_an_earlier_release_prevents_reloads()
-    {
-        await RestartAsync(3, isEarlier: true);
-        var comparison = new ReplicaComparison(_stores[1].Host.Questions);
-        Assert.True(await AskAsync(2));
-        Assert.False(await AskAsync(3));
-        Assert.Null(await comparison.CanReloadAsync([2, 4], default));
-
-        async Task<bool?> AskAsync(ulong store)
-        {
-            bool? answer = null;
-            for (var i = 0; i < 100_000 && answer is null; i++)
-            {
-                await On(store).ProposeAsync(new Put("a"));
-                answer = await comparison.CanReloadAsync([store], default);
-            }
-
-            return answer;
-        }
+        Assert.Contains("of store 1 and 2 at $.Waiting.", await _lines.WhenAsync("serves again"));
+        Assert.Equal(["a"], await On(3).ReadAsync(state => state.Waiting.Keys.ToArray()));
+        Assert.DoesNotContain(_stores[1].Guards.Problems, problem => problem.IsUnready);
     }
 
     [Fact]
@@ -160,7 +124,7 @@ public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
 
     private Group<Jobs> On(ulong store) => _stores[store].Group<Jobs>();
 
-    private async Task RestartAsync(ulong id, bool isEarlier = false)
+    private async Task RestartAsync(ulong id)
     {
         await (_stores.GetValueOrDefault(id)?.StopAsync() ?? Task.CompletedTask);
         var options = new SampanOptions
@@ -173,11 +137,6 @@ public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
         };
         var groups = new SampanGroups().AddGroup<Jobs>(1).Command<Put>("put").Command<Take>("take").Groups;
         var store = _stores[id] = new(options, groups, new(), _lines.Factory());
-        if (isEarlier)
-        {
-            store.Host.Questions.Answer(Question.State, _ => []);
-        }
-
         store.Open();
         await store.StartAsync(CancellationToken.None);
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Sampan.TestSupport;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Samples.Tests;
 
@@ -106,6 +107,17 @@ public sealed class SamplePackages : IAsyncLifetime
         }
 
         return folder;
+    }
+
+    /// <summary>Builds a project of this checkout with the libraries of a commit. Returns its new folder.</summary>
+    public static async Task<string> BuildEarlierAsync(string commit, string project, string folder)
+    {
+        const string Unpack = "git -C \"$0\" archive \"$1\" | tar -x -C \"$2\"";
+        await ChildProcess.OutputOfAsync("sh", "-c", Unpack, RepositoryRoot.Path, commit, folder);
+        var copy = CopyOf($"../{project}", $"{folder}/{project}");
+        await ChildProcess.OutputOfAsync(
+            "dotnet", "build", copy, "-c", "Release", "-v", "q", "-m:1", "-p:RunAnalyzers=false");
+        return copy;
     }
 
     /// <summary>Creates a program from a template, in a folder of its name, which it returns.</summary>

@@ -22,7 +22,18 @@ internal static class JsonContract
     {
         var resolver = new DefaultJsonTypeInfoResolver();
         resolver.Modifiers.Add(MemberFilling.FillAll);
-        return Of(resolver);
+        var options = new JsonSerializerOptions(Of(resolver)) { Converters = { new EnumNames() } };
+        options.MakeReadOnly();
+        return options;
+    }
+
+    /// <summary>The same settings without <see cref="EnumNames"/>. Every release reads what they write.</summary>
+    public static JsonSerializerOptions WithEnumNumbers(JsonSerializerOptions settings)
+    {
+        var options = new JsonSerializerOptions(settings);
+        options.Converters.Clear();
+        options.MakeReadOnly();
+        return options;
     }
 
     /// <summary>Settings for types that a source generator described.</summary>

@@ -1,7 +1,5 @@
 using System.Collections;
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
-using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -23,16 +21,18 @@ internal sealed class LossCheck
     private const string OtherComparer = " loses its comparer. Create the collection in the initializer of a property";
 
     private readonly JsonSerializerOptions _options;
-    private readonly Dictionary<Type, Traits> _traits = [];
-
-    // For each visited object: whether the application would notice a copy through the first reference.
-    private readonly Dictionary<object, bool> _seen = new(ReferenceEqualityComparer.Instance);
+    private readonly SharingCheck _sharing = new();
 
     private LossCheck(JsonSerializerOptions options) => _options = options;
 
     /// <summary>Returns the path of the first loss, and what to do; null if there is none.</summary>
     public static string? Find<TState>(TState state, TState? copy, JsonTypeInfo<TState> type) =>
         new LossCheck(type.Options).Compare((state, copy), type.Type) is { } loss ? $"${loss}" : null;
+
+    /// <summary>Describes the loss of a derived type, as the end of a sentence about its path.</summary>
+    public static string DescribeType(Type type, Type declared) =>
+        $" loses its type {TypeRules.NameOf(type)}. Name that type in a [JsonDerivedType] attribute of "
+        + TypeRules.NameOf(declared);
 
     // The application decides what a converter or a type with its own JSON form preserves. Only plain values count.
     private static string? CompareValues((object? Original, object? Copy) pair) => pair switch
@@ -43,15 +43,6 @@ internal sealed class LossCheck
             Equals(pair.Original, pair.Copy) ? null : Changed,
         _ => JsonContract.IsUnset(pair.Original) == JsonContract.IsUnset(pair.Copy) ? null : Changed,
     };
-
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A removed field is not used.")]
-    private static IEnumerable<object?> StaticInstancesOf(Type owner, Type type) =>
-        owner.BaseType is not { } parent || TypeRules.IsOfNet(owner)
-            ? []
-            : owner.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
-                .Where(field => field.IsInitOnly && field.FieldType.IsAssignableFrom(type))
-                .Select(field => field.GetValue(null))
-                .Concat(StaticInstancesOf(parent, type));
 
     private string? Compare((object? Original, object? Copy) pair, Type declared)
     {
@@ -67,7 +58,7 @@ internal sealed class LossCheck
             return CompareValues(pair);
         }
 
-        if (original is not ValueType && original != copy && FindSharing(original, info) is { } sharing)
+        if (original is not ValueType && original != copy && _sharing.Find(original, info) is { } sharing)
         {
             return sharing;
         }
@@ -80,8 +71,7 @@ internal sealed class LossCheck
         var type = original.GetType();
         if (type != copy.GetType())
         {
-            return $" loses its type {TypeRules.NameOf(type)}. Name that type in a [JsonDerivedType] attribute of "
-                + TypeRules.NameOf(declared);
+            return DescribeType(type, declared);
         }
 
         foreach (var property in _options.GetTypeInfo(type).Properties)
@@ -95,30 +85,6 @@ internal sealed class LossCheck
         }
 
         return null;
-    }
-
-    private string? FindSharing<TValue>(TValue original, JsonTypeInfo declared)
-        where TValue : class
-    {
-        var traits = TraitsOf(original.GetType());
-        var hasIdentity = declared.Kind == JsonTypeInfoKind.Object
-            && (traits.HasIdentity ??= new Func<object, bool>(original.Equals).Method.DeclaringType == typeof(object));
-        if (hasIdentity && traits.StaticInstances.Contains(original))
-        {
-            return " is a static instance, and becomes a copy that does not equal it. Use a record or an enum";
-        }
-
-        if (!hasIdentity && (!traits.IsMutable || original is Array { Length: 0 }))
-        {
-            return null;
-        }
-
-        // A collection may be shared as long as all references to it are read-only.
-        var isNoticed = declared.Kind == JsonTypeInfoKind.Object || TraitsOf(declared.Type).IsMutable;
-        return !_seen.TryAdd(original, isNoticed) && (isNoticed || _seen[original])
-            ? " is also referenced from another place, and becomes a separate copy. Keep the object in one place, and "
-                + "store its key elsewhere"
-            : null;
     }
 
     private string? CompareElements(IEnumerable items, IEnumerable copies, Type element)
@@ -164,19 +130,5 @@ internal sealed class LossCheck
         var isReordered = copied.GetType().Namespace is "System.Collections.Generic"
             && entries.Keys.Cast<object>().Zip(copied.Keys.Cast<object>()).Any(keys => CompareValues(keys) is not null);
         return entries.Count != copied.Count ? Changed : isReordered ? OtherComparer : null;
-    }
-
-    private Traits TraitsOf(Type type) => _traits.GetValueOrDefault(type) ?? (_traits[type] = new Traits(type));
-
-    private sealed class Traits(Type type)
-    {
-        public bool IsMutable { get; } = type.IsArray || MemberFilling.IsFillable(type)
-            || MemberFilling.FieldsOf(type).Any(one => !one.IsInitOnly);
-
-        // Whether an instance equals only itself; null until one was seen.
-        public bool? HasIdentity { get; set; }
-
-        public HashSet<object?> StaticInstances =>
-            field ??= new(StaticInstancesOf(type, type), ReferenceEqualityComparer.Instance);
     }
 }

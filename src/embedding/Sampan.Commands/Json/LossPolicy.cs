@@ -3,4 +3,8 @@ namespace Sampan.Json;
 /// <summary>What a store or a client does if JSON loses a part of a command, a query or a result.</summary>
 /// <param name="Warn">Logs an accepted loss.</param>
 /// <param name="RefusesByDefault">Whether a loss is refused unless the set of commands says otherwise.</param>
-internal sealed record LossPolicy(Action<string> Warn, bool RefusesByDefault);
+internal sealed record LossPolicy(Action<string> Warn, bool RefusesByDefault)
+{
+    /// <summary>Returns whether states and requests are written with the names of enums, and not the numbers.</summary>
+    public Func<bool> NamesEnums { get; init; } = () => RefusesByDefault;
+}

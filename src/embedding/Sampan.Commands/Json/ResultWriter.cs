@@ -14,9 +14,13 @@ internal sealed class ResultWriter(ValueWriter values)
     /// <summary>The last result. The array is not used again.</summary>
     public byte[] Written { get; private set; } = [];
 
+    /// <summary>The declared type of the last value.</summary>
+    public Type? LastType { get; private set; }
+
     /// <summary>Encodes a result.</summary>
     public void Write<TResult>(TResult result)
     {
+        LastType = typeof(TResult);
         try
         {
             Written = Encode(ResultKind.Value, values.Write(result, typeof(TResult), Warn));

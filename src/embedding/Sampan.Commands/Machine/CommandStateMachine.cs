@@ -13,17 +13,12 @@ namespace Sampan.Machine;
 /// Keeps a state of the user in memory and applies typed commands to it, each once. A snapshot contains the state as
 /// JSON, and the sessions.
 /// </summary>
-internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachine
+internal sealed class CommandStateMachine<TState> : IStateMachine
     where TState : class, new()
 {
-    private const string StateFile = "state.json";
-    private const string SessionFile = "sessions";
-    private const string HistoryFile = "history";
-
     private readonly CommandSet<TState> _commands;
     private readonly JsonTypeInfo<TState> _json;
     private readonly ResultWriter _result;
-    private readonly SessionTable _sessions;
     private TaskCompletionSource? _nextChange;
 
     /// <summary>An empty state.</summary>
@@ -35,20 +30,23 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
     /// <summary>An empty state with an empty table of sessions.</summary>
     public CommandStateMachine(CommandSet<TState> commands, SessionTable sessions)
     {
-        _sessions = sessions;
+        Sessions = sessions;
         _commands = commands;
         _json = commands.StateJson;
         _result = new ResultWriter(commands.ValuesFor(losses: null));
     }
 
     /// <summary>The state, for reads on the thread that applies commands.</summary>
-    public TState State { get; private set; } = new();
+    public TState State { get; set; } = new();
+
+    /// <summary>The sessions of the callers.</summary>
+    public SessionTable Sessions { get; }
+
+    /// <summary>The type of the last result that was a value.</summary>
+    public Type? ResultType => _result.LastType;
 
     /// <summary>Gets the state after commands or a snapshot, on the thread that applies them and sets this.</summary>
     public Action<TState>? Observer { get; set; }
-
-    /// <summary>Protects the state of an application. Null for Sampan's states, which JSON restores exactly.</summary>
-    public StateGuard<TState>? Guard { get; init; }
 
     /// <summary>What happens if the JSON of a result loses a part of it.</summary>
     public LossPolicy? Losses
@@ -83,7 +81,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
     {
         for (var i = 0; i < commands.Length; i++)
         {
-            context.SetResult(i, Apply(commands[i]));
+            context.SetResult(i, Apply(commands[i], out _));
         }
 
         Notify();
@@ -116,75 +114,34 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
     }
 
     /// <inheritdoc/>
-    public ISnapshotWriter BeginSnapshot() => Freeze(isBackup: false);
-
-    /// <inheritdoc/>
-    public ISnapshotWriter BeginBackup() => Freeze(isBackup: true);
-
-    /// <inheritdoc/>
-    public void CheckIfSmall()
-    {
-        if (Guard is { IsSmall: true })
-        {
-            Guard.Check(State);
-        }
-    }
+    public ISnapshotWriter BeginSnapshot() => new FrozenFiles(
+        (SnapshotFiles.State, new(JsonSerializer.SerializeToUtf8Bytes(State, _commands.StateFor(Losses)))),
+        (SnapshotFiles.Sessions, new(Sessions.Encode())));
 
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
     {
-        var (json, history) = (ReadFile(snapshot, StateFile), ReadFile(snapshot, HistoryFile));
-        State = Guard is not null && (json ?? history) is not null
-            ? Guard.Restore(json, history, (state, entry) => Run(state, entry.Payload.Span, entry))
-            : _commands.ReadState(json ?? throw new InvalidDataException($"The snapshot has no file {StateFile}."));
-        _sessions.Decode(ReadFile(snapshot, SessionFile));
+        State = _commands.ReadState(SnapshotFiles.ReadState(snapshot) ?? throw SnapshotFiles.Missing);
+        Sessions.Decode(SnapshotFiles.Read(snapshot, SnapshotFiles.Sessions));
         Notify();
     }
 
-    private FrozenFiles Freeze(bool isBackup)
-    {
-        var sessions = (SessionFile, _sessions.Encode());
-        return Guard?.Freeze(State, isBackup) switch
-        {
-            null => new((StateFile, JsonSerializer.SerializeToUtf8Bytes(State, _json)), sessions),
-            (null, var history) => new(sessions, (HistoryFile, history)),
-            ({ } json, var history) => new((StateFile, json), sessions, (HistoryFile, history)),
-        };
-    }
-
-    private void Notify()
+    /// <summary>Tells the observer and the watches that the state may have changed.</summary>
+    public void Notify()
     {
         Observer?.Invoke(State);
-        Guard?.EndBatch();
         _nextChange?.SetResult();
         _nextChange = null;
     }
 
-    private static byte[]? ReadFile(ISnapshotSource snapshot, string name)
+    /// <summary>Applies one entry, and returns its result. The type is null unless a command has run.</summary>
+    public byte[] Apply(in Command command, out StoredType? type)
     {
-        if (snapshot.Files.Where(file => string.Equals(file.Name, name, StringComparison.Ordinal)).ToArray()
-            is not [var found])
-        {
-            return null;
-        }
-
-        var bytes = new byte[found.LengthBytes];
-        var read = 0;
-        while (read < bytes.Length)
-        {
-            var part = snapshot.Read(name, read, bytes.AsSpan(read));
-            read += part > 0 ? part : throw new InvalidDataException($"The snapshot's file {name} is truncated.");
-        }
-
-        return bytes;
-    }
-
-    private byte[] Apply(in Command command)
-    {
+        type = null;
         var bytes = command.Payload.Span;
         if (RequestFormat.IsOpen(bytes))
         {
-            _sessions.Open(command.Position.Index, command.TimeTicks);
+            Sessions.Open(command.Position.Index, command.TimeTicks);
             return RequestFormat.EncodeOpened(command.Position.Index);
         }
 
@@ -195,13 +152,8 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
                 + "apply it.");
         }
 
-        if (_sessions.Use(position.Session, command.TimeTicks) is not { } session)
+        if (Sessions.Use(position.Session, command.TimeTicks) is not { } session)
         {
-            if (Guard is not null && RequestFormat.ReadReload(bytes) is not ReloadNeed.None and var need)
-            {
-                State = Guard.Reload(State, need);
-            }
-
             return [(byte)ResultKind.UnknownSession];
         }
 
@@ -211,14 +163,13 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
             return known ?? [(byte)ResultKind.Forgotten];
         }
 
-        var part = RequestFormat.NamedPartOf(bytes);
-        Run(State, part, command);
-        Guard?.Record(command, part, State);
-        session.Add(position.Sequence, _result.Written);
-        return _result.Written;
+        (type, var result) = Run(State, RequestFormat.NamedPartOf(bytes), command);
+        session.Add(position.Sequence, result);
+        return result;
     }
 
-    private void Run(TState state, ReadOnlySpan<byte> part, in Command entry)
+    /// <summary>Runs the name and the JSON of a command on a state.</summary>
+    public (StoredType Type, byte[] Result) Run(TState state, ReadOnlySpan<byte> part, in Command entry)
     {
         var (type, value) = Decode(part, isCommand: true);
         if (value is not IStateCommand<TState> command)
@@ -227,7 +178,6 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
                 $"The JSON of the command \"{Encoding.UTF8.GetString(type.Name)}\" at {entry.Position} is null.");
         }
 
-        Guard?.Inspect(type, part[(1 + type.Name.Length)..]);
         var time = new DateTimeOffset(entry.TimeTicks, TimeSpan.Zero);
         try
         {
@@ -241,6 +191,8 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
         {
             throw new InvalidOperationException(description, exception);
         }
+
+        return (type, _result.Written);
     }
 
     private static string Describe(StoredType type, LogId position, Exception exception) =>
@@ -264,7 +216,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine, IGuardedMachi
 
     private byte[] ResultOf(SessionPosition position)
     {
-        var session = _sessions.Find(position.Session);
+        var session = Sessions.Find(position.Session);
         return session is null ? [(byte)ResultKind.UnknownSession]
             : !session.WasApplied(position.Sequence, out var result) ? [(byte)ResultKind.NotApplied]
             : result ?? [(byte)ResultKind.Forgotten];

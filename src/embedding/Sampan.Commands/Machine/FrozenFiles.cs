@@ -1,3 +1,4 @@
+using System.Buffers;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Machine;
@@ -8,13 +9,13 @@ internal sealed class FrozenFiles : ISnapshotWriter
     private const int PartBytes = 256 * 1024;
 
     private int _file;
-    private int _written;
+    private long _written;
 
     /// <summary>A writer of these files, in this order.</summary>
-    public FrozenFiles(params (string Name, byte[] Bytes)[] files) => Files = files;
+    public FrozenFiles(params (string Name, ReadOnlySequence<byte> Bytes)[] files) => Files = files;
 
     /// <summary>All files.</summary>
-    public IReadOnlyList<(string Name, byte[] Bytes)> Files { get; }
+    public IReadOnlyList<(string Name, ReadOnlySequence<byte> Bytes)> Files { get; }
 
     /// <inheritdoc/>
     public bool WriteNext(ISnapshotSink sink)
@@ -26,7 +27,11 @@ internal sealed class FrozenFiles : ISnapshotWriter
         }
 
         var part = Math.Min(bytes.Length - _written, PartBytes);
-        sink.Write(bytes.AsSpan(_written, part));
+        foreach (var piece in bytes.Slice(_written, part))
+        {
+            sink.Write(piece.Span);
+        }
+
         _written += part;
         if (_written == bytes.Length)
         {

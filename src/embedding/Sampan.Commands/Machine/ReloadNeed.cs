@@ -1,14 +1,16 @@
 namespace Sampan.Machine;
 
-/// <summary>Whether the replicas should reload their state from its JSON. The values are stored in the log.</summary>
+/// <summary>
+/// An entry at which all replicas continue with the state that they read from their JSON. The values are stored.
+/// </summary>
 internal enum ReloadNeed : byte
 {
-    /// <summary>The history is short, or the state has no JSON.</summary>
+    /// <summary>No reload.</summary>
     None = 0,
 
-    /// <summary>The replicas reload, unless the state would change.</summary>
+    /// <summary>The replicas reload, unless the state would change. Only release 0.2 proposes this.</summary>
     Due = 1,
 
-    /// <summary>The history is too long to wait, so the replicas reload even if the state changes.</summary>
+    /// <summary>JSON has not restored the state for too long, so the replicas reload even if it changes.</summary>
     Overdue = 2,
 }

@@ -12,12 +12,12 @@ internal static class RequestCheck
 {
     /// <summary>
     /// Returns the name of a command, known or not; empty if it has none that this version of Sampan can read, and null
-    /// if it opens a session, which needs no name.
+    /// if it opens a session or checks the state, which needs no name.
     /// </summary>
     public static string? NameOf<TState>(CommandSet<TState> commands, ReadOnlySpan<byte> command)
         where TState : class, new()
     {
-        if (RequestFormat.IsOpen(command))
+        if (RequestFormat.IsOpen(command) || RequestFormat.ReadCheck(command) is not null)
         {
             return null;
         }

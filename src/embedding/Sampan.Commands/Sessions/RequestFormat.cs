@@ -52,7 +52,7 @@ internal static class RequestFormat
     }
 
     /// <summary>
-    /// Encodes a reload entry (<see cref="StateGuard{TState}"/>): a command without a name in session 0. That session
+    /// Encodes a reload entry: a command without a name in session 0. That session
     /// never exists, so an earlier release skips the entry.
     /// </summary>
     public static byte[] EncodeReload(ReloadNeed need) => EncodeCommand([], [(byte)need]);
@@ -62,6 +62,16 @@ internal static class RequestFormat
         TryReadCommand(bytes, out var position) && position.Session == 0 && NamedPartOf(bytes) is [0, var need]
             ? (ReloadNeed)need
             : ReloadNeed.None;
+
+    /// <summary>Encodes an entry at which all replicas check their state. Earlier releases skip it.</summary>
+    public static byte[] EncodeCheck(ulong proposer) => EncodeCommand([], [0, .. BitConverter.GetBytes(proposer)]);
+
+    /// <summary>Reads the proposer of a check entry. Returns null for other entries.</summary>
+    public static ulong? ReadCheck(ReadOnlySpan<byte> bytes) =>
+        TryReadCommand(bytes, out var position) && position.Session == 0
+        && NamedPartOf(bytes) is [0, 0, .. { Length: sizeof(ulong) } proposer]
+            ? BinaryPrimitives.ReadUInt64LittleEndian(proposer)
+            : null;
 
     /// <summary>Sets the position of a command in its session.</summary>
     public static void Place(Memory<byte> command, SessionPosition position)

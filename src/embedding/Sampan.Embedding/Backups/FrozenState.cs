@@ -1,4 +1,3 @@
-using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Storage.Backups;
@@ -6,7 +5,7 @@ using Sampan.Storage.Backups;
 namespace Sampan.Backups;
 
 /// <summary>Freezes the state of a group on this store, so that it can be read while commands are applied.</summary>
-internal sealed class FrozenState(IRaftGroup group) : IStateReader, IDisposable
+internal sealed class FrozenState(IRaftGroup group) : IFreezingReader, IDisposable
 {
     private BackupEncoder? _encoder;
 
@@ -29,8 +28,7 @@ internal sealed class FrozenState(IRaftGroup group) : IStateReader, IDisposable
         {
             var members = context.Members ?? group.Status.Configuration;
             var meta = new SnapshotMeta(context.Applied, new ConfigurationEntry(0, members), context.TimeTicks);
-            var writer = machine is IGuardedMachine typed ? typed.BeginBackup() : machine.BeginSnapshot();
-            _encoder = new BackupEncoder(group.Id, meta, writer);
+            _encoder = new BackupEncoder(group.Id, meta, machine.BeginSnapshot());
             context.Return(this);
         }
     }

@@ -52,6 +52,12 @@ internal static class OptionRules
             nameof(options.SnapshotBytesPerSecond),
             $"{options.SnapshotBytesPerSecond}",
             "at least 64KiB, or 0 for no limit");
+        Require(
+            string.IsNullOrWhiteSpace(options.AcceptChanges)
+                || Guarding.BuildId.TryParse(options.AcceptChanges) is not null,
+            nameof(options.AcceptChanges),
+            $"{options.AcceptChanges}",
+            "the eight hexadecimal digits that a refusal has printed");
         foreach (var (store, priority) in options.Priorities)
         {
             Require(

@@ -14,6 +14,9 @@ internal sealed record StoreEnvironment
     /// <summary>The clocks and timers.</summary>
     public TimeProvider Time { get; init; } = new BootTimeProvider();
 
+    /// <summary>The memory.</summary>
+    public IHeap Heap { get; init; } = new ProcessHeap();
+
     /// <summary>The number of processors.</summary>
     public int Processors { get; init; } = Environment.ProcessorCount;
 

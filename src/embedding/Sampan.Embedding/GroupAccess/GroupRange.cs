@@ -85,6 +85,9 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     /// <summary>Opens the channel for requests from outside the process.</summary>
     public virtual IGroupChannel ChannelTo(GroupId group, StoreHost host) => new LocalChannel(group, host);
 
+    /// <summary>The states and commands of the application in these groups.</summary>
+    public virtual IEnumerable<Type> GuardedTypes => [];
+
     /// <summary>See <see cref="ICommandCatalog.Known"/>.</summary>
     public virtual IEnumerable<CommandNames> Known => (Machines as ICommandCatalog)?.Known ?? [];
 

@@ -1,4 +1,3 @@
-using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.GroupAccess;
@@ -90,13 +89,5 @@ internal static class LeaderWork
         }
 
         return await GroupWatch.NextAsync(channel, retries, seen: null, stopping).ConfigureAwait(false);
-    }
-
-    private sealed class Barrier : IStateReader
-    {
-        public void Read(IStateMachine machine, LogId applied)
-        {
-            // Only the time of the call matters.
-        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Sampan.Composition;
+using Sampan.Guarding;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
@@ -12,6 +13,12 @@ namespace Sampan.GroupAccess;
 /// </summary>
 internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChannel
 {
+    /// <summary>Decides whether the state of an application may be used; null for other groups.</summary>
+    public StateGuards? Guards { get; init; }
+
+    /// <summary>Whether the callers are outside the process, and can use another store.</summary>
+    public bool IsRemote { get; init; }
+
     /// <summary>The replica. Throws a <see cref="RaftException"/> if there is none.</summary>
     public IRaftGroup Group => host.ReplicaOf(group)
         ?? throw new RaftException(
@@ -20,10 +27,22 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
             !host.IsOpen
                 ? "The store has not started."
                 : $"Group {group} has no replica on this store. The group was deleted or has not been created, or "
-                    + "this store is not a member.");
+                    + "this store is not a member.")
+        {
+            // A remote caller can find the group on another store, if only this one has left it.
+            IsFinal = host.Replicas.WasDeleted(group) || (Guards is not null && !IsRemote && host.IsOpen
+                && host.Find(group)?.IsDynamic == true && host.WasRemoved(group)),
+        };
 
     /// <summary>Whether the store has stopped, so that it will get no replica.</summary>
     public bool IsClosed => host.Jobs.Stopping.IsCancellationRequested;
+
+    /// <summary>Returns the replica for a request. Throws a <see cref="RaftException"/> if it does not serve.</summary>
+    public IRaftGroup Admit(bool isCommand) => Guards?.ObjectionTo(group, isCommand) is not { } objection ? Group
+        // After this code, a client asks its other endpoints, and does not wait for its time limit.
+        : IsRemote && Guards.Find(group)?.Trust.Refusal?.IsWrong == true
+        ? throw new RaftException(RaftErrorCode.Poisoned, objection.Outcome, objection.Message)
+        : throw objection;
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -38,8 +57,8 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
         }
 
         var proposal = term is { } only
-            ? Group.ProposeAsync(command, only, cancellation)
-            : Group.ProposeAsync(command, cancellation);
+            ? Admit(isCommand: true).ProposeAsync(command, only, cancellation)
+            : Admit(isCommand: true).ProposeAsync(command, cancellation);
         return (await proposal.ConfigureAwait(false)).Result;
     }
 
@@ -54,7 +73,7 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
         }
 
         // A view can need the disk, and this is no worker.
-        var read = await Group.ReadAsync(query, consistency, cancellation).ConfigureAwait(false);
+        var read = await Admit(isCommand: false).ReadAsync(query, consistency, cancellation).ConfigureAwait(false);
         return read.View is IAnswer ? read.WithoutView() : read;
     }
 

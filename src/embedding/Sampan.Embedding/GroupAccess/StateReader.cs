@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Sampan.Guard;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -14,6 +15,9 @@ internal sealed class StateReader<TState, TResult>(Func<TState, TResult> read) :
 
     /// <summary>Whether the caller needs <see cref="NextChange"/>.</summary>
     public bool IsWatching { get; init; }
+
+    /// <summary>Whether the result is copied, because an application gets it.</summary>
+    public bool Copies { get; init; }
 
     /// <summary>Completes when the state may have changed since the read.</summary>
     public Task NextChange { get; private set; } = Task.CompletedTask;
@@ -31,7 +35,7 @@ internal sealed class StateReader<TState, TResult>(Func<TState, TResult> read) :
     /// <inheritdoc/>
     public void Read(IStateMachine machine, LogId applied)
     {
-        var commands = (CommandStateMachine<TState>)machine;
+        var commands = (machine as GuardedMachine<TState>)?.Inner ?? (CommandStateMachine<TState>)machine;
         var state = commands.State;
         NextChange = IsWatching ? commands.NextChange : NextChange;
         try
@@ -41,6 +45,8 @@ internal sealed class StateReader<TState, TResult>(Func<TState, TResult> read) :
             {
                 throw new InvalidOperationException(mistake);
             }
+
+            _result = Copies ? ResultCopy.Of(_result) : _result;
         }
         catch (Exception exception)
         {

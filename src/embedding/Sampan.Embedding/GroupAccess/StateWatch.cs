@@ -1,6 +1,4 @@
-using System.Collections;
 using System.Runtime.CompilerServices;
-using Sampan.Json;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.GroupAccess;
@@ -10,33 +8,33 @@ namespace Sampan.GroupAccess;
 /// caller.
 /// </summary>
 internal sealed class StateWatch<TState, TValue>(
-    LocalChannel channel, RequestRetries retries, Func<TState, TValue> select)
+    LocalChannel channel, RequestRetries retries, TimeSpan patience, Func<TState, TValue> select)
     where TState : class, new()
 {
-    private const int DepthMax = 16;
-
     // Completes when the group may have stopped, after which its state machine would never report a change.
     private Task _statusChange = Task.CompletedTask;
     private bool _hasRead;
 
-    /// <summary>Returns the value and its changes, until the store stops or deletes its replica.</summary>
+    /// <summary>Returns the value and its changes, until the store stops or leaves the group.</summary>
     public static async IAsyncEnumerable<TValue> RunAsync(
         LocalChannel channel,
         RequestRetries retries,
+        TimeSpan patience,
         Func<TState, TValue> select,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var watch = new StateWatch<TState, TValue>(channel, retries, select);
+        var watch = new StateWatch<TState, TValue>(channel, retries, patience, select);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
         {
             StateReader<TState, TValue>? last = null;
             while (await watch.ReadAsync(ended.Token).ConfigureAwait(false) is { } read)
             {
-                if (last is null || !AreEqual(last.Result, read.Result))
+                if (last is null || !ResultComparison.AreEqual(last.Result, read.Result))
                 {
+                    // The caller may change its value.
                     last = read;
-                    yield return read.Result;
+                    yield return ResultCopy.Of(read.Result);
                 }
 
                 await Task.WhenAny(read.NextChange, watch._statusChange).ConfigureAwait(false);
@@ -48,25 +46,6 @@ internal sealed class StateWatch<TState, TValue>(
         }
     }
 
-    private static bool AreEqual(TValue one, TValue other) => EqualityComparer<TValue>.Default.Equals(one, other)
-        || HaveEqualElements((one, other), depth: 0);
-
-    private static bool HaveEqualElements((object? One, object? Other) pair, int depth) => pair switch
-    {
-        _ when depth > DepthMax || JsonContract.IsUnset(pair.One) || JsonContract.IsUnset(pair.Other) => false,
-        (IDictionary one, IDictionary other) =>
-            HaveEqualElements((one.Keys, other.Keys), depth) && HaveEqualElements((one.Values, other.Values), depth),
-        (IEnumerable one and not string, IEnumerable other) => one.Cast<object>().SequenceEqual(
-            other.Cast<object>(),
-            EqualityComparer<object>.Create((first, second) => Equals(first, second)
-                || (HasOnlyElements(first?.GetType()) && HaveEqualElements((first, second), depth + 1)))),
-        _ => false,
-    };
-
-    // Other sequences may have more than their elements, such as the key of a grouping.
-    private static bool HasOnlyElements(Type? type) =>
-        type is { IsArray: true } or { Namespace: "System.Collections.Generic" or "System.Collections.Immutable" };
-
     // The next read reports why the wait has ended.
     private static async Task WaitForStatusAsync(IRaftGroup group, CancellationToken cancellation)
     {
@@ -76,20 +55,22 @@ internal sealed class StateWatch<TState, TValue>(
 
     private async Task<StateReader<TState, TValue>?> ReadAsync(CancellationToken cancellation)
     {
-        while (true)
+        // A readmission deletes the replica, and creates another one soon.
+        for (var begin = retries.Time.GetTimestamp(); ;)
         {
             cancellation.ThrowIfCancellationRequested();
             try
             {
                 var group = channel.Group;
                 _statusChange = _statusChange.IsCompleted ? WaitForStatusAsync(group, cancellation) : _statusChange;
-                var reader = new StateReader<TState, TValue>(select) { IsWatching = true };
+                var reader = new StateReader<TState, TValue>(select) { IsWatching = true, Copies = true };
                 await group.ReadAsync(reader, ReadConsistency.Local, cancellation).ConfigureAwait(false);
                 _hasRead = true;
                 return reader;
             }
             catch (RaftException exception) when (exception.Code == RaftErrorCode.Stopped || channel.IsClosed
-                || (_hasRead && exception.Code == RaftErrorCode.UnknownGroup))
+                || (exception.Code == RaftErrorCode.UnknownGroup
+                    && (exception.IsFinal || (_hasRead && retries.Time.GetElapsedTime(begin) > patience))))
             {
                 return null;
             }

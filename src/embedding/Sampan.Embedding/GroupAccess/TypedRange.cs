@@ -1,4 +1,5 @@
 using Sampan.Composition;
+using Sampan.Guard;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -7,7 +8,7 @@ using Sampan.Sessions;
 namespace Sampan.GroupAccess;
 
 /// <summary>Groups with a typed state. The observer gets it after each change, on the thread that applies.</summary>
-/// <remarks>Only the states that an application has declared get a <see cref="StateGuard{TState}"/>.</remarks>
+/// <remarks>Only the states that an application has declared get a <see cref="GuardedMachine{TState}"/>.</remarks>
 internal sealed class TypedRange<TState>(
     ulong first,
     ulong last,
@@ -26,7 +27,11 @@ internal sealed class TypedRange<TState>(
 
     /// <inheritdoc/>
     public override IGroupChannel ChannelTo(GroupId group, StoreHost host) =>
-        OpenChannel?.Invoke(group, host) ?? base.ChannelTo(group, host);
+        OpenChannel?.Invoke(group, host)
+            ?? new LocalChannel(group, host) { Guards = application?.Guards, IsRemote = true };
+
+    /// <inheritdoc/>
+    public override IEnumerable<Type> GuardedTypes => application is null ? [] : Commands.Types;
 
     /// <inheritdoc/>
     public override RaftException? ObjectionTo(ReadOnlySpan<byte> request, bool isCommand) =>
@@ -43,13 +48,9 @@ internal sealed class TypedRange<TState>(
     private sealed class Factory(CommandSet<TState> commands, Action<TState>? observer, SampanGroups? application)
         : IStateMachineFactory
     {
-        public IStateMachine Create(GroupId group) => new CommandStateMachine<TState>(commands)
-        {
-            Observer = observer,
-            Guard = application?.Guards?.Add(group, commands),
-            Losses = application?.Guards?.Losses,
-        };
+        public IStateMachine Create(GroupId group) => application?.Guards?.Create(group, commands)
+            ?? new CommandStateMachine<TState>(commands) { Observer = observer };
 
-        public void Delete(GroupId group) => application?.Guards?.Remove(group);
+        public void Delete(GroupId group) => application?.Guards?.Delete(group);
     }
 }

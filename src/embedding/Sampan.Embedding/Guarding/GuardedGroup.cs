@@ -1,120 +1,153 @@
-using Sampan.Machine;
+using Sampan.Guard;
+using Sampan.Io;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Guarding;
 
-/// <summary>What this store has found out about the state of one group. Any thread.</summary>
-internal sealed class GuardedGroup(GroupId id, StateGuards guards) : IGuardEvents
+/// <summary>Connects the state machine of one group with the jobs of its store. Any thread.</summary>
+internal sealed class GuardedGroup : IGuardHost
 {
-    // Other replicas reach a check a little later. A member that is down is not awaited for ever.
-    private const int ComparisonsMax = 30;
+    // A replica that differs again within this time does so because of its code, and not by accident.
+    private static readonly TimeSpan _repairMemory = TimeSpan.FromHours(1);
+
+    private readonly StateGuards _guards;
+    private readonly TimeProvider _time;
 
     // Guards the fields below. No other lock is taken while it is held.
     private readonly Lock _gate = new();
-    private StateCheck? _check;
-    private string? _mismatch;
     private (string Text, bool IsOutvoted)? _difference;
-    private ReloadNeed _need;
-    private int _roundsUntilQuiet;
-    private int _comparisonsLeft;
+    private (string Text, long Timestamp)? _repair;
+    private bool _hasDiskError;
 
-    /// <summary>The group.</summary>
-    public GroupId Id { get; } = id;
-
-    /// <summary>The latest check, and whether the replicas should reload the state.</summary>
-    public (StateCheck? Check, ReloadNeed Need) Latest
+    /// <summary>Creates it for a new state machine.</summary>
+    public GuardedGroup(GroupId id, StateGuards guards, RecordFile file, TimeProvider time)
     {
-        get
-        {
-            lock (_gate)
-            {
-                return (_check, _need);
-            }
-        }
+        (Id, _guards, File, _time) = (id, guards, file, time);
+        Trust = new ReplicaTrust(this);
+        Schedule = new CheckSchedule(time);
     }
 
-    /// <summary>The worst finding, and whether most members agree on another state; null without findings.</summary>
-    public (string Text, bool IsOutvoted)? Problem
+    /// <summary>The group.</summary>
+    public GroupId Id { get; }
+
+    /// <summary>The record of what the replica has applied.</summary>
+    public RecordFile File { get; }
+
+    /// <summary>What the replica knows about its state.</summary>
+    public ReplicaTrust Trust { get; }
+
+    /// <summary>When the state is checked and compared.</summary>
+    public CheckSchedule Schedule { get; }
+
+    /// <summary>The rules of its state machine.</summary>
+    public required GuardRules Rules { get; init; }
+
+    /// <summary>Whether the job that verifies states has seen the replica run. Only that job uses it.</summary>
+    public bool IsWelcomed { get; set; }
+
+    /// <summary>Whether the state machine has not been deleted.</summary>
+    public bool IsCurrent => _guards.Find(Id) == this;
+
+    /// <summary>Whether the replica has recently taken the state of another one.</summary>
+    public bool WasRepaired => RecentRepair is not null;
+
+    /// <summary>The worst finding, and whether callers should use another store; null without findings.</summary>
+    public (string Text, bool IsUnready)? Problem
     {
         get
         {
+            var (state, refusal, repair) = (Trust.State, Trust.Refusal, RecentRepair);
             lock (_gate)
             {
-                return (_difference?.Text ?? _check?.Problem ?? _mismatch) is { } text
-                    ? ($"group {Id}: {text}", _difference?.IsOutvoted == true)
+                return (refusal?.Reason ?? _difference?.Text ?? state.Loss ?? state.Mismatch ?? repair) is { } text
+                    ? ($"group {Id}: {text}", refusal is not null || _difference?.IsOutvoted == true)
                     : null;
             }
         }
     }
 
-    /// <inheritdoc/>
-    public void OnChanged(ReloadNeed need)
+    private string? RecentRepair
     {
-        lock (_gate)
+        get
         {
-            (_need, _roundsUntilQuiet) = (need, 2);
+            lock (_gate)
+            {
+                return _repair is var (text, timestamp)
+                    && _time.GetElapsedTime(timestamp) < _repairMemory ? text : null;
+            }
         }
+    }
 
-        if (need != ReloadNeed.None)
+    /// <summary>
+    /// Lets the state machine see a change of its <see cref="Trust"/>, which it does after each step.
+    /// </summary>
+    public static async Task WakeAsync(IRaftGroup raft, CancellationToken cancellation)
+    {
+        Task read = raft.ReadAsync(new GroupAccess.Barrier(), ReadConsistency.Local, cancellation).AsTask();
+        await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <inheritdoc/>
+    public void Report(string problem) => _guards.Report(Id, problem);
+
+    /// <inheritdoc/>
+    public void Save(ReadOnlySpan<byte> record, bool isUrgent)
+    {
+        try
         {
-            guards.ReloadWanted.Raise();
+            File.Write(record, isUrgent);
+        }
+        catch (FileSystemException failure)
+        {
+            // Only the thread that applies commands uses this field.
+            if (!_hasDiskError)
+            {
+                Report($"The store cannot record what it applies, so it cannot verify a replay: {failure.Message}");
+            }
+
+            _hasDiskError = true;
         }
     }
 
     /// <inheritdoc/>
-    public void OnChecked(StateCheck check)
-    {
-        bool isNew;
-        lock (_gate)
-        {
-            isNew = _check?.Problem is null || _check.Json.IsEmpty != check.Json.IsEmpty;
-            // A reload that was overdue before the loss was known must not force that loss.
-            _need = isNew && check.Problem is not null ? ReloadNeed.None : _need;
-            (_check, _comparisonsLeft) = (check, check.Index == 0 || check.Json.IsEmpty ? 0 : ComparisonsMax);
-        }
-
-        Report(isNew ? check.Problem : null);
-    }
+    public void OnDoubt() => _guards.Doubted.Raise();
 
     /// <inheritdoc/>
-    public void OnMismatch(string warning)
-    {
-        lock (_gate)
-        {
-            _mismatch ??= warning;
-        }
+    public void RunAside(Action work) => _guards.RunAside(work);
 
-        Report(warning);
-    }
+    /// <inheritdoc/>
+    public bool MaySpend(long bytes) => _guards.Budget.TrySpend(bytes);
 
     /// <summary>Records a comparison. It is complete if every member has answered for the same index.</summary>
-    public void OnCompared(StateCheck check, (string Text, bool IsOutvoted)? difference, bool isComplete)
+    public void OnCompared((string Text, bool IsOutvoted)? difference, bool isComplete)
     {
-        bool isNew;
+        bool isNew, differs;
         lock (_gate)
         {
             isNew = _difference is null || (isComplete && _difference.Value.IsOutvoted != difference?.IsOutvoted);
             _difference = isComplete ? difference : _difference ?? difference;
-            _comparisonsLeft = isComplete && check == _check ? 0 : _comparisonsLeft;
+            differs = _difference is not null;
         }
 
-        Report(isNew ? difference?.Text : null);
+        Trust.Change(state => state with { Differs = differs || (state.Differs && !isComplete) });
+        if (isNew && difference is var (text, _))
+        {
+            Report(text);
+        }
     }
 
-    /// <summary>Begins a round of the job, and returns whether the job should check or compare the state.</summary>
-    public (bool BecameQuiet, bool IsUncompared) BeginRound()
+    /// <summary>The replica has taken the state of its leader, for this reason.</summary>
+    public void OnRepaired(string reason, bool wasOutvoted)
     {
+        var text = $"The store has replaced its state with that of the leader, and serves again. {reason}";
+        var isRepeated = wasOutvoted && WasRepaired;
         lock (_gate)
         {
-            return (_roundsUntilQuiet > 0 && --_roundsUntilQuiet == 0, _comparisonsLeft > 0 && _comparisonsLeft-- > 0);
+            _difference = isRepeated ? (text, true) : null;
+            _repair = wasOutvoted ? (text, _time.GetTimestamp()) : _repair;
         }
-    }
 
-    private void Report(string? problem)
-    {
-        if (problem is not null)
-        {
-            guards.Report(Id, problem);
-        }
+        Report(text);
     }
 }

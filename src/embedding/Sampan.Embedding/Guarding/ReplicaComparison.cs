@@ -1,114 +1,83 @@
-using System.Buffers;
-using System.Collections.Concurrent;
-using System.Security.Cryptography;
-using Sampan.Base;
+using Sampan.Composition;
+using Sampan.Guard;
 using Sampan.Health;
-using Sampan.Machine;
-using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Guarding;
 
-/// <summary>Compares a state with those of the other members, through <see cref="Question.State"/>.</summary>
-internal sealed class ReplicaComparison(StoreQuestions questions)
+/// <summary>Compares a state with those of the other members, and stops a replica that is outvoted.</summary>
+internal sealed class ReplicaComparison(StoreHost host, SampanOptions options)
 {
-    private const int PartBytes = 256 * 1024;
-    private const int HeaderBytes = 1 + SHA256.HashSizeInBytes;
+    /// <summary>The other stores of a group.</summary>
+    public ulong[] OthersOf(IRaftGroup raft) =>
+        [.. raft.Status.Configuration.Members.ToArray().Select(member => member.Store.Value).Except([options.Store])];
 
-    // Whether the release of a store knows the question, and so the reload entries, by its last answer.
-    private readonly ConcurrentDictionary<ulong, bool> _canReload = new();
+    /// <summary>Asks the other stores about a check entry. Returns the bytes of those that answer.</summary>
+    public Task<Dictionary<ulong, byte[]>> AskAsync(IRaftGroup raft, ulong index, CancellationToken cancellation) =>
+        host.Questions.AskAsync(
+            OthersOf(raft), Question.Digest, StoreQuestions.Encode(raft.Id.Value, index), cancellation);
 
-    /// <summary>Answers with the hash and a part of the JSON, if the latest check has the wanted index.</summary>
-    public static byte[] Answer(ByteReader question, Func<GroupId, StateCheck?> find)
+    /// <summary>Compares a check of a replica that serves.</summary>
+    public async Task CompareAsync(
+        GuardedGroup group, IRaftGroup raft, StateCheck check, CancellationToken cancellation)
     {
-        var (check, index) = (find(new GroupId(question.UInt64())), question.UInt64());
-        if (check is not { Json.IsEmpty: false } || check.Index != index)
+        var members = OthersOf(raft).Length + 1;
+        var answers = await AskAsync(raft, check.Index, cancellation).ConfigureAwait(false);
+        var votes = (from one in answers.OrderBy(pair => pair.Key)
+                     let answer = DigestAnswer.TryDecode(one.Value)
+                     where answer is { IsTrusted: true, Digest.IsEmpty: false }
+                     select (Store: one.Key, Answer: answer, Path: check.Digest?.FindDifference(answer.Digest.Span)))
+            .ToArray();
+        var isComplete = votes.Length == members - 1;
+        if (isComplete)
         {
-            return [0];
+            group.Schedule.EndComparisons();
         }
 
-        var rest = check.Json.Span[(int)Math.Min(question.UInt32(), check.Json.Length)..];
-        return [1, .. check.Hash.Span, .. rest[..Math.Min(rest.Length, PartBytes)]];
-    }
-
-    /// <summary>Whether all these stores know reload entries; null if that depends on a silent store.</summary>
-    public async Task<bool?> CanReloadAsync(ulong[] stores, CancellationToken cancellation)
-    {
-        var unsure = Array.FindAll(stores, store => !_canReload.GetValueOrDefault(store));
-        var answers = await AskAsync(unsure, group: default, index: 0, offset: 0, cancellation).ConfigureAwait(false);
-        return answers.Values.Any(answer => answer.Length == 0) ? false : answers.Count == unsure.Length ? true : null;
-    }
-
-    /// <summary>Compares the latest check of a group, and tells the group the result.</summary>
-    public async Task CompareAsync(GuardedGroup group, ulong[] others, CancellationToken cancellation)
-    {
-        if (group.Latest.Check is not { Index: > 0, Json.IsEmpty: false } check)
+        if (2 * (1 + votes.Count(vote => vote.Path is null)) > members)
         {
+            group.Trust.Change(state => state with { AgreedIndex = Math.Max(state.AgreedIndex, check.Index) });
+        }
+
+        var opposed = votes.Where(vote => vote.Path is not null).ToArray();
+        var largest = opposed.Select(one => opposed.Where(other => Agree(one.Answer, other.Answer)).ToArray())
+            .MaxBy(same => same.Length);
+        if (largest is null)
+        {
+            group.OnCompared(difference: null, isComplete);
+        }
+        else
+        {
+            // A copy of another replica only repeats that replica's vote, unless this one was right at the time.
+            var agreedIndex = group.Trust.State.AgreedIndex;
+            var independent = Math.Max(largest.Count(vote => vote.Answer.CopiedIndex <= agreedIndex), 1);
+            var text = $"After entry {check.Index}, the state differs from that of store "
+                + $"{string.Join(" and ", largest.Select(vote => vote.Store))} at {largest[0].Path}. A command is not "
+                + "deterministic or has changed, or a read has changed the state.";
+            Differ(group, check, text, isOutvoted: 2 * independent > members, isComplete);
+        }
+
+        await GuardedGroup.WakeAsync(raft, cancellation).ConfigureAwait(false);
+    }
+
+    private static bool Agree(DigestAnswer one, DigestAnswer other) =>
+        Json.StateDigest.AreAlike(one.Digest.Span, other.Digest.Span);
+
+    // A repair is useless if the replica differs again, and impossible while JSON cannot restore the state.
+    private void Differ(GuardedGroup group, StateCheck check, string text, bool isOutvoted, bool isComplete)
+    {
+        if (isOutvoted && (options.HasDefaults03 || (!group.WasRepaired && group.Trust.State.Loss is null)))
+        {
+            group.Report($"{text} This store stops serving the group, and takes the state of the majority.");
+            group.Schedule.EndComparisons();
+            group.Trust.Change(state => state.Checks.Contains(check)
+                ? state with { Level = TrustLevel.Wrong, IsOutvoted = true, Reason = text }
+                : state);
             return;
         }
 
-        var answers = await AskAsync(others, group.Id, check.Index, uint.MaxValue, cancellation).ConfigureAwait(false);
-        var hashes = answers.Where(answer => answer.Value.Length >= HeaderBytes).ToLookup(
-            answer => Convert.ToHexString(answer.Value.AsSpan(1..HeaderBytes)),
-            answer => answer.Key,
-            StringComparer.Ordinal);
-        var isComplete = hashes.Sum(stores => stores.Count()) == others.Length;
-        var own = Convert.ToHexString(check.Hash.Span);
-        foreach (var stores in hashes.ExceptBy([own], one => one.Key, StringComparer.Ordinal)
-            .OrderByDescending(stores => stores.Count()))
-        {
-            // Equal states can have different bytes, for example during an upgrade that adds a property.
-            if (!check.Differences.ContainsKey(stores.Key)
-                && await FetchAsync(stores.First(), group.Id, check.Index, cancellation).ConfigureAwait(false)
-                is { IsEmpty: false } json)
-            {
-                check.Differences[stores.Key] = check.FindDifference(json);
-            }
-
-            isComplete &= check.Differences.TryGetValue(stores.Key, out var path);
-            if (path is not null)
-            {
-                var isOutvoted = 2 * stores.Count() > others.Length + 1;
-                var text = $"After entry {check.Index}, the state differs from that of store "
-                    + $"{string.Join(" and ", stores.Order())} at {path}. A command is not deterministic, or a read "
-                    + "has changed the state. Correct the application, and then readmit "
-                    + (isOutvoted ? "this store." : "the stores whose state is wrong.");
-                group.OnCompared(check, (text, isOutvoted), isComplete || isOutvoted);
-                return;
-            }
-        }
-
-        group.OnCompared(check, difference: null, isComplete);
-    }
-
-    // Returns no bytes if the store has replaced that check meanwhile.
-    private async Task<ReadOnlyMemory<byte>> FetchAsync(
-        ulong store, GroupId group, ulong index, CancellationToken cancellation)
-    {
-        var json = new ArrayBufferWriter<byte>();
-        while ((await AskAsync([store], group, index, (uint)json.WrittenCount, cancellation).ConfigureAwait(false))
-            .GetValueOrDefault(store) is { Length: >= HeaderBytes } answer)
-        {
-            json.Write(answer.AsSpan(HeaderBytes));
-            if (answer.Length < HeaderBytes + PartBytes)
-            {
-                var isIntact = answer.AsSpan(1..HeaderBytes).SequenceEqual(SHA256.HashData(json.WrittenSpan));
-                return isIntact ? json.WrittenMemory : default;
-            }
-        }
-
-        return default;
-    }
-
-    private async Task<Dictionary<ulong, byte[]>> AskAsync(
-        ulong[] stores, GroupId group, ulong index, uint offset, CancellationToken cancellation)
-    {
-        byte[] body = [.. StoreQuestions.Encode(group.Value, index), .. BitConverter.GetBytes(offset)];
-        var answers = await questions.AskAsync(stores, Question.State, body, cancellation).ConfigureAwait(false);
-        foreach (var (store, answer) in answers)
-        {
-            _canReload[store] = answer.Length > 0;
-        }
-
-        return answers;
+        var remedy = "Correct the application, and then readmit "
+            + (isOutvoted ? "this store." : "the stores whose state is wrong.");
+        group.OnCompared(($"{text} {remedy}", isOutvoted), isComplete || isOutvoted);
     }
 }

@@ -116,9 +116,10 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
         var time = answers.TryGetValue(store.Value, out var answer) ? Decode(answer) : null;
         lock (_gate)
         {
-            if (!clock.IsConfirmed && time is { } other)
+            var confirmed = answer?.Length >= 2 * sizeof(long) ? Decode(answer[sizeof(long)..]) : null;
+            if (!clock.IsConfirmed && time is { } other && (confirmed is not null || !IsLearner(store)))
             {
-                Consider(other, confirmed: answer?.Length >= 2 * sizeof(long) ? Decode(answer[sizeof(long)..]) : null);
+                Consider(other, confirmed);
             }
 
             if (answer is not null)
@@ -133,6 +134,13 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
 
         return time;
     }
+
+    // Writes never depend on a learner, so its clock alone raises no doubt.
+    private bool IsLearner(StoreId store) => host.Statuses.Select(status => status.Configuration)
+        .SelectMany(one => one.Members.ToArray().Where(member => member.Store == store), IsVoter).Distinct().ToArray()
+        is [false];
+
+    private static bool IsVoter(Configuration configuration, Member member) => configuration.IsVoter(member.Replica);
 
     private void Consider(DateTimeOffset other, DateTimeOffset? confirmed)
     {

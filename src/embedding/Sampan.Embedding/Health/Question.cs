@@ -30,7 +30,7 @@ internal enum Question : byte
     /// <summary>The receiver reports the time of its system clock.</summary>
     Clock = 20,
 
-    /// <summary>The receiver sends the hash and a part of the JSON of an application's state.</summary>
+    /// <summary>Release 0.2 asks for the hash of an application's state. Later releases have none to send.</summary>
     State = 30,
 
     /// <summary>The receiver describes its replica of one group.</summary>
@@ -38,6 +38,17 @@ internal enum Question : byte
 
     /// <summary>The receiver deletes its replica of an application's dynamic group.</summary>
     Deletion = 32,
+
+    /// <summary>The receiver sends the digest of an application's state at a check entry.</summary>
+    Digest = 33,
+
+    /// <summary>The receiver lists its groups that have a member on one store.</summary>
+    Groups = 34,
+
+    /// <summary>
+    /// The receiver readmits one store to one of its groups. An answer with more than a byte is a failure.
+    /// </summary>
+    Readmission = 35,
 
     /// <summary>The receiver sends an index, and the hash of the keys that a region had there.</summary>
     RegionHash = 40,

@@ -22,6 +22,9 @@ internal sealed class ReplicaQuestions
     private readonly ulong _self;
     private readonly ConcurrentDictionary<StoreId, (long Bytes, long Timestamp)> _received = new();
 
+    // The groups that this store has deleted since its start.
+    private readonly ConcurrentDictionary<GroupId, bool> _deleted = new();
+
     /// <summary>Creates it for a store that has not started.</summary>
     public ReplicaQuestions(StoreHost host)
     {
@@ -30,6 +33,9 @@ internal sealed class ReplicaQuestions
         host.Questions.Answer(Question.Replica, Describe);
         host.Questions.AnswerLater(Question.Deletion, reader => DeleteOwnAsync(new GroupId(reader.UInt64())));
     }
+
+    /// <summary>Whether a dynamic group of the application was deleted on all stores since this one started.</summary>
+    public bool WasDeleted(GroupId group) => _deleted.ContainsKey(group);
 
     /// <summary>Notes which stores have sent something since the last call. Idle stores send heartbeats.</summary>
     public Task NoteContactsAsync(CancellationToken stopping)
@@ -154,6 +160,7 @@ internal sealed class ReplicaQuestions
         try
         {
             await _host.Groups.AbandonAsync(group, CancellationToken.None).ConfigureAwait(false);
+            _deleted[group] = true;
             return [1];
         }
         catch (RaftException exception)

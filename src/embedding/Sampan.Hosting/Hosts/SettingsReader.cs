@@ -17,7 +17,7 @@ internal static class SettingsReader
         nameof(SampanOptions.GroupsMax), nameof(SampanOptions.RequestTimeout), nameof(SampanOptions.LeaseReads),
         nameof(SampanOptions.Certificates), nameof(SampanOptions.Strict), nameof(SampanOptions.Priorities),
         nameof(SampanOptions.SpreadLeaders), nameof(SampanOptions.SnapshotBytesPerSecond),
-        nameof(SampanOptions.Defaults),
+        nameof(SampanOptions.Defaults), nameof(SampanOptions.AcceptChanges),
     ];
 
     private static readonly string[] _certificateNames =
@@ -53,6 +53,9 @@ internal static class SettingsReader
         {
             case nameof(SampanOptions.Defaults):
                 options.Defaults = TextOf(setting);
+                break;
+            case nameof(SampanOptions.AcceptChanges):
+                options.AcceptChanges = setting.Value;
                 break;
             case nameof(SampanOptions.Cluster):
                 options.Cluster = TextOf(setting);

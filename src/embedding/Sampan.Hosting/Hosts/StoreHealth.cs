@@ -27,15 +27,33 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
 
         // The deletion of a tenant's group is no failure.
         var groups = store.Raft.List().Select(group => group.Status)
-            .Where(group => !group.IsRemoved || store.Find(group.Group)?.IsDynamic != true).ToArray();
-        var added = await AddedGroups.FindAsync(store, groups, cancellationToken).ConfigureAwait(false);
-        var waiting = added.Count == 0 ? string.Empty : $"; {added.Count} new ones wait until more stores are upgraded";
-        // Most problems of a state affect all stores. If these became unready, a working application would be down.
-        var (problem, isOutvoted) = store.Guards.Problems.FirstOrDefault();
-        var notes = problem is null ? waiting : $"{waiting}; {problem}";
-        return groups.FirstOrDefault(group => group.Failure is not null) is { } stopped
-            ? HealthCheckResult.Unhealthy($"group {stopped.Group} is stopped on this store: {stopped.Failure}")
-            : isOutvoted
+            .Where(group => !group.IsRemoved || !IsTenant(group)).ToArray();
+        var stopped = groups.Select(group => (Group: group, Reason: store.FailureOf(group)))
+            .Where(one => one.Reason is not null).OrderBy(one => IsTenant(one.Group))
+            .Select(
+                one => (one.Group, Text: $"group {one.Group.Group} is stopped on this store: {one.Reason}")).ToArray();
+        if (stopped is [var (first, text), ..] && !IsTenant(first))
+        {
+            return HealthCheckResult.Unhealthy(text);
+        }
+
+        // An error in the group of one tenant occurs on all stores. If these became unready, all tenants would be down.
+        var working = groups.Except(stopped.Select(one => one.Group))
+            .Where(group => !IsTenant(group) || !store.Presence.HasFailedElsewhere(group.Group)).ToArray();
+        var added = await AddedGroups.FindAsync(store, working, cancellationToken).ConfigureAwait(false);
+        var waiting = added.Count == 0 ? null : $"{added.Count} new ones wait until more stores are upgraded";
+        var notes = new[] { waiting, stopped.FirstOrDefault().Text ?? store.Guards.Problems.FirstOrDefault().Text };
+        return FindDegradation(groups, [.. working.Except(added)])
+            ?? await FindLateAsync(working, cancellationToken).ConfigureAwait(false)
+            ?? HealthCheckResult.Healthy(string.Join(
+                "; ",
+                notes.OfType<string>()
+                    .Prepend($"{groups.Length} groups, {groups.Count(group => group.IsLeader)} led by this store")));
+    }
+
+    private HealthCheckResult? FindDegradation(GroupStatus[] groups, GroupStatus[] working) =>
+        working.Select(group => store.Guards.Find(group.Group)?.Problem).FirstOrDefault(one => one?.IsUnready == true)
+            is var (problem, _)
             ? HealthCheckResult.Degraded(problem, data: _unready)
             : groups.Any(group => group.IsOutOfSpace)
             ? HealthCheckResult.Degraded("the disk is full: commands are refused until it has free space")
@@ -43,16 +61,28 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
             ? HealthCheckResult.Degraded(
                 $"this store is not a member of group {missing}: {store.Obstacle ?? "a membership change can add it"}",
                 data: _unready)
-            : groups.Except(added).FirstOrDefault(group => group.Leader == ReplicaId.None) is { } leaderless
+            : store.Presence.Lacking.ToArray() is [var lacking, ..] all
+            ? HealthCheckResult.Degraded(
+                $"this store is a member of {all.Length} groups that do not run on it, such as group {lacking}: run "
+                + $"`sampan group readmit {store.Options.Store}`")
+            : groups.Length == 0 && store.Obstacle is { } obstacle
+            ? HealthCheckResult.Degraded($"this store has no group: {obstacle}", data: _unready)
+            : Array.Find(working, group => group.Leader == ReplicaId.None) is { } leaderless
             ? HealthCheckResult.Degraded(
                 $"group {leaderless.Group} has no known leader: {store.Obstacle ?? "an election is in progress"}",
                 data: leaderless.CommitIndex == 0 ? _unready : null)
-            : (store.Host.Refusal ?? store.Host.Warning) is { } warning
+            : (store.Guards.Memory.Refusal ?? store.Host.Refusal ?? store.Host.Warning) is { } warning
             ? HealthCheckResult.Degraded(warning)
-            : HealthCheckResult.Healthy($"{groups.Length} groups, {groups.Count(IsLed)} led by this store{notes}");
-    }
+            : null;
 
-    private static bool IsLed(GroupStatus group) => group.IsLeader;
+    private async Task<HealthCheckResult?> FindLateAsync(GroupStatus[] working, CancellationToken cancellation) =>
+        await store.Readiness.FindLateAsync(working.Where(group => IsRequired(group.Group)), cancellation)
+            .ConfigureAwait(false) is { } late
+            ? HealthCheckResult.Degraded($"group {late} is still catching up on this store", data: _unready)
+            : null;
+
+    private bool IsTenant(GroupStatus group) => store.Find(group.Group) is { IsDynamic: true } range
+        && (range.IsOfApplication || group.IsRemoved);
 
     // A store forwards requests for the regions that it does not have.
     private bool IsRequired(GroupId group) => store.Find(group) is { IsMovable: false };

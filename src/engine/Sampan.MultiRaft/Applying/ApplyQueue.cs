@@ -15,6 +15,7 @@ internal sealed class ApplyQueue
     {
         Host = host;
         Machine = machine;
+        Guarded = machine as IGuardedStateMachine;
         Applied = applied;
         Configuration = configuration;
         LastSnapshotIndex = applied.Index;
@@ -40,6 +41,15 @@ internal sealed class ApplyQueue
 
     /// <summary>The state machine.</summary>
     public IStateMachine Machine { get; }
+
+    /// <summary>The state machine, if it checks its state. Any worker can read this property.</summary>
+    public IGuardedStateMachine? Guarded { get; }
+
+    /// <summary>The work that arrives while another thread runs a step of this queue; null otherwise.</summary>
+    public List<ApplyWork>? Parked { get; set; }
+
+    /// <summary>Whether its work includes an item with <see cref="ApplyWork.IsLong"/>.</summary>
+    public bool HasLongWork { get; set; }
 
     /// <summary>The last entry it has applied.</summary>
     public LogId Applied { get; set; }

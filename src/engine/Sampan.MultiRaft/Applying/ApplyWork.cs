@@ -62,6 +62,12 @@ internal sealed class ApplyWork
     /// <summary>Why the state machine gets no more work; null if it does.</summary>
     public string? Failure { get; init; }
 
+    /// <summary>Whether it is empty, and only lets another thread freeze a large state.</summary>
+    public bool IsLong { get; init; }
+
+    /// <summary>Whether it only reports that another thread has ended its step.</summary>
+    public bool IsReturn { get; init; }
+
     /// <summary>Whether the replica was deleted, so that the data of its state machine must be deleted, too.</summary>
     public bool IsLast { get; init; }
 }

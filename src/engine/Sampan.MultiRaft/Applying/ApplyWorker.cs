@@ -10,7 +10,8 @@ namespace Sampan.MultiRaft.Applying;
 /// <summary>
 /// Applies committed entries to state machines, answers reads, and freezes states for snapshots. The work of a group is
 /// serial. Groups alternate after one step each, so a slow state machine delays others by one step at most (I-50). It
-/// uses the disk only to install a snapshot.
+/// uses the disk only to install a snapshot. A step that handles the whole of a large, guarded state runs on a thread
+/// of its own, which has the group's queue until the step ends.
 /// </summary>
 internal sealed class ApplyWorker : IWorker
 {
@@ -35,6 +36,7 @@ internal sealed class ApplyWorker : IWorker
     private readonly SnapshotWorker _snapshotWorker;
     private readonly SnapshotTaker _taker;
     private readonly TimeSpan _slice;
+    private readonly bool _isAside;
 
     // Limited by <see cref="ApplyBudget"/> and by the open requests.
     private readonly Mailbox<ApplyWork> _mailbox = new();
@@ -76,6 +78,14 @@ internal sealed class ApplyWorker : IWorker
         _slice = slice;
     }
 
+    // A worker for one step on another thread.
+    private ApplyWorker(ApplyWorker owner)
+    {
+        (Name, _taker, _clock, _stages) = (owner.Name, owner._taker, owner._clock, owner._stages);
+        (_completions, _machines, _snapshots) = (owner._completions, owner._machines, owner._snapshots);
+        (_snapshotWorker, _isAside) = (owner._snapshotWorker, true);
+    }
+
     /// <inheritdoc/>
     public string Name { get; }
 
@@ -101,6 +111,12 @@ internal sealed class ApplyWorker : IWorker
         EndDelay(now);
         while (_scheduled.TryDequeue(out var queue))
         {
+            if (queue.Guarded is { } guarded && LongSteps.IsNext(queue, guarded))
+            {
+                Lend(queue, guarded);
+                continue;
+            }
+
             RunStep(queue);
             queue.IsScheduled = queue.Works.Count > 0 || queue.HasReadDue;
             if (queue.IsScheduled)
@@ -130,6 +146,12 @@ internal sealed class ApplyWorker : IWorker
         foreach (var work in _mail)
         {
             var queue = work.Queue;
+            if (queue.Parked is { } parked)
+            {
+                Park(work, parked);
+                continue;
+            }
+
             if (work.MayWait && queue.Joinable is { Entries.Count: < StepEntriesMax } last)
             {
                 last.Entries.AddRange(work.Entries);
@@ -151,6 +173,30 @@ internal sealed class ApplyWorker : IWorker
         }
 
         _mail.Clear();
+    }
+
+    private void Lend(ApplyQueue queue, IGuardedStateMachine machine)
+    {
+        queue.Parked = [];
+        machine.RunAside(() =>
+        {
+            new ApplyWorker(this).RunStep(queue);
+            Enqueue(new ApplyWork(queue) { IsReturn = true });
+        });
+    }
+
+    // A queue that was lent still counts as scheduled.
+    private void Park(ApplyWork work, List<ApplyWork> parked)
+    {
+        if (!work.IsReturn)
+        {
+            parked.Add(work);
+            return;
+        }
+
+        parked.ForEach(work.Queue.Works.Enqueue);
+        work.Queue.Parked = null;
+        _scheduled.Enqueue(work.Queue);
     }
 
     private void EndDelay(Instant now)
@@ -187,6 +233,13 @@ internal sealed class ApplyWorker : IWorker
         {
             queue.Works.Dequeue();
             queue.Done = 0;
+            queue.HasLongWork &= !work.IsLong;
+        }
+
+        if (!queue.IsFailed && queue.Guarded?.EndStep() == true)
+        {
+            queue.Host.Mailbox.Complete(
+                queue.Host.Slot, queue.Applied.Index, static (slot, index) => slot.StateWanted(index));
         }
     }
 
@@ -258,7 +311,7 @@ internal sealed class ApplyWorker : IWorker
         }
 
         AnswerReads(queue);
-        if (_taker.MaybeBegin(work) is { } failure)
+        if (_taker.MaybeBegin(work, _isAside) is { } failure)
         {
             Fail(queue, failure);
         }
@@ -292,7 +345,8 @@ internal sealed class ApplyWorker : IWorker
         Report(queue, entries: 0, bytes: 0);
     }
 
-    private static int StepEnd(ApplyWork work, out long bytes)
+    /// <summary>Returns the position behind the entries of the next step.</summary>
+    public static int StepEnd(ApplyWork work, out long bytes)
     {
         var first = work.Queue.Done;
         var end = first;
@@ -357,9 +411,15 @@ internal sealed class ApplyWorker : IWorker
         queue.Applied = last.Id;
         queue.TimeTicks = last.TimeTicks;
         queue.Quiet.Applied(queue, bytes);
+        var refusal = queue.Guarded?.Refusal;
         for (var i = 0; i < _commands.Count; i++)
         {
-            if (_waiters[i] is { } proposal)
+            if (refusal is not null)
+            {
+                // The caller's session gets the result when it asks again.
+                _waiters[i]?.Fail(refusal.Code, RequestOutcome.Unknown, refusal.Reason, _completions);
+            }
+            else if (_waiters[i] is { } proposal)
             {
                 _stages.Applied(proposal);
                 proposal.Settle(new ApplyResult(_commands[i].Position, _context.ResultOf(i)), _completions);
@@ -456,7 +516,18 @@ internal sealed class ApplyWorker : IWorker
     {
         while (queue.WaitingReads.TryPeek(out var read, out var index) && index <= queue.Applied.Index)
         {
+            if (read.Reader is IFreezingReader && !_isAside && LongSteps.TryDefer(queue))
+            {
+                return;
+            }
+
             queue.WaitingReads.Dequeue();
+            if (queue.Guarded?.Refusal is { } refusal)
+            {
+                read.Fail(refusal.Code, RequestOutcome.NotApplied, refusal.Reason, _completions);
+                continue;
+            }
+
             _readContext.Begin(queue.Applied, queue.TimeTicks, queue.Configuration.Configuration);
             var thrown = MachineCall.Try((queue.Machine, Context: _readContext, Request: read), static given =>
             {

@@ -82,9 +82,9 @@ internal sealed class SnapshotTaker
 
     /// <summary>
     /// Starts a snapshot if one is due, needed or requested. Called after every item of work; returns why the state
-    /// machine failed, or null.
+    /// machine failed, or null. A large state is frozen only in a step that other groups do not wait for.
     /// </summary>
-    public string? MaybeBegin(ApplyWork work)
+    public string? MaybeBegin(ApplyWork work, bool isAside)
     {
         var queue = work.Queue;
         if (work.SnapshotRequest is not null)
@@ -102,7 +102,8 @@ internal sealed class SnapshotTaker
 
         // After a full disk, compaction comes first: it needs no space, and a large state may never fit.
         var failure = work.SnapshotEnd == SnapshotEnd.TryAgain || !IsDue(queue) ? MaybeCompact(queue) : null;
-        if (failure is null && !queue.IsSnapshotUnderWay && IsDue(queue))
+        if (failure is null && !queue.IsSnapshotUnderWay && IsDue(queue) && !Declines(queue)
+            && (isAside || !LongSteps.TryDefer(queue)))
         {
             failure = Begin(queue);
         }
@@ -256,14 +257,20 @@ internal sealed class SnapshotTaker
     private string? Begin(ApplyQueue queue)
     {
         ISnapshotWriter? writer = null;
-        var thrown = MachineCall.Try(queue.Machine, machine => writer = machine.BeginSnapshot()
-            ?? throw new InvalidOperationException("it returned nothing"));
+        var thrown = MachineCall.Try(queue.Machine, machine => writer = machine is IGuardedStateMachine guarded
+            ? guarded.TryBeginSnapshot()
+            : machine.BeginSnapshot() ?? throw new InvalidOperationException("it returned nothing"));
         if (thrown is not null)
         {
             return $"the state machine failed to freeze its state: {thrown.Message}";
         }
 
-        Invariant.Holds(writer is not null);
+        if (writer is null)
+        {
+            Declines(queue);
+            return null;
+        }
+
         Invariant.Holds(
             queue.Configuration.Index <= queue.Applied.Index, queue.Configuration.Index, queue.Applied.Index);
         var meta = new SnapshotMeta(queue.Applied, queue.Configuration, queue.TimeTicks);
@@ -279,6 +286,22 @@ internal sealed class SnapshotTaker
         _snapshotWorker.Take(new SnapshotJob(queue, writer, meta, queue.SnapshotRequests.ToArray()));
         queue.SnapshotRequests.Clear();
         return null;
+    }
+
+    private bool Declines(ApplyQueue queue)
+    {
+        if (queue.Guarded?.SnapshotObjection is not { } objection)
+        {
+            return false;
+        }
+
+        foreach (var request in queue.SnapshotRequests)
+        {
+            request.Fail(RaftErrorCode.Unavailable, RequestOutcome.NotApplied, objection, _completions);
+        }
+
+        queue.SnapshotRequests.Clear();
+        return true;
     }
 
     private void Settle(ApplyQueue queue)

@@ -5,7 +5,7 @@ using Sampan.MultiRaft.Peers;
 namespace Sampan.MultiRaft.Groups;
 
 /// <summary>
-/// Finds commands that a voter could not apply, before they are in the log. There they would stop the group on that
+/// Finds commands that a member could not apply, before they are in the log. There they would stop the group on that
 /// store (docs/internals/design-decisions.md). Any thread.
 /// </summary>
 internal sealed class CommandCheck
@@ -43,7 +43,7 @@ internal sealed class CommandCheck
     ];
 
     /// <summary>
-    /// Why a command must be refused, as a sentence; null if all voters know it. The program of this store knows the
+    /// Why a command must be refused, as a sentence; null if all members know it. The program of this store knows the
     /// commands that it proposes itself, but not always those that another store forwards
     /// (<paramref name="isForwarded"/>).
     /// </summary>
@@ -63,8 +63,7 @@ internal sealed class CommandCheck
 
         foreach (var member in newest.Members)
         {
-            if (newest.IsVoter(member.Replica)
-                && view.UnknownCommands.TryGetValue(member.Store, out var unknown) && Contains(unknown, group, name))
+            if (view.UnknownCommands.TryGetValue(member.Store, out var unknown) && Contains(unknown, group, name))
             {
                 return $"store {member.Store} does not know the command \"{name}\": start this store with the version "
                     + "of the program that has the command, and propose it again";

@@ -45,6 +45,9 @@ internal readonly record struct Completed
     /// <summary>Whether a snapshot is being written or sent.</summary>
     public required bool HasSnapshotProgressed { get; init; }
 
+    /// <summary>The state machine has found that its state at this index is wrong; null if it has not.</summary>
+    public required ulong? WrongIndex { get; init; }
+
     /// <summary>Why the state machine failed; null if it did not.</summary>
     public required string? Failure { get; init; }
 

@@ -22,6 +22,7 @@ internal sealed class CompletionSlot
     private ulong _droppedStateIndex;
     private ulong _compactedFirstIndex;
     private bool _hasSnapshotProgressed;
+    private ulong? _wrongIndex;
     private string? _failure;
     private string? _machineDeleted;
 
@@ -72,6 +73,9 @@ internal sealed class CompletionSlot
     /// <summary>A snapshot was received completely and its files are durable.</summary>
     public void SnapshotReceived(Message message) => _receivedSnapshots.Add(message);
 
+    /// <summary>The state machine needs the state of the leader, because its own one at this index is wrong.</summary>
+    public void StateWanted(ulong index) => _wrongIndex = index;
+
     /// <summary>The state machine failed: the group stops on this store.</summary>
     public void Failed(string reason) => _failure ??= reason;
 
@@ -98,6 +102,7 @@ internal sealed class CompletionSlot
             SnapshotResults = _snapshotResults.Count == 0 ? [] : _snapshotResults.ToArray(),
             ReceivedSnapshots = _receivedSnapshots.Count == 0 ? [] : _receivedSnapshots.ToArray(),
             HasSnapshotProgressed = _hasSnapshotProgressed,
+            WrongIndex = _wrongIndex,
             Failure = _failure,
             MachineDeleted = _machineDeleted,
         };
@@ -113,6 +118,7 @@ internal sealed class CompletionSlot
         _droppedStateIndex = 0;
         _compactedFirstIndex = 0;
         _hasSnapshotProgressed = false;
+        _wrongIndex = null;
         _failure = null;
         _machineDeleted = null;
         return taken;

@@ -117,6 +117,8 @@ internal sealed partial class ReplicaHost
     /// <summary>The queue of its state machine. The creator of the host sets it once.</summary>
     public ApplyQueue? Queue { get; set; }
 
+    private bool IsClosing => Queue?.Guarded?.IsClosing == true;
+
     /// <summary>Whether it has stopped and accepts nothing.</summary>
     public bool HasFailed => _failure is not null;
 
@@ -290,7 +292,7 @@ internal sealed partial class ReplicaHost
             _notices.Needed(now);
         }
 
-        if (message.Entries.Count == 0 || !_share.IsLogBehind)
+        if (message.Entries.Count == 0 || !(_share.IsLogBehind || IsClosing))
         {
             _core.Step(message, now);
         }
@@ -471,7 +473,7 @@ internal sealed partial class ReplicaHost
         }
 
         _notices.Needed(now);
-        if (_failure is not null || _core.Role != Role.Leader)
+        if (_failure is not null || _core.Role != Role.Leader || IsClosing)
         {
             _store.Transport.Enqueue(from, StoreMessage.Of(forward.Refuse(RaftErrorCode.LeaderChanged)));
         }

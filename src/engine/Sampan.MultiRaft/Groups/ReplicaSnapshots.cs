@@ -27,6 +27,9 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
     // written at the same time may finish in any order, and the log keeps the last two markers.
     private ulong _markedIndex;
 
+    // Last index of the newest snapshot that was accepted from a leader.
+    private ulong _receivedIndex;
+
     // Last index of a snapshot that was requested for a member and is not complete.
     private ulong _askedIndex;
 
@@ -79,6 +82,13 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
         {
             Step(message, now);
         }
+
+        // A later snapshot may be on its way to the state machine.
+        if (completed.WrongIndex >= _receivedIndex)
+        {
+            _host.Hibernation.Wake(now);
+            _core.AskForSnapshot();
+        }
     }
 
     /// <summary>Discards the snapshots of a stopped replica.</summary>
@@ -115,7 +125,7 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
             _store.Observer.OnSnapshot(_host.Group, SnapshotEventKind.Received);
             _older = null;
             _newer = message.Snapshot;
-            _markedIndex = message.Snapshot.Last.Index;
+            _markedIndex = _receivedIndex = message.Snapshot.Last.Index;
         }
         else
         {
@@ -220,10 +230,10 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
         }
     }
 
-    /// <summary>Sends a snapshot on request of the core. Fails if the target's store is unknown.</summary>
+    /// <summary>Sends a snapshot on request of the core. Fails for an unknown store, or a wrong state.</summary>
     public void Send(StoreId store, Message message)
     {
-        if (store.Value == 0)
+        if (store.Value == 0 || _host.Queue?.Guarded?.Refusal?.IsWrong == true)
         {
             _core.SnapshotSent(message.To, succeeded: false);
             return;

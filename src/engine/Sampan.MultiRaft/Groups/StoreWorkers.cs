@@ -67,7 +67,7 @@ internal sealed class StoreWorkers
     /// <summary>Takes, sends and receives snapshots.</summary>
     public SnapshotWorker SnapshotWorker { get; }
 
-    /// <summary>Refuses commands that a voter does not know.</summary>
+    /// <summary>Refuses commands that a member does not know.</summary>
     public CommandCheck Commands { get; }
 
     /// <summary>Exchanges identities with the other stores.</summary>

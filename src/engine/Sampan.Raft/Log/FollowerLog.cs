@@ -46,6 +46,15 @@ internal sealed class FollowerLog
     /// </summary>
     public ulong NeedSnapshotIndex { get; set; }
 
+    /// <summary>Waits for a snapshot that is newer than the state. The replica still votes and acknowledges.</summary>
+    public void AskForSnapshot()
+    {
+        if (_state.Role == Role.Follower && NeedSnapshotIndex == 0 && _persist.Snapshot is null)
+        {
+            NeedSnapshotIndex = _log.HandedIndex + 1;
+        }
+    }
+
     /// <summary>Processes an append; returns whether the newest configuration changed.</summary>
     public bool Append(Message message)
     {

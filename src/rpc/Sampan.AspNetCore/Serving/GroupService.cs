@@ -12,7 +12,10 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
         store.Host,
         store.Options.Store,
         store.Find,
-        group => store.Find(group)?.ChannelTo(group, store.Host) ?? new LocalChannel(group, store.Host));
+        group => store.Find(group)?.ChannelTo(group, store.Host) ?? new LocalChannel(group, store.Host))
+    {
+        ReadmitAsync = store.ReadmitAsync,
+    };
 
     /// <inheritdoc/>
     public override Task<ProposeResponse> Propose(ProposeRequest request, ServerCallContext context) =>

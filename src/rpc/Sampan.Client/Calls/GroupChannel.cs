@@ -138,7 +138,7 @@ internal sealed class GroupChannel : IGroupChannel
     }
 
     /// <summary>Changes the group once. It may take long, because a new store gets the whole state.</summary>
-    public Task ChangeAsync(ChangeRequest change, CancellationToken cancellation)
+    public Task<ChangeResponse> ChangeAsync(ChangeRequest change, CancellationToken cancellation)
     {
         change.Group = _group;
         return SendAsync(

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Sampan.Machine;
 using Sampan.Model;
@@ -70,8 +71,8 @@ internal sealed class ObservedMachine<TState> : IStateMachine
     {
         using var frozen = (FrozenFiles)_machine.BeginSnapshot();
         var (state, sessions) = (frozen.Files[0], frozen.Files[1]);
-        var arranged = _run.Json.Arrange(state.Bytes, typeof(TState)).ToJsonString();
-        return new FrozenFiles((state.Name, Encoding.UTF8.GetBytes(arranged)), sessions);
+        var arranged = _run.Json.Arrange(state.Bytes.ToArray(), typeof(TState)).ToJsonString();
+        return new FrozenFiles((state.Name, new(Encoding.UTF8.GetBytes(arranged))), sessions);
     }
 
     /// <inheritdoc/>

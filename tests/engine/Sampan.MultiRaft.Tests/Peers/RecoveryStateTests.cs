@@ -217,6 +217,22 @@ public sealed class RecoveryStateTests
         }
     }
 
+    [Theory]
+    [InlineData(true, "readmit store")]
+    [InlineData(false, "empty its data directory")]
+    public void A_group_from_before_a_recovery_waits_only_if_a_readmission_can_replace_it(bool waits, string remedy)
+    {
+        var wiped = new TestStore(2, incarnation: 200, 1, 2, 3) { MayBeReadmitted = waits };
+        wiped.Restart();
+        _one.Recover(_group, generation: 1);
+        Assert.True(_one.Meet(wiped));
+
+        wiped.Bootstrap(_group, Configuration.Of([new(new(1), _one.Id), new(new(2), wiped.Id)], []));
+
+        Assert.Equal(waits, wiped.Table.View.IsWaiting(_group));
+        Assert.Contains(remedy, wiped.Table.View.FencedOf(_group));
+    }
+
     /// <summary>
     /// Two empty stores connect to the recovered store first, and only then bootstrap the group again with the initial
     /// settings. All stores know and record each other, so the two would be a second majority.

@@ -40,24 +40,6 @@ public sealed class UnknownPeerTests
         Assert.DoesNotContain("is excluded", wiped.Table.Explain());
     }
 
-    [Theory]
-    [InlineData(true, "readmit store")]
-    [InlineData(false, "empty its data directory")]
-    public void A_group_from_before_a_recovery_waits_only_if_a_readmission_can_replace_it(bool waits, string remedy)
-    {
-        var wiped = new TestStore(2, incarnation: 200, listed: 1) { MayBeReadmitted = waits };
-        wiped.Restart();
-        _one.Recover(_group, generation: 1);
-        wiped.Meet(_one);
-        wiped.Open(_one);
-        wiped.Exchange(_one);
-
-        wiped.Bootstrap(_group, Configuration.Of([new(new(1), _one.Id), new(new(2), wiped.Id)], []));
-
-        Assert.Equal(waits, wiped.Table.View.IsWaiting(_group));
-        Assert.Contains(remedy, wiped.Table.View.FencedOf(_group));
-    }
-
     [Fact]
     public void Strangers_without_number_leave_room_for_everybody()
     {

@@ -24,7 +24,9 @@ public sealed class MixedVersionTests(ITestOutputHelper output) : IDisposable
     [PostgresFact]
     public async Task Old_and_new_instances_continue_each_others_work()
     {
-        string[] programs = [await BuildOldAsync(), $"{RepositoryRoot.Path}/{Project}/bin/Release/net10.0/Shop"];
+        string[] projects =
+            [await SamplePackages.BuildEarlierAsync("0c042d7d", Project, _folder), $"{RepositoryRoot.Path}/{Project}"];
+        var programs = Array.ConvertAll(projects, project => $"{project}/bin/Release/net10.0/Shop");
         await using var cluster = await LocalServer.StartAsync();
         using var database = new PostgresServer(Ports.Take(1)[0], isDurable: false);
         var server = $"--server=a={database.ConnectionString.Split(";Database=")[0]}";
@@ -87,15 +89,5 @@ public sealed class MixedVersionTests(ITestOutputHelper output) : IDisposable
         await shop.UntilAnswersAsync("Accepted", $"POST {path}/approve", instance: approver);
         await shop.UntilAnswersAsync("Succeeded", $"POST {path}", instance: approver);
         await shop.UntilAnswersAsync(Paid, $"GET {path}");
-    }
-
-    private async Task<string> BuildOldAsync()
-    {
-        const string Unpack = "git -C \"$0\" archive 0c042d7d | tar -x -C \"$1\"";
-        await ChildProcess.OutputOfAsync("sh", "-c", Unpack, RepositoryRoot.Path, _folder);
-        var project = SamplePackages.CopyOf($"../{Project}", $"{_folder}/{Project}");
-        await ChildProcess.OutputOfAsync(
-            "dotnet", "build", project, "-c", "Release", "-v", "q", "-m:1", "-p:RunAnalyzers=false");
-        return $"{project}/bin/Release/net10.0/Shop";
     }
 }

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
-namespace Sampan.Machine;
+namespace Sampan.Guard;
 
 /// <summary>The JSON from which a state was loaded, and the commands that have run on it since. One thread.</summary>
 /// <remarks>
@@ -17,11 +17,14 @@ internal sealed class CommandHistory(byte[] origin)
     private const int CommandHeaderBytes = 28;
     private const int ChunkBytesMax = 64 * 1024;
 
-    // Each chunk has whole commands. One growing array would cause full garbage collections after each reload.
+    // Each chunk has whole commands. One growing array would cause full garbage collections again and again.
     private readonly List<ArrayBufferWriter<byte>> _chunks = [];
 
     /// <summary>The JSON; empty if the constructor of the class created the state.</summary>
     public byte[] Origin { get; } = origin;
+
+    /// <summary>The layout of that JSON, which the notes of a snapshot have.</summary>
+    public ReadOnlyMemory<byte> Layout { get; set; }
 
     /// <summary>The size of the commands.</summary>
     public int CommandBytes { get; private set; }

@@ -1,0 +1,98 @@
+using Sampan.Base;
+using Sampan.Model;
+
+namespace Sampan.Guard;
+
+/// <summary>
+/// What a replica has applied, and with which code. It is written before any caller gets a result, but rarely synced.
+/// </summary>
+/// <remarks>See docs/internals/disk-format.md. The head has its own checksum, so it outlasts a torn write.</remarks>
+internal readonly record struct AppliedRecord
+{
+    private const byte Format = 1;
+
+    /// <summary>The <see cref="GuardRules.Build"/> that has applied the last command.</summary>
+    public uint Build { get; init; }
+
+    /// <summary>The <see cref="GuardRules.BootTicks"/> of that store; 0 if the rest of the record is lost.</summary>
+    public long BootTicks { get; init; }
+
+    /// <summary>Whether that store was about to stop in an orderly way.</summary>
+    public bool IsClosed { get; init; }
+
+    /// <inheritdoc cref="TrustState.IsOutvoted"/>
+    public bool IsOutvoted { get; init; }
+
+    /// <inheritdoc cref="TrustState.Differs"/>
+    public bool Differs { get; init; }
+
+    /// <inheritdoc cref="TrustState.AgreedIndex"/>
+    public ulong AgreedIndex { get; init; }
+
+    /// <inheritdoc cref="TrustState.CopiedIndex"/>
+    public ulong CopiedIndex { get; init; }
+
+    /// <summary>The last command.</summary>
+    public LogId Last { get; init; }
+
+    /// <summary>The <see cref="ResultTotals"/> after it.</summary>
+    public ReadOnlyMemory<byte> Results { get; init; }
+
+    /// <summary>The index of the command after which the state had the digest <see cref="State"/>.</summary>
+    public ulong StateIndex { get; init; }
+
+    /// <summary>The bytes of a <see cref="Json.StateDigest"/>.</summary>
+    public ReadOnlyMemory<byte> State { get; init; }
+
+    /// <summary>Decodes a record; null if its head is damaged, or has another format.</summary>
+    public static AppliedRecord? TryDecode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        var format = reader.Byte();
+        var head = new AppliedRecord
+        {
+            Build = reader.UInt32(),
+            IsOutvoted = reader.Flag(),
+            Differs = reader.Flag(),
+            AgreedIndex = reader.UInt64(),
+            CopiedIndex = reader.UInt64(),
+        };
+        if (format != Format || !IsIntact(ref reader, bytes.Span))
+        {
+            return null;
+        }
+
+        var whole = head with
+        {
+            BootTicks = reader.Int64(),
+            IsClosed = reader.Flag(),
+            Last = new LogId(reader.UInt64(), reader.UInt64()),
+            Results = reader.Bytes(),
+            StateIndex = reader.UInt64(),
+            State = reader.Bytes(),
+        };
+        return IsIntact(ref reader, bytes.Span) ? whole : head;
+    }
+
+    /// <summary>Encodes the record.</summary>
+    public void Write(ByteWriter writer)
+    {
+        writer.Clear();
+        writer.Byte(Format);
+        writer.UInt32(Build);
+        writer.Flag(IsOutvoted);
+        writer.Flag(Differs);
+        writer.UInt64(AgreedIndex, CopiedIndex);
+        writer.UInt32(Crc32C.Of(writer.Written));
+        writer.Int64(BootTicks);
+        writer.Flag(IsClosed);
+        writer.UInt64(Last.Term, Last.Index);
+        writer.Bytes(Results.Span);
+        writer.UInt64(StateIndex);
+        writer.Bytes(State.Span);
+        writer.UInt32(Crc32C.Of(writer.Written));
+    }
+
+    private static bool IsIntact(ref ByteReader reader, ReadOnlySpan<byte> all) =>
+        Crc32C.Of(all[..^reader.Left]) == reader.UInt32() && !reader.IsDamaged;
+}

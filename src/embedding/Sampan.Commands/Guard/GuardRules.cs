@@ -1,0 +1,45 @@
+using Sampan.Json;
+
+namespace Sampan.Guard;
+
+/// <summary>What the guard of a state knows about its store.</summary>
+internal sealed record GuardRules
+{
+    /// <summary>The ID of the store.</summary>
+    public ulong Store { get; init; }
+
+    /// <summary>Identifies the code of the application's states and commands.</summary>
+    public uint Build { get; init; }
+
+    /// <summary>When the machine was booted. Writes without a sync survive until this changes.</summary>
+    public long BootTicks { get; init; }
+
+    /// <summary>
+    /// When the replica was opened. Other replicas may have applied earlier commands with other code.
+    /// </summary>
+    public long StartTicks { get; init; }
+
+    /// <summary>Identifies the check entries that this replica proposes. Never 0.</summary>
+    public ulong Proposer { get; init; } = 1;
+
+    /// <summary>Whether the replica existed before the store started.</summary>
+    public bool IsRecovered { get; init; }
+
+    /// <summary>Whether the store is strict.</summary>
+    public bool IsStrict { get; init; }
+
+    /// <summary>Whether the defaults of release 0.3 apply.</summary>
+    public bool HasDefaults03 { get; init; }
+
+    /// <summary>Whether the operator accepts what this build changes in the stored state.</summary>
+    public bool AcceptsChanges { get; init; }
+
+    /// <summary>How commands and results are written.</summary>
+    public LossPolicy? Losses { get; init; }
+
+    /// <summary>Returns how much more memory the process may use.</summary>
+    public Func<long> FreeBytes { get; init; } = () => long.MaxValue;
+
+    /// <summary>The end of a sentence that says how to accept a change.</summary>
+    public string HowToAccept => $"set the option AcceptChanges to {Build:x8}";
+}

@@ -1,0 +1,41 @@
+using Sampan.Base;
+
+namespace Sampan.Guard;
+
+/// <summary>What a snapshot says about its JSON. The bytes are the format (1) and these fields.</summary>
+/// <param name="Author">The store that has taken the snapshot; 0 in a backup.</param>
+/// <param name="Layout">The layout of the JSON; see <see cref="Json.StateWalk"/>.</param>
+/// <param name="OriginLayout">The layout of the JSON in the history.</param>
+/// <param name="Enums">The <see cref="Json.EnumTable"/>.</param>
+/// <param name="Results">The <see cref="ResultTotals"/>.</param>
+internal readonly record struct SnapshotNotes(
+    ulong Author,
+    ReadOnlyMemory<byte> Layout,
+    ReadOnlyMemory<byte> OriginLayout,
+    ReadOnlyMemory<byte> Enums,
+    ReadOnlyMemory<byte> Results)
+{
+    private const byte Format = 1;
+
+    /// <summary>Reads the file of a snapshot, which an earlier release does not write.</summary>
+    public static SnapshotNotes Decode(byte[]? bytes)
+    {
+        var reader = new ByteReader(bytes);
+        var format = reader.Byte();
+        var notes = new SnapshotNotes(reader.UInt64(), reader.Bytes(), reader.Bytes(), reader.Bytes(), reader.Bytes());
+        return bytes is null || (format == Format && !reader.IsDamaged)
+            ? notes
+            : throw new InvalidDataException(
+                $"The notes in the snapshot do not have format {Format}. Update this store.");
+    }
+
+    /// <summary>Returns the file.</summary>
+    public byte[] Encode()
+    {
+        var writer = new ByteWriter();
+        writer.Byte(Format);
+        writer.UInt64(Author);
+        Array.ForEach([Layout, OriginLayout, Enums, Results], part => writer.Bytes(part.Span));
+        return writer.Finish();
+    }
+}

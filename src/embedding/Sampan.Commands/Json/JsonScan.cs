@@ -1,0 +1,225 @@
+using System.Buffers;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Sampan.Json;
+
+/// <summary>
+/// Reads JSON that this or another version of the application has written, without creating its objects. One thread.
+/// </summary>
+internal sealed class JsonScan
+{
+    private readonly List<JsonColumn> _columns = [];
+    private readonly JsonColumn _root;
+    private long _objects;
+
+    /// <summary>A scan of values of this type. It can run repeatedly.</summary>
+    public JsonScan(JsonTypeInfo type) => _root = new JsonColumn(parent: null, "$", type, _columns);
+
+    /// <summary>
+    /// A stored property that its class does not have. If that class also has a property that is not stored
+    /// (<c>Added</c>), the property was probably renamed; such a pair comes first.
+    /// </summary>
+    public (string Name, string? Added)? Unknown { get; private set; }
+
+    /// <summary>Whether an unknown property has a value other than null, 0, false or an empty one.</summary>
+    public bool HasUnknownData { get; private set; }
+
+    /// <summary>Whether an object lacks a property that its class always writes.</summary>
+    public bool LacksProperty { get; private set; }
+
+    /// <summary>The columns that the scans have met.</summary>
+    public IReadOnlyList<JsonColumn> Columns => _columns;
+
+    /// <summary>Reads a value, and returns its digest.</summary>
+    /// <param name="json">The value.</param>
+    /// <param name="omitsAbsent">Whether to omit the properties that the value never has. They may be new.</param>
+    public StateDigest Run(ReadOnlySequence<byte> json, bool omitsAbsent = false)
+    {
+        (Unknown, HasUnknownData, LacksProperty) = (null, false, false);
+        _columns.ForEach(column => (column.Sum, column.IsMet) = (0, false));
+        var reader = JsonImage.ReaderOf(json);
+        reader.Read();
+        Visit(ref reader, _root, place: 0);
+
+        // Derived types can have properties with the same name.
+        return new StateDigest(
+        [
+            .. _columns.GroupBy(column => column.Id)
+                .Where(same => !omitsAbsent || same.All(column => column.IsMet || column.Sum != 0))
+                .Select(same => new JsonColumn.Total(
+                    same.First().Path, same.Key, same.Aggregate(0UL, (sum, column) => sum + column.Sum))),
+        ]);
+    }
+
+    private static ReadOnlySpan<byte> TextOf(scoped ref Utf8JsonReader reader) =>
+        reader.HasValueSequence ? reader.ValueSequence.ToArray() : reader.ValueSpan;
+
+    // A default value has the hash 0, like one that JSON omits. A local time depends on the zone of its store.
+    private static ulong HashOf(ref Utf8JsonReader reader, bool isTime, ulong place)
+    {
+        var text = TextOf(ref reader);
+        if (reader.TokenType is JsonTokenType.Null or JsonTokenType.False
+            || (reader.TokenType == JsonTokenType.Number && text is [(byte)'0']))
+        {
+            return 0;
+        }
+
+        if (isTime && text is [.., (byte)'+' or (byte)'-', _, _, (byte)':', _, _]
+            && reader.TryGetDateTimeOffset(out var time))
+        {
+            return Hash64.Join(place, (ulong)time.UtcTicks);
+        }
+
+        var hash = Hash64.Join(place, text);
+        if (reader.TokenType is JsonTokenType.StartArray or JsonTokenType.StartObject)
+        {
+            for (var depth = reader.CurrentDepth; reader.Read() && reader.CurrentDepth > depth;)
+            {
+                hash = Hash64.Join(hash, TextOf(ref reader));
+            }
+        }
+
+        return hash;
+    }
+
+    // Skips a value, and returns whether it is more than a default, "", [] or {}.
+    private static bool SkipData(ref Utf8JsonReader reader)
+    {
+        var (start, isNumber) = (reader.TokenStartIndex, reader.TokenType == JsonTokenType.Number);
+        var isDefault = reader.TokenType == JsonTokenType.String && reader.GetString() is "00:00:00" or "0001-01-01"
+            or "0001-01-01T00:00:00" or "0001-01-01T00:00:00+00:00" or "00000000-0000-0000-0000-000000000000";
+        return HashOf(ref reader, isTime: false, place: 0) != 0 && !isDefault
+            && (isNumber || reader.BytesConsumed - start > 2);
+    }
+
+    private static bool TryAddEnum(ref Utf8JsonReader reader, JsonColumn column, ulong place)
+    {
+        if (reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out var value))
+        {
+            column.Numbers.Add(value);
+        }
+        else if (reader.TokenType == JsonTokenType.String
+            && column.NumberOf(reader.GetString() ?? string.Empty) is { } named)
+        {
+            value = named;
+        }
+        else
+        {
+            return false;
+        }
+
+        foreach (var member in column.MembersOf(value))
+        {
+            member.Sum += place;
+        }
+
+        return true;
+    }
+
+    // The properties usually come in the order of the class.
+    private static int Find(ref Utf8JsonReader reader, JsonColumn.Property[] properties, int next)
+    {
+        for (var i = 0; i < properties.Length; i++, next++)
+        {
+            next = next < properties.Length ? next : 0;
+            if (reader.ValueTextEquals(properties[next].Name.Span))
+            {
+                return next;
+            }
+        }
+
+        return -1;
+    }
+
+    // The place is the hash of all names, keys and positions that lead to the value.
+    private void Visit(ref Utf8JsonReader reader, JsonColumn column, ulong place)
+    {
+        column.IsMet = true;
+        switch (column.Kind, reader.TokenType)
+        {
+            case (JsonTypeInfoKind.Object, JsonTokenType.StartObject):
+                column.Sum += place;
+                VisitProperties(ref reader, column, place);
+                break;
+            case (JsonTypeInfoKind.Dictionary, JsonTokenType.StartObject):
+            case (JsonTypeInfoKind.Enumerable, JsonTokenType.StartArray):
+                column.Sum += place;
+                VisitElements(ref reader, column, place);
+                break;
+            case var _ when !column.IsEnum || !TryAddEnum(ref reader, column, place):
+                column.Sum += HashOf(ref reader, column.IsTime, place);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void VisitElements(ref Utf8JsonReader reader, JsonColumn column, ulong place)
+    {
+        for (var i = 0UL; reader.Read() && reader.TokenType is not (JsonTokenType.EndObject or JsonTokenType.EndArray);)
+        {
+            var isKey = reader.TokenType == JsonTokenType.PropertyName;
+            var own = isKey ? Hash64.Join(place, TextOf(ref reader)) : Hash64.Join(place, column.IsSet ? 0 : i++);
+            column.Sum += own;
+            if (isKey)
+            {
+                reader.Read();
+            }
+
+            Visit(ref reader, column.Element, own);
+        }
+    }
+
+    private void VisitProperties(ref Utf8JsonReader reader, JsonColumn column, ulong place)
+    {
+        var (number, next, written, unknown) = (++_objects, 0, 0, default(string));
+        var discriminator = column.Info?.PolymorphismOptions?.TypeDiscriminatorPropertyName;
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            if (discriminator is not null && reader.ValueTextEquals(discriminator) && reader.Read())
+            {
+                var type = reader.TokenType == JsonTokenType.String ? reader.GetString() : $"{reader.GetInt32()}";
+                column.Sum += Hash64.Join(place, TextOf(ref reader));
+                column = column.DerivedOf(type ?? string.Empty) ?? column;
+                continue;
+            }
+
+            var found = Find(ref reader, column.Properties, next);
+            var property = found < 0 ? null : column.Properties[found];
+            var name = property is null ? reader.GetString() : null;
+            written += property?.IsAlwaysWritten == true ? 1 : 0;
+            property?.SeenIn = number;
+            next = found + 1;
+            reader.Read();
+            if (property?.Column is { } values)
+            {
+                Visit(ref reader, values, Hash64.Join(place, property.Id));
+            }
+            else if (SkipData(ref reader) && name is not null && !HasUnknownData)
+            {
+                // The first property with data is the one to report.
+                (HasUnknownData, unknown, Unknown) = (true, name, Unknown?.Added is null ? null : Unknown);
+            }
+
+            unknown ??= name;
+        }
+
+        LacksProperty |= written < column.AlwaysWritten;
+        if (unknown is not null && Unknown?.Added is null)
+        {
+            NoteUnknown(column, unknown, number);
+        }
+    }
+
+    private void NoteUnknown(JsonColumn column, string name, long number)
+    {
+        if (column.Info is { } type && !type.Properties.Any(property => property.IsExtensionData))
+        {
+            var added = Array.Find(column.Properties, one => one.IsAlwaysWritten && one.SeenIn < number);
+            Unknown = Unknown is null || added is not null
+                ? (StoredJson.Clean($"{TypeRules.NameOf(type.Type)}.{name}"), added?.Info.Name)
+                : Unknown;
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using Sampan.Guard;
+
+namespace Sampan.Guarding;
+
+/// <summary>
+/// Decides when the replicas of a group check their states. A check pauses the group for a time that grows with the
+/// state, so the distance between checks grows too. Only the job that compares the states uses it.
+/// </summary>
+internal sealed class CheckSchedule(TimeProvider time)
+{
+    // A check takes about a thousandth of the time that it earns.
+    private const long BytesPerSecond = 100_000;
+    private const int SecondsMin = 10;
+
+    // So many checks may come early, each after a pause of the commands.
+    private const int EarlyChecksMax = 2;
+
+    // Other replicas reach a check a little later. A member that is down is not awaited for ever.
+    private const int ComparisonsMax = 30;
+
+    private readonly long _start = time.GetTimestamp();
+    private TimeSpan _nextDue;
+    private long _commandBytes;
+    private ulong _checkedIndex;
+    private ulong _checkedLast;
+    private int _comparisonsLeft;
+
+    /// <summary>Begins a round. Returns whether a leader should propose a check, and the check to compare.</summary>
+    public (bool IsDue, StateCheck? Uncompared) BeginRound(ReplicaTrust trust)
+    {
+        var (now, progress) = (time.GetElapsedTime(_start), trust.Progress);
+        var latest = trust.State.Checks is [.., var last] ? last : null;
+        var distance = TimeSpan.FromSeconds(Math.Max(SecondsMin, progress.StateBytes / BytesPerSecond));
+        if (latest is not null && latest.Index != _checkedIndex)
+        {
+            var from = _nextDue > now ? _nextDue : now;
+            _nextDue = latest.LastIndex == _checkedLast ? _nextDue : from + distance;
+            _nextDue = _nextDue > now + ((EarlyChecksMax + 1) * distance) ? from : _nextDue;
+            (_checkedIndex, _checkedLast, _comparisonsLeft) = (latest.Index, latest.LastIndex, ComparisonsMax);
+        }
+
+        var isQuiet = progress.CommandBytes == _commandBytes;
+        _commandBytes = progress.CommandBytes;
+        var isDue = progress.CommandBytes > (latest?.CommandBytes ?? 0)
+            && now + (isQuiet ? EarlyChecksMax * distance : TimeSpan.Zero) >= _nextDue;
+        return (isDue, latest?.Digest is not null && _comparisonsLeft > 0 && _comparisonsLeft-- > 0 ? latest : null);
+    }
+
+    /// <summary>All members have answered for the latest check.</summary>
+    public void EndComparisons() => _comparisonsLeft = 0;
+}

@@ -1,0 +1,32 @@
+namespace Sampan.MultiRaft.Abstractions;
+
+/// <summary>
+/// A state machine that checks its own state. It can refuse to serve, ask for the state of its leader, and take steps
+/// that last for seconds. Unless a member says otherwise, only the thread that applies commands uses it.
+/// </summary>
+internal interface IGuardedStateMachine : IStateMachine
+{
+    /// <summary>Why no caller may get an answer or a result from this state; null if callers may. Any thread.</summary>
+    StateRefusal? Refusal { get; }
+
+    /// <summary>Whether the replica accepts no more entries, because its store is about to stop. Any thread.</summary>
+    bool IsClosing { get; }
+
+    /// <summary>Whether freezing the state takes so long that other groups must not wait for it.</summary>
+    bool IsLarge { get; }
+
+    /// <summary>Why <see cref="TryBeginSnapshot"/> would return null; null if it is worth a try.</summary>
+    string? SnapshotObjection { get; }
+
+    /// <summary>Whether the whole state is inspected when this entry is applied.</summary>
+    bool Inspects(ulong index, ReadOnlySpan<byte> command);
+
+    /// <summary>Freezes the state. Returns null if a snapshot must not replace the log.</summary>
+    ISnapshotWriter? TryBeginSnapshot();
+
+    /// <summary>Runs a step of this state machine on another thread. An exception stops the store.</summary>
+    void RunAside(Action step);
+
+    /// <summary>Ends a step. Returns whether the replica should now ask its leader for a snapshot.</summary>
+    bool EndStep();
+}

@@ -1,0 +1,135 @@
+using Sampan.Lives.Tests.Embedded;
+using Sampan.Lives.Tests.Machines;
+
+namespace Sampan.Lives.Tests.Deployments;
+
+/// <summary>A store whose state is wrong does no harm, and one whose state is right keeps it.</summary>
+[Collection(Simulator.Shared)]
+public sealed class RepairTests(Simulator simulator)
+{
+    [Fact]
+    public Task An_outvoted_leader_stops_at_once_and_takes_the_state_of_the_majority() => simulator.RunAsync(world =>
+    {
+        var shop = Found(world, 3, "0.2");
+        var wrong = shop.Members.Single(Leads);
+        Spoil(world, shop, wrong);
+        world.Await(() => wrong.Running!.Guards.Find(new(1))!.Trust.Refusal is not null);
+
+        Assert.Contains("differs from that of store", wrong.Call(store => store.SaveAsync(1, "/saved")));
+        world.Await(() => WasRepaired(wrong));
+        Assert.False(Leads(wrong));
+        Assert.Null(shop.Check(wrong));
+    });
+
+    [Theory]
+    [InlineData("0.2", "readmit this store")]
+    [InlineData("0.3", "serves again")]
+    public Task A_store_that_differs_again_stays_available_but_is_not_ready(string defaults, string report) =>
+        simulator.RunAsync(world =>
+        {
+            var shop = Found(world, 3, defaults);
+            var wrong = shop.Members[0];
+            Spoil(world, shop, wrong);
+            world.Await(() => WasRepaired(wrong));
+            world.Pass(TimeSpan.FromSeconds(30));
+
+            Spoil(world, shop, wrong);
+            world.Await(() => wrong.Running!.Guards.Problems.Any(one => one.IsUnready && one.Text.Contains(report)));
+
+            Assert.Null(shop.Check(wrong));
+            Assert.Contains("is Degraded", wrong.FindProblem());
+        });
+
+    [Fact]
+    public Task A_copy_of_a_wrong_store_does_not_outvote_the_right_one() => simulator.RunAsync(world =>
+    {
+        var shop = Found(world, 3, "0.3");
+        var wrong = shop.Members.Single(Leads);
+        var (right, copy) = (shop.Members.First(one => one != wrong), shop.Members.Last(one => one != wrong));
+        copy.Kill();
+        Spoil(world, shop, wrong);
+        for (var i = 0; i < 3; i++)
+        {
+            Pay(world, shop, wrong, times: 1100);
+            Assert.Null(wrong.Call(store => store.Host.ReplicaOf(new(1))!.TakeSnapshotAsync(default).AsTask()));
+        }
+
+        shop.Start(copy, new());
+        world.Await(() => copy.Running!.Guards.Find(new(1))!.Trust.State.CopiedIndex > 0);
+        Pay(world, shop, wrong, times: 1);
+        world.Pass(TimeSpan.FromSeconds(60));
+
+        Assert.False(WasRepaired(right));
+        Assert.Contains("the stores whose state is wrong", right.FindProblem());
+    });
+
+    [Fact]
+    public Task A_single_store_refuses_other_results_until_the_operator_accepts_them() => simulator.RunAsync(world =>
+    {
+        var (shop, next) = (Found(world, 1, "0.2"), new Release(RaisesFee: true));
+        var only = shop.Members[0];
+        only.Kill(losesPower: false);
+
+        shop.Start(only, next);
+        var refusal = shop.AwaitService(only);
+        Assert.Contains("another state at $.Balance", refusal);
+        Assert.Contains("is Unhealthy", only.FindProblem());
+
+        only.Stop(isOrderly: true);
+        shop.Start(only, next, accepted: refusal![^9..^1]);
+        Assert.Null(only.Call(async store => Assert.Equal(-405, (await next.CreateShop().ReadAsync(store)).Balance)));
+    });
+
+    [Theory]
+    [InlineData(1, "stop")]
+    [InlineData(3, "stop")]
+    [InlineData(3, "crash")]
+    [InlineData(3, "wipe")]
+    public Task A_group_without_commands_keeps_its_initial_values(int stores, string end) => simulator.RunAsync(world =>
+    {
+        var (shop, next) = (new ShopCluster(world, stores, "0.3"), new Release(LowersOverdraft: true));
+        shop.Members.ForEach(member => shop.Start(member, new()));
+        world.Pass(TimeSpan.FromSeconds(10));
+        var upgraded = shop.Members[0];
+        upgraded.Stop(isOrderly: end is "stop", losesPower: false);
+        if (end is "wipe")
+        {
+            upgraded.Computer.Wipe();
+        }
+
+        shop.Start(upgraded, next);
+        if (end is "wipe")
+        {
+            world.Repeat("readmit", () => shop.Members[1].Call(store => store.ReadmitAsync(upgraded.Id)));
+            world.Pass(TimeSpan.FromSeconds(1));
+        }
+
+        var overdraft = 0;
+        world.Repeat(
+            "read", () => upgraded.Call(async store => (overdraft, _, _) = await next.CreateShop().ReadAsync(store)));
+        Assert.Equal(500, overdraft);
+    });
+
+    private static ShopCluster Found(World world, int stores, string defaults)
+    {
+        var shop = new ShopCluster(world, stores, defaults);
+        new Deployer(world, shop).Found();
+        world.Pass(TimeSpan.FromSeconds(10));
+        return shop;
+    }
+
+    private static bool Leads(Instance member) => member.Running?.Host.StatusOf(new(1))?.IsLeader == true;
+
+    private static bool WasRepaired(Instance member) => member.Running!.Guards.Find(new(1))!.WasRepaired;
+
+    private static void Spoil(World world, ShopCluster shop, Instance member)
+    {
+        Assert.Null(member.Call(shop.ShopOf(member).SpoilAsync));
+        Pay(world, shop, member, times: 1);
+    }
+
+    private static void Pay(World world, ShopCluster shop, Instance member, int times) => world.Repeat(
+        "pay",
+        () => member.Call(
+            store => Task.WhenAll(Enumerable.Range(0, times).Select(_ => shop.PayAsync(member, store, 1000)))));
+}

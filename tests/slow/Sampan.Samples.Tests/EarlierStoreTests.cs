@@ -1,0 +1,87 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using Sampan.TestSupport;
+using Sampan.TestSupport.Processes;
+
+namespace Sampan.Samples.Tests;
+
+/// <summary>
+/// Purpose: embedded stores continue the data of a release that reloaded its states, and run beside its stores.
+/// </summary>
+public sealed class EarlierStoreTests : IDisposable
+{
+    private const string Project = "tests/compatibility/jobs-88a0e150";
+
+    private static readonly string _source = Path.Combine(RepositoryRoot.Path, Project);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-earlier-").FullName;
+    private readonly List<ChildProcess> _started = [];
+
+    [Fact]
+    public async Task Stored_reloads_give_the_order_that_their_release_had()
+    {
+        var fixture = Path.Combine(RepositoryRoot.Path, "tests/compatibility/embedded-88a0e150");
+        var expected = await File.ReadAllLinesAsync($"{fixture}/expected.txt");
+        await using (var data = new BrotliStream(File.OpenRead($"{fixture}/data.tar.br"), CompressionMode.Decompress))
+        {
+            await TarFile.ExtractToDirectoryAsync(data, _folder, overwriteFiles: false);
+        }
+
+        var store = Start(_source, 1);
+        Assert.Equal(expected[0], await AskAsync(store, "show"));
+        await StopAsync(store);
+
+        Assert.Equal(expected[1], await AskAsync(Start(_source, 1), "add 14"));
+    }
+
+    [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
+    public async Task Old_and_new_stores_have_equal_states_under_each_leader()
+    {
+        var old = await SamplePackages.BuildEarlierAsync("88a0e150", Project, _folder);
+        var addresses = Ports.Take(3).Select(port => $"127.0.0.1:{port}").ToArray();
+        ChildProcess[] stores = [.. Enumerable.Range(1, 3).Select(id => Start(old, id, addresses))];
+        (int, string)[] restarts = [(1, old), (1, _source), (2, _source), (2, old), (2, _source), (3, _source)];
+        foreach (var (id, project) in restarts)
+        {
+            await AskAsync(stores[id - 1], "snapshot");
+            await StopAsync(stores[id - 1]);
+            await AskAsync(stores[id % 3], "add 10");
+            stores[id - 1] = Start(project, id, addresses);
+            foreach (var leader in stores)
+            {
+                await AskAsync(leader, "lead");
+                var state = await AskAsync(leader, "add 100");
+                Assert.All(
+                    await Task.WhenAll(stores.Select(store => AskAsync(store, "show"))),
+                    other => Assert.Equal(state, other));
+            }
+        }
+
+        Assert.All(_started, store => Assert.DoesNotContain("group 1: ", store.Output, StringComparison.Ordinal));
+    }
+
+    public void Dispose()
+    {
+        _started.ForEach(store => store.Dispose());
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private static async Task<string> AskAsync(ChildProcess store, string line)
+    {
+        await store.Input.WriteLineAsync(line);
+        return await store.LineAsync("= ");
+    }
+
+    private static async Task StopAsync(ChildProcess store)
+    {
+        store.Input.Close();
+        Assert.True(await store.EndAsync() == 0, store.Output);
+    }
+
+    private ChildProcess Start(string project, int id, params string[] addresses)
+    {
+        _started.Add(new ChildProcess($"{project}/bin/Release/net10.0/Jobs", [_folder, $"{id}", .. addresses]));
+        return _started[^1];
+    }
+}
