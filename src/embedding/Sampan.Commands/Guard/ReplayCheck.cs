@@ -26,6 +26,7 @@ internal sealed class ReplayCheck
     private readonly ByteWriter _writer = new();
     private readonly bool _isNewBuild;
     private AppliedRecord _record;
+    private bool _hasRun;
 
     // What a command from before the start makes of the state, if the record does not cover it.
     private readonly TrustLevel _earlier;
@@ -99,7 +100,7 @@ internal sealed class ReplayCheck
     /// <summary>Compares a command that has just run with the record.</summary>
     public void Ran(in Command entry, IReplayedState state)
     {
-        Last = entry.Position;
+        (Last, _hasRun) = (entry.Position, true);
         if (IsPending && (Last.Term > _record.Last.Term || Last.Index > _record.Last.Index))
         {
             GiveUp();
@@ -137,7 +138,9 @@ internal sealed class ReplayCheck
             AgreedIndex = state.AgreedIndex,
             CopiedIndex = state.CopiedIndex,
         };
-        var isAhead = Last.Index > _record.Last.Index;
+
+        // A snapshot can be newer than a record that has lost its last writes. It says nothing about this build.
+        var isAhead = _hasRun && Last.Index > _record.Last.Index;
         if (state.Serves && !IsPending && (isAhead || _record.Build == _rules.Build || _record == default))
         {
             next = next with { Build = _rules.Build, BootTicks = _rules.BootTicks, IsClosed = state.IsClosing };
