@@ -97,6 +97,12 @@ internal sealed class GuardedGroup : IGuardHost
         try
         {
             File.Write(record, isUrgent);
+
+            // The records of new groups can wait for the next round, which syncs many together.
+            if (isUrgent && Rules.IsRecovered)
+            {
+                _guards.Urged.Raise();
+            }
         }
         catch (FileSystemException failure)
         {

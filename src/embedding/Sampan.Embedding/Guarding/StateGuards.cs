@@ -50,6 +50,9 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Is raised when a replica stops serving.</summary>
     public ChangeSignal Doubted { get; } = new();
 
+    /// <summary>Is raised when a record must be synced.</summary>
+    public ChangeSignal Urged { get; } = new();
+
     /// <summary>Decides how enums are written.</summary>
     public EnumNaming Enums { get; }
 
@@ -126,7 +129,8 @@ internal sealed class StateGuards : IDisposable
     public StoreJob[] DeclareJobs() =>
     [
         StoreJob.Every(_options.ElectionTimeout, "compare the states", CompareAllAsync),
-        StoreJob.Every(_options.ElectionTimeout, "sync the records of the states", SyncAllAsync),
+        StoreJob.Every(
+            _options.ElectionTimeout, "sync the records", SyncAllAsync) with { NextChange = () => Urged.Next },
         StoreJob.Every(
             _options.ElectionTimeout, "verify the states", VerifyAllAsync) with { NextChange = () => Doubted.Next },
         new("watch the memory", WatchMemoryAsync)
