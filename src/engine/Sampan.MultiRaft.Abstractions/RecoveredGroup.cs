@@ -44,4 +44,7 @@ public sealed record RecoveredGroup
 
     /// <summary>The snapshots that are recorded in the log, in ascending order.</summary>
     public required IReadOnlyList<SnapshotMeta> Snapshots { get; init; }
+
+    /// <summary>Whether the log has the marker of a received snapshot after that of a newer one.</summary>
+    public bool AreMarkersReversed { get; init; }
 }

@@ -146,7 +146,7 @@ internal sealed class Lifetime(World world, Administrator admin)
     public void Rescue()
     {
         var lost = world.Shuffle(Members)[..2];
-        Array.ForEach(lost, member => member.Kill());
+        Lose(lost);
         Array.ForEach(lost, admin.Remove);
         admin.Rescue();
     }
@@ -196,9 +196,12 @@ internal sealed class Lifetime(World world, Administrator admin)
         }
     });
 
-    private void LoseAll()
+    private void LoseAll() => Lose([.. Members]);
+
+    // The records that were marked as safe first reach the slowest replica.
+    private void Lose(Node[] lost)
     {
-        world.Pass(world.UpTo(2));
-        Members.ForEach(member => member.Kill());
+        world.Pass(TimeSpan.FromSeconds(0.5) + world.UpTo(2));
+        Array.ForEach(lost, member => member.Kill());
     }
 }

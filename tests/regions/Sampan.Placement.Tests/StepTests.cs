@@ -191,6 +191,17 @@ public sealed class StepTests
         Assert.Equal("ChangeMembers Remove 3, AddVoter 4", Next(Region(1, 1, Three, "..m"), Goal.OfMerge(2)));
     }
 
+    [Theory]
+    [InlineData(1UL, "Impossible: decision 2 merges region 2 into this region")]
+    [InlineData(3UL, "ChangeMembers Remove 3, AddVoter 4")]
+    public void Of_two_merges_into_each_other_the_later_one_continues(ulong decision, string step)
+    {
+        _placement.Region(TestPlacement.Region(2, "m..", [1, 2, 4]));
+        _placement.State.Regions[2].Goal = Goal.OfMerge(1).AsDecision(2, target: 1);
+
+        Assert.Equal(step, Next(Region(1, 1, Three, "..m"), Goal.OfMerge(2).AsDecision(decision, target: 2)));
+    }
+
     [Fact]
     public void Open_move_is_finished_before_the_next_chunk()
     {

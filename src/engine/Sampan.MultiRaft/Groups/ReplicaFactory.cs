@@ -117,12 +117,12 @@ internal sealed class ReplicaFactory
 
     /// <summary>
     /// The log keeps the last two snapshot markers. If one of them belongs to a damaged snapshot, the marker of the
-    /// intact one is written again, so that the next snapshot replaces the damaged one (E3). The log writer's queue
-    /// keeps the order.
+    /// intact one is written again, so that the next snapshot replaces the damaged one (E3). Reversed markers are
+    /// written again too, so that it replaces the older one. The log writer's queue keeps the order.
     /// </summary>
     private void RepeatMarker(RecoveredGroup found, IReadOnlyList<SnapshotMeta> sound)
     {
-        if (sound.Count == found.Snapshots.Count)
+        if (sound.Count == found.Snapshots.Count && !found.AreMarkersReversed)
         {
             return;
         }

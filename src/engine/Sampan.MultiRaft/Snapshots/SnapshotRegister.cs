@@ -97,12 +97,9 @@ internal sealed class SnapshotRegister
     // Returns the snapshots that it replaces.
     private static List<LogId> Keep(GroupSnapshots there, LogId last)
     {
-        if (!there.Kept.Contains(last))
-        {
-            there.Kept.Add(last);
-            there.Kept.Sort();
-        }
-
+        // The order is that of the markers in the log, in which a received snapshot can follow a newer one.
+        there.Kept.Remove(last);
+        there.Kept.Add(last);
         var superseded = there.Kept.GetRange(0, Math.Max(0, there.Kept.Count - KeptMax));
         there.Kept.RemoveRange(0, superseded.Count);
         return superseded;

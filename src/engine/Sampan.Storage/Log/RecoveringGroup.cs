@@ -123,6 +123,7 @@ internal sealed class RecoveringGroup
                     .Select(pair => new ConfigurationEntry(pair.Key, pair.Value)),
             ],
             Snapshots = [.. State.Marks.OrderBy(mark => mark.Last.Index)],
+            AreMarkersReversed = State.Marks is [var one, var next] && one.Last.Index > next.Last.Index,
         };
     }
 

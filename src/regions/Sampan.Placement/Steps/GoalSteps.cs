@@ -166,6 +166,13 @@ public static class GoalSteps
             return new RegionStep { Kind = StepKind.Reached };
         }
 
+        // Otherwise each of the two would follow the members of the other for ever.
+        if (state.Regions.GetValueOrDefault(goal.Target)?.Goal is { Kind: GoalKind.Merge } later
+            && later.Target == region.Region && later.Decision > goal.Decision)
+        {
+            return Impossible($"decision {later.Decision} merges region {goal.Target} into this region");
+        }
+
         if (target is null || !HasSameMembers(state, region, target))
         {
             // This region is the smaller one, so it moves to the stores of the other.

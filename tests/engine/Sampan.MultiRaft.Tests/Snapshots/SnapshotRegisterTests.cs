@@ -62,6 +62,17 @@ public sealed class SnapshotRegisterTests
     }
 
     [Fact]
+    public void One_that_is_received_beside_a_newer_one_outlasts_it_as_in_the_log()
+    {
+        _register.Found(_group, At(10));
+        _register.Found(_group, At(20));
+        _register.Accepted(_group, At(10));
+        _register.KeptLog(_group, At(10));
+        Assert.Empty(_register.Installed(_group, At(10)));
+        Assert.Equal([At(20)], _register.Marked(_group, At(30)));
+    }
+
+    [Fact]
     public void One_that_was_overtaken_stays_if_it_was_also_received()
     {
         _register.Written(_group, At(10));
