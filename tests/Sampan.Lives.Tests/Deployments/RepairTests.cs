@@ -80,6 +80,25 @@ public sealed class RepairTests(Simulator simulator)
         Assert.Null(only.Call(async store => Assert.Equal(-405, (await next.CreateShop().ReadAsync(store)).Balance)));
     });
 
+    [Fact]
+    public Task A_store_that_has_missed_a_rollback_contradicts_no_answer() => simulator.RunAsync(world =>
+    {
+        var shop = Found(world, 3, "0.2");
+        var (away, others) = (shop.Members[2], shop.Members[..2]);
+        away.Stop(isOrderly: true);
+        foreach (var release in (Release[])[new(RaisesFee: true), new()])
+        {
+            others.ForEach(member => member.Stop(isOrderly: true));
+            others.ForEach(member => shop.Start(member, release));
+            world.Repeat("pay", () => others[0].Call(store => shop.PayAsync(others[0], store, amount: -1)));
+            Assert.Null(shop.AwaitService(others));
+        }
+
+        shop.Start(away, new());
+
+        Assert.Null(shop.AwaitService(away));
+    });
+
     [Theory]
     [InlineData(1, "stop")]
     [InlineData(3, "stop")]

@@ -132,7 +132,8 @@ internal sealed class Operator(World world, Application application)
         application.Release();
         foreach (var member in world.Shuffle(Members))
         {
-            member.Stop();
+            // A strict store would rightly refuse a replay that it cannot verify. The lives of deployments test that.
+            member.Stop(isOrderly: true);
             application.Start(member);
             world.Pass(world.UpTo(3));
         }

@@ -17,6 +17,9 @@ internal sealed class ReplayCheck
     /// <summary>Why a replica with <see cref="TrustState.HasInitialValues"/> compares its state.</summary>
     public const string InitialValuesReason = "Another version of the application may have other initial values.";
 
+    /// <summary>Why a replica compares its state although its own build has not changed.</summary>
+    public const string MissedReason = "The store has missed commands, which another version may have applied.";
+
     // Two readings of the boot time differ by less than this, and two boots by more.
     private const long BootToleranceTicks = 2 * TimeSpan.TicksPerSecond;
 
@@ -25,6 +28,7 @@ internal sealed class ReplayCheck
     private readonly IGuardHost _host;
     private readonly ByteWriter _writer = new();
     private readonly bool _isNewBuild;
+    private readonly bool _isSameBuild;
     private AppliedRecord _record;
     private bool _hasRun;
 
@@ -39,9 +43,8 @@ internal sealed class ReplayCheck
         var record = _record = found ?? default;
         _isNewBuild = found is not null && record.Build != rules.Build;
         var isComplete = record.IsClosed || Math.Abs(record.BootTicks - rules.BootTicks) < BootToleranceTicks;
-        _earlier = _isNewBuild ? isComplete ? TrustLevel.Late : TrustLevel.Unverified
-            : rules.IsRecovered && found is not null ? TrustLevel.Trusted
-            : TrustLevel.Late;
+        _earlier = _isNewBuild && !isComplete ? TrustLevel.Unverified : TrustLevel.Late;
+        _isSameBuild = found is not null && !_isNewBuild;
         IsPending = record.Last.Index > 0;
         var isOutvoted = record.IsOutvoted && !rules.AcceptsChanges;
         trust.Change(state => state with
@@ -110,9 +113,10 @@ internal sealed class ReplayCheck
         {
             Compare(state);
         }
-        else if (_earlier != TrustLevel.Trusted && entry.TimeTicks < _rules.StartTicks && !_trust.State.IsConfirmed)
+        else if (entry.TimeTicks < _rules.StartTicks && !_trust.State.IsConfirmed)
         {
-            Doubt(_earlier, _earlier == TrustLevel.Late
+            Doubt(_earlier, _isSameBuild ? MissedReason
+                : _earlier == TrustLevel.Late
                 ? "Other stores may have applied the latest commands with another version of the application."
                 : "After a loss of power, a new version of the application has applied commands again.");
         }

@@ -18,15 +18,16 @@ internal sealed class StateVerification(
 
     private static readonly TimeSpan _firstDelay = TimeSpan.FromMilliseconds(10);
 
+    private readonly long _begin = host.Time.GetTimestamp();
     private TrustState? _wrong;
     private long? _checkedAt;
     private long _pushedAt;
     private bool _needsCheck = true;
+    private bool _hadLeader;
 
     /// <summary>Returns when the replica serves, or has stopped.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        var begin = host.Time.GetTimestamp();
         while (!group.Trust.State.Serves && host.ReplicaOf(group.Id) is { Status.Failure: null } raft
             && group.IsCurrent)
         {
@@ -36,7 +37,7 @@ internal sealed class StateVerification(
             await GuardedGroup.WakeAsync(raft, either.Token).ConfigureAwait(false);
 
             // The longer the doubt lasts, the rarer the questions.
-            var delay = _firstDelay + (host.Time.GetElapsedTime(begin) / 20);
+            var delay = _firstDelay + (host.Time.GetElapsedTime(_begin) / 20);
             await Task.Delay(delay < electionTimeout ? delay : electionTimeout, host.Time, stopping)
                 .ConfigureAwait(false);
         }
@@ -52,6 +53,7 @@ internal sealed class StateVerification(
 
     private async Task StepAsync(IRaftGroup raft, CancellationToken limit, CancellationToken stopping)
     {
+        _hadLeader |= LeaderOf(raft.Status) > 0;
         if (group.Trust.State.Level != TrustLevel.Wrong && _needsCheck)
         {
             // The replica withholds the result, so only the outcome tells whether the entry can be in the log.
@@ -85,6 +87,12 @@ internal sealed class StateVerification(
         {
             // A leader of an earlier release refuses the check entry.
             DecideAlone(state, TrustLevel.Late);
+        }
+        else if (state is { Level: TrustLevel.Late, Reason: ReplayCheck.MissedReason } && !_hadLeader
+            && host.Time.GetElapsedTime(_begin) > SilentTimeouts * electionTimeout)
+        {
+            // Local reads need no majority. The next command from before the start raises the doubt again.
+            Replace(state, state with { Level = TrustLevel.Trusted });
         }
         else if (check is null && raft.Status is var status && status.AppliedIndex >= status.LastIndex)
         {
@@ -181,9 +189,9 @@ internal sealed class StateVerification(
 
     private void GiveUp(TrustState state)
     {
-        var remedy = "No other store has a verified state, so this store refuses the group. Its data is unchanged. "
-            + "Start the previous version, stop it in an orderly way, and then deploy again. If that is impossible, "
-            + $"or to continue with the results of this version, {group.Rules.HowToAccept}.";
+        var remedy = "No running store has a verified state, so this store refuses the group. Its data is unchanged. "
+            + "Start any missing stores, or start the previous version, stop it in an orderly way, and deploy again. "
+            + $"If that is impossible, or to continue with the results of this version, {group.Rules.HowToAccept}.";
         if (state.Remedy is null && Replace(state, state with { Remedy = remedy }))
         {
             group.Report($"{state.Reason} {remedy}");
