@@ -43,7 +43,8 @@ public sealed class StateMemoryTests : IHeap
     public void A_growing_heap_asks_for_the_sizes_once_for_each_step()
     {
         var memory = new StateMemory(this, new ManualTime(), _ => { });
-        Assert.Equal([110, 140], new[] { 50, 110, 120, 60, 125, 140 }.Where(NeedsSizes));
+        int[] heapsMiB = [50, 110, 120, 60, 125, 140];
+        Assert.Equal([110, 140], heapsMiB.Where(NeedsSizes));
 
         bool NeedsSizes(int heapMiB)
         {
