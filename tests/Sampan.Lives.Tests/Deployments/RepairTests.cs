@@ -100,6 +100,27 @@ public sealed class RepairTests(Simulator simulator)
     });
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_new_version_refuses_what_only_a_lost_store_can_tell(bool isRecorded) => simulator.RunAsync(world =>
+    {
+        var (shop, next) = (Found(world, 3, "0.3"), new Release(RaisesFee: true));
+        shop.Members.ForEach(member => member.Stop(isOrderly: true));
+        shop.Members.ForEach(member => shop.Start(member, new()));
+        world.Repeat("fill", () => shop.Members[0].Call(store => shop.ShopOf(shop.Members[0]).FillAsync(store, 1)));
+        world.Pass(TimeSpan.FromSeconds(10));
+        var leader = shop.Members.Single(Leads);
+        Pay(world, shop, leader, times: 1, amount: -1);
+        world.Pass(TimeSpan.FromSeconds(isRecorded ? 1 : 0));
+        shop.Members.ForEach(member => member.Kill(losesPower: false));
+
+        var others = shop.Members.Except([leader]).ToList();
+        others.ForEach(member => shop.Start(member, next));
+
+        Assert.Contains("AcceptChanges", shop.AwaitService(others));
+    });
+
+    [Theory]
     [InlineData(1, "stop")]
     [InlineData(3, "stop")]
     [InlineData(3, "crash")]
@@ -147,8 +168,7 @@ public sealed class RepairTests(Simulator simulator)
         Pay(world, shop, member, times: 1);
     }
 
-    private static void Pay(World world, ShopCluster shop, Instance member, int times) => world.Repeat(
-        "pay",
-        () => member.Call(
-            store => Task.WhenAll(Enumerable.Range(0, times).Select(_ => shop.PayAsync(member, store, 1000)))));
+    private static void Pay(World world, ShopCluster shop, Instance member, int times, int amount = 1000) =>
+        world.Repeat("pay", () => member.Call(
+            store => Task.WhenAll(Enumerable.Range(0, times).Select(_ => shop.PayAsync(member, store, amount)))));
 }

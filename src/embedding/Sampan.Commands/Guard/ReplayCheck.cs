@@ -20,6 +20,10 @@ internal sealed class ReplayCheck
     /// <summary>Why a replica compares its state although its own build has not changed.</summary>
     public const string MissedReason = "The store has missed commands, which another version may have applied.";
 
+    /// <summary>Why a new build compares its state. A missing store may have acknowledged the commands.</summary>
+    public const string CrashReason =
+        "After a crash, a new version of the application has applied commands that another store may have answered.";
+
     // Two readings of the boot time differ by less than this, and two boots by more.
     private const long BootToleranceTicks = 2 * TimeSpan.TicksPerSecond;
 
@@ -28,12 +32,12 @@ internal sealed class ReplayCheck
     private readonly IGuardHost _host;
     private readonly ByteWriter _writer = new();
     private readonly bool _isNewBuild;
-    private readonly bool _isSameBuild;
     private AppliedRecord _record;
     private bool _hasRun;
 
     // What a command from before the start makes of the state, if the record does not cover it.
     private readonly TrustLevel _earlier;
+    private readonly string _earlierReason;
 
     /// <summary>Continues with the stored bytes of a record, if any.</summary>
     public ReplayCheck(GuardRules rules, ReplicaTrust trust, IGuardHost host, ResultTotals results, byte[]? stored)
@@ -44,7 +48,11 @@ internal sealed class ReplayCheck
         _isNewBuild = found is not null && record.Build != rules.Build;
         var isComplete = record.IsClosed || Math.Abs(record.BootTicks - rules.BootTicks) < BootToleranceTicks;
         _earlier = _isNewBuild && !isComplete ? TrustLevel.Unverified : TrustLevel.Late;
-        _isSameBuild = found is not null && !_isNewBuild;
+        _earlierReason = found is not null && !_isNewBuild ? MissedReason
+            : _earlier == TrustLevel.Unverified
+                ? "After a loss of power, a new version of the application has applied commands again."
+            : _isNewBuild && !record.IsClosed ? CrashReason
+            : "Other stores may have applied the latest commands with another version of the application.";
         IsPending = record.Last.Index > 0;
         var isOutvoted = record.IsOutvoted && !rules.AcceptsChanges;
         trust.Change(state => state with
@@ -115,10 +123,7 @@ internal sealed class ReplayCheck
         }
         else if (entry.TimeTicks < _rules.StartTicks && !_trust.State.IsConfirmed)
         {
-            Doubt(_earlier, _isSameBuild ? MissedReason
-                : _earlier == TrustLevel.Late
-                ? "Other stores may have applied the latest commands with another version of the application."
-                : "After a loss of power, a new version of the application has applied commands again.");
+            Doubt(_earlier, _earlierReason);
         }
     }
 

@@ -14,6 +14,7 @@ internal sealed class StateVerification(
 {
     // Stores of a cluster rarely start at the same moment. One that is applying its log is awaited longer.
     private const int SilentTimeouts = 2;
+    private const int LostTimeouts = 15;
     private const int PendingTimeouts = 60;
 
     private static readonly TimeSpan _firstDelay = TimeSpan.FromMilliseconds(10);
@@ -124,7 +125,8 @@ internal sealed class StateVerification(
         }
         else if (!waits && !(followsLeader && waited < SilentTimeouts * electionTimeout))
         {
-            DecideAlone(state, answers.Select(answer => answer.Level).Append(TrustLevel.Late).Max());
+            var own = !isComplete && state.Reason is ReplayCheck.CrashReason ? TrustLevel.Unverified : TrustLevel.Late;
+            DecideAlone(state, answers.Select(answer => answer.Level).Append(own).Max());
         }
     }
 
@@ -156,7 +158,10 @@ internal sealed class StateVerification(
             && answers.GetValueOrDefault(member.Store.Value)?.IsTrusted == true).ToArray();
         if (trusted.Length == 0)
         {
-            if (isComplete && answers.Values.All(answer => !answer.IsPending && answer.Level != TrustLevel.Late))
+            // A store that is lost must not hide the remedy.
+            var hasWaited = !state.IsOutvoted && host.Time.GetElapsedTime(_begin) > LostTimeouts * electionTimeout;
+            if ((isComplete || hasWaited)
+                && answers.Values.All(answer => !answer.IsPending && answer.Level != TrustLevel.Late))
             {
                 GiveUp(state);
             }
