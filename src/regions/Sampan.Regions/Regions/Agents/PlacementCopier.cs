@@ -32,7 +32,7 @@ internal sealed class PlacementCopier(GoalSignal? goals = null) : IStateReader
     /// <inheritdoc/>
     public void Read(IStateMachine machine, LogId applied)
     {
-        var placement = (CommandStateMachine<PlacementState>)machine;
+        var placement = Unwrap(machine);
         if (goals is not null)
         {
             placement.Observer = goals.Notice;
@@ -45,4 +45,8 @@ internal sealed class PlacementCopier(GoalSignal? goals = null) : IStateReader
             _applied = applied;
         }
     }
+
+    /// <summary>Returns the machine with the state. A group that an application declares has a guard.</summary>
+    public static CommandStateMachine<PlacementState> Unwrap(IStateMachine machine) =>
+        (machine as Guard.GuardedMachine<PlacementState>)?.Inner ?? (CommandStateMachine<PlacementState>)machine;
 }

@@ -1,4 +1,3 @@
-using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -20,5 +19,5 @@ internal sealed class PlacementPart(IEnumerable<ulong> regions) : IStateReader
 
     /// <inheritdoc/>
     public void Read(IStateMachine machine, LogId applied) =>
-        _state = PlacementCopy.OfPart(((CommandStateMachine<PlacementState>)machine).State, regions);
+        _state = PlacementCopy.OfPart(PlacementCopier.Unwrap(machine).State, regions);
 }
