@@ -60,7 +60,7 @@ public sealed class RollingUpgradeTests
     }
 
     [Fact]
-    public void A_learner_delays_no_command()
+    public void A_learner_must_know_a_command_too()
     {
         var cluster = Cluster(4, voters: 3);
         foreach (var upgraded in new[] { 1, 2, 3 })
@@ -71,7 +71,7 @@ public sealed class RollingUpgradeTests
         cluster.RunUntil(() => cluster.Leader(1) is not null);
         cluster.Change(cluster[1], MembershipChange.AddLearner(new StoreId(4)));
         cluster.RunUntil(() => cluster[4].Machines.Count == 1);
-        cluster.Propose(cluster[1], 1, "swap a b");
+        Assert.Contains("store 4", Refused(cluster, cluster[1], "swap a b").Message, StringComparison.Ordinal);
     }
 
     [Fact]
