@@ -72,7 +72,7 @@ public sealed class StateGuardTests
         Assert.Null(_shop.Machine.SnapshotObjection);
         _shop.Run(new Edit(new string('x', 17_000_000)));
         Assert.Contains("is also referenced", _shop.Machine.SnapshotObjection);
-        Assert.Equal((false, _shop.State.Last), (_shop.Trust.Progress.IsOverdue, _shop.State.Items["a"]));
+        Assert.Equal((ReloadNeed.None, _shop.State.Last), (_shop.Trust.Progress.Need, _shop.State.Items["a"]));
 
         _shop.Reload(ReloadNeed.Overdue);
         Assert.Contains("A reload has changed the state", _shop.Reports[^1]);
@@ -185,6 +185,7 @@ public sealed class StateGuardTests
     [Theory]
     [InlineData("state-history-1.txt")]
     [InlineData("state-notes-1.txt")]
+    [InlineData("state-notes-2.txt")]
     public void A_stored_snapshot_restores_the_free_slot_of_a_dictionary(string name)
     {
         var files = LinesOf(name).Select(line => line.Split(": "))

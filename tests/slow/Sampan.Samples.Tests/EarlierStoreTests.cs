@@ -41,7 +41,10 @@ public sealed class EarlierStoreTests : IDisposable
         var old = await SamplePackages.BuildEarlierAsync("88a0e150", Project, _folder);
         var addresses = Ports.Take(3).Select(port => $"127.0.0.1:{port}").ToArray();
         ChildProcess[] stores = [.. Enumerable.Range(1, 3).Select(id => Start(old, id, addresses))];
-        (int, string)[] restarts = [(1, old), (1, _source), (2, old), (2, _source), (3, old), (3, _source)];
+        (int, string)[] restarts =
+        [
+            (1, old), (1, _source), (2, _source), (2, old), (2, _source), (3, old), (3, _source), (1, old), (3, old),
+        ];
         foreach (var (id, project) in restarts)
         {
             await AskAsync(stores[id - 1], "snapshot");

@@ -40,6 +40,9 @@ internal sealed record GuardRules
     /// <summary>Returns how much more memory the process may use.</summary>
     public Func<long> FreeBytes { get; init; } = () => long.MaxValue;
 
+    /// <summary>Returns the size up to which a state keeps its <see cref="ReloadHistory"/>; 0 for no state.</summary>
+    public Func<long> EarlierBytesMax { get; init; } = () => 0;
+
     /// <summary>The end of a sentence that says how to accept a change.</summary>
     public string HowToAccept => $"set the option AcceptChanges to {Build:x8}";
 }

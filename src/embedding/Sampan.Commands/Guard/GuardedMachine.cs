@@ -85,7 +85,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
             _replay.Save();
         }
 
-        _trust.Progress = (_commandBytes, _keeper.SizeBytes, _keeper.IsOverdue);
+        _trust.Progress = (_commandBytes, _keeper.SizeBytes, _keeper.Need);
         Inner.Notify();
         return commands.Length;
     }
@@ -116,7 +116,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
             _keeper.Inspect();
         }
 
-        _trust.Progress = (_commandBytes, _keeper.SizeBytes, _keeper.IsOverdue);
+        _trust.Progress = (_commandBytes, _keeper.SizeBytes, _keeper.Need);
         Inner.Notify();
     }
 
@@ -267,14 +267,19 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
             _host.Report($"A backup differs from the state. {loss}");
         }
 
-        // An exact snapshot has no history, so new code applies none of its commands, and deleted data is gone.
-        var history = (_keeper.Loss is null ? null : _keeper.History) ?? new([]);
+        // New code applies no command of an exact snapshot, and a backup should not contain deleted data.
+        var isExact = _keeper.Loss is null;
+        var history = (!isExact ? _keeper.History : layout.Length > 0 && !isBackup ? _keeper.Earlier.Commands : null)
+            ?? new([]);
         var notes = new SnapshotNotes(
             isBackup ? 0 : _rules.Store,
             layout,
             history.Layout,
             EnumTable.Encode(_commands.StateJson),
-            _replay.Results.Encode());
+            _replay.Results.Encode())
+        {
+            HasReloadHistory = isExact && history.CommandBytes > 0,
+        };
         (string, ReadOnlySequence<byte>)[] others =
         [
             (SnapshotFiles.Sessions, new(Inner.Sessions.Encode())), (SnapshotFiles.History, new(history.Encode())),

@@ -1,3 +1,4 @@
+using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Guard;
@@ -10,7 +11,7 @@ internal sealed class ReplicaTrust(IGuardHost host)
     // Guards changes of the fields below. No other lock is taken while it is held.
     private readonly Lock _gate = new();
     private volatile Published _published = new(new TrustState(), Refusal: null);
-    private (long CommandBytes, long StateBytes, bool IsOverdue) _progress;
+    private (long CommandBytes, long StateBytes, ReloadNeed Need) _progress;
 
     /// <summary>The current state.</summary>
     public TrustState State => _published.State;
@@ -21,7 +22,7 @@ internal sealed class ReplicaTrust(IGuardHost host)
     /// <summary>
     /// The size of all commands since the start, the size of the latest JSON, and whether the replicas must reload.
     /// </summary>
-    public (long CommandBytes, long StateBytes, bool IsOverdue) Progress
+    public (long CommandBytes, long StateBytes, ReloadNeed Need) Progress
     {
         get
         {

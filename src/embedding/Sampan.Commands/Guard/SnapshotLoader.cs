@@ -45,6 +45,7 @@ internal sealed class SnapshotLoader<TState>(
     private (TState State, StateDigest? Stored, bool IsReplayed) Read(ISnapshotSource snapshot, SnapshotNotes notes)
     {
         var (saved, history) = (SnapshotFiles.ReadState(snapshot), ReadHistory(snapshot, notes));
+        keeper.Earlier.Begin(saved?.Length ?? 0, () => ReadHistory(snapshot, notes));
         if (saved is not { } json)
         {
             if ((history ?? throw SnapshotFiles.Missing).Origin.Length > 0)
@@ -57,6 +58,7 @@ internal sealed class SnapshotLoader<TState>(
         }
 
         var stored = Scan(json, notes, history is not null);
+        history = notes.HasReloadHistory ? null : history;
         if (history is { CommandBytes: > 0 } && TryReplay(history, stored) is { } replayed)
         {
             // Release 0.2 also saves the history of an exact state.
@@ -67,6 +69,7 @@ internal sealed class SnapshotLoader<TState>(
         var isKept =
             json.Length <= (keeper.KeepsHistory ? StateKeeper<TState>.CopyBytes : StateKeeper<TState>.SmallBytes);
         keeper.Begin(isKept ? new(json.ToArray()) { Layout = notes.Layout } : null, json.Length, wasInexact: false);
+        keeper.Earlier.Saved(json, hasSlots: !notes.Layout.IsEmpty);
         return (keeper.Load(json, notes.Layout.Span), history is { CommandBytes: > 0 } ? null : stored, false);
     }
 

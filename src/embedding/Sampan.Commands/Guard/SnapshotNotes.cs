@@ -2,7 +2,7 @@ using Sampan.Base;
 
 namespace Sampan.Guard;
 
-/// <summary>What a snapshot says about its JSON. The bytes are the format (1) and these fields.</summary>
+/// <summary>What a snapshot says about its JSON. The bytes are the format (1 byte) and these fields.</summary>
 /// <param name="Author">The store that has taken the snapshot; 0 in a backup.</param>
 /// <param name="Layout">The layout of the JSON; see <see cref="Json.StateWalk"/>.</param>
 /// <param name="OriginLayout">The layout of the JSON in the history.</param>
@@ -15,7 +15,10 @@ internal readonly record struct SnapshotNotes(
     ReadOnlyMemory<byte> Enums,
     ReadOnlyMemory<byte> Results)
 {
-    private const byte Format = 1;
+    private const byte PlainFormat = 1, Format = 2;
+
+    /// <summary>Whether the JSON is exact beside a <see cref="ReloadHistory"/>. Needs format 2.</summary>
+    public bool HasReloadHistory { get; init; }
 
     /// <summary>Reads the file of a snapshot, which an earlier release does not write.</summary>
     public static SnapshotNotes Decode(byte[]? bytes)
@@ -23,17 +26,17 @@ internal readonly record struct SnapshotNotes(
         var reader = new ByteReader(bytes);
         var format = reader.Byte();
         var notes = new SnapshotNotes(reader.UInt64(), reader.Bytes(), reader.Bytes(), reader.Bytes(), reader.Bytes());
-        return bytes is null || (format == Format && !reader.IsDamaged)
-            ? notes
+        return bytes is null || (format is PlainFormat or Format && !reader.IsDamaged)
+            ? notes with { HasReloadHistory = format == Format }
             : throw new InvalidDataException(
-                $"The notes in the snapshot do not have format {Format}. Update this store.");
+                $"The notes in the snapshot do not have format {PlainFormat} or {Format}. Update this store.");
     }
 
     /// <summary>Returns the file.</summary>
     public byte[] Encode()
     {
         var writer = new ByteWriter();
-        writer.Byte(Format);
+        writer.Byte(HasReloadHistory ? Format : PlainFormat);
         writer.UInt64(Author);
         Array.ForEach([Layout, OriginLayout, Enums, Results], part => writer.Bytes(part.Span));
         return writer.Finish();

@@ -44,6 +44,9 @@ internal sealed class StateKeeper<TState>(
     /// <summary>The commands since the last exact JSON; null if they are only in the log.</summary>
     public CommandHistory? History { get; private set; } = new([]);
 
+    /// <summary>What release 0.2 needs to load an exact state.</summary>
+    public ReloadHistory Earlier { get; } = new(rules.EarlierBytesMax);
+
     /// <summary>Whether the history is kept for a pending replay, although newer JSON could replace it.</summary>
     public bool KeepsHistory { get; set; }
 
@@ -56,8 +59,10 @@ internal sealed class StateKeeper<TState>(
     /// <summary>Whether other groups must not wait until the state is written.</summary>
     public bool IsLarge => SizeBytes > SmallBytes;
 
-    /// <summary>Whether the replicas should accept a loss, so that the log can be shortened.</summary>
-    public bool IsOverdue => Loss is not null && !_isUnsavable && _inexactBytes >= OverdueBytes && !rules.IsStrict;
+    /// <summary>Whether the replicas should reload. An overdue reload accepts a loss, to shorten the log.</summary>
+    public ReloadNeed Need => Loss is null ? (Earlier.NeedsReload ? ReloadNeed.Due : ReloadNeed.None)
+        : !_isUnsavable && _inexactBytes >= OverdueBytes && !rules.IsStrict ? ReloadNeed.Overdue
+        : ReloadNeed.None;
 
     /// <summary>Why a snapshot could not restore the state; null if it probably can.</summary>
     public string? Objection => History is null ? Loss : null;
@@ -73,6 +78,7 @@ internal sealed class StateKeeper<TState>(
     public void Record(in Command entry, ReadOnlySpan<byte> part)
     {
         History?.Add(entry, part);
+        Earlier.Record(entry, part);
         _inexactBytes += part.Length;
     }
 
@@ -217,6 +223,7 @@ internal sealed class StateKeeper<TState>(
         {
             _inexactBytes = 0;
             History = !rebases ? History : IsLarge ? null : new(json.Bytes.ToArray()) { Layout = layout };
+            Earlier.Saved(json.Bytes, hasSlots: layout.Length > 0);
         }
         else if (isNew && loss is not null)
         {

@@ -46,6 +46,13 @@ internal sealed class GuardedGroup : IGuardHost
     /// <summary>Whether the job that verifies states has seen the replica run. Only that job uses it.</summary>
     public bool IsWelcomed { get; set; }
 
+    /// <summary>Whether a member was of release 0.2 when it last answered.</summary>
+    public bool HasEarlierMember
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Whether the state machine has not been deleted.</summary>
     public bool IsCurrent => _guards.Find(Id) == this;
 

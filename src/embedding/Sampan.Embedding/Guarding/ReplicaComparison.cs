@@ -23,6 +23,8 @@ internal sealed class ReplicaComparison(StoreHost host, SampanOptions options)
     {
         var members = OthersOf(raft).Length + 1;
         var answers = await AskAsync(raft, check.Index, cancellation).ConfigureAwait(false);
+        group.HasEarlierMember = answers.Values.Any(bytes => bytes.Length == 0)
+            || (group.HasEarlierMember && answers.Count < members - 1);
         var votes = (from one in answers.OrderBy(pair => pair.Key)
                      let answer = DigestAnswer.TryDecode(one.Value)
                      where answer is { IsTrusted: true, Digest.IsEmpty: false }

@@ -84,6 +84,11 @@ internal sealed class StateGuards : IDisposable
             StartTicks = _host.Time.GetUtcNow().UtcTicks,
             Proposer = _host.NextRandom() | 1,
             IsRecovered = !_host.IsOpen,
+
+            // Release 0.2 cannot read the names of enums, so no store can return to it.
+            EarlierBytesMax = () => Enums.IsOn ? 0
+                : Find(id)?.HasEarlierMember == true ? int.MaxValue / 4
+                : StateKeeper<TState>.CopyBytes,
         };
         var file = new RecordFile(_files, _options.FullDataPath, id);
         var group = new GuardedGroup(id, this, file, _host.Time) { Rules = rules };
@@ -291,7 +296,8 @@ internal sealed class StateGuards : IDisposable
     {
         await Enums.AskAsync(stopping).ConfigureAwait(false);
         var due = All.Select(group => (Group: group, Round: group.Schedule.BeginRound(group.Trust)))
-            .Where(one => one.Round != default && one.Group.Trust.State is { Serves: true, IsClosing: false });
+            .Where(one => (one.Round != default || one.Group.Trust.Progress.Need == ReloadNeed.Due)
+                && one.Group.Trust.State is { Serves: true, IsClosing: false });
         foreach (var some in due.ToArray().Chunk(ParallelGroups))
         {
             // A group without a majority must not delay the other groups. A later round tries again.
@@ -319,12 +325,19 @@ internal sealed class StateGuards : IDisposable
             await _comparison.CompareAsync(group, raft, check, limit).ConfigureAwait(false);
         }
 
-        if (round.IsDue && raft.Status is { IsLeader: true, Term: var term })
+        if (raft.Status is not { IsLeader: true, Term: var term })
         {
-            var entry = group.Trust.Progress.IsOverdue
-                ? RequestFormat.EncodeReload(ReloadNeed.Overdue)
-                : RequestFormat.EncodeCheck(proposer: 0);
-            await raft.ProposeAsync(entry, term, limit).ConfigureAwait(false);
+            return;
+        }
+
+        if (group.Trust.Progress.Need is var need && (need == ReloadNeed.Due || (need != default && round.IsDue)))
+        {
+            await raft.ProposeAsync(RequestFormat.EncodeReload(need), term, limit).ConfigureAwait(false);
+        }
+
+        if (round.IsDue)
+        {
+            await raft.ProposeAsync(RequestFormat.EncodeCheck(proposer: 0), term, limit).ConfigureAwait(false);
         }
     }
 }

@@ -1,0 +1,110 @@
+using Sampan.Guard;
+using Sampan.Machine;
+
+namespace Sampan.Commands.Tests;
+
+/// <summary>Purpose: release 0.2 ignores the layout of a snapshot, and gets the same order from the history.</summary>
+public sealed class ReloadHistoryTests
+{
+    private static readonly CommandSet<Seats> _commands = new CommandSet<Seats>().Command<Toggle>("toggle");
+
+    private long _bytesMax = 1_000_000;
+
+    [Fact]
+    public void The_history_gives_the_order_of_the_state_after_restarts_and_reloads()
+    {
+        var (replica, random, reloads) = (Start(), new Random(1), 0);
+        for (var i = 0; i < 300; i++)
+        {
+            replica.Run(new Toggle(random.Next(12), new string('x', 10_000)));
+            if (replica.Trust.Progress.Need == ReloadNeed.Due)
+            {
+                replica.Reload(ReloadNeed.Due);
+                reloads++;
+            }
+
+            Assert.Equal(NextOrderOf(Install(replica)), NextOrderOf(LoadAsEarlierRelease(replica)));
+            if (i % 7 == 0)
+            {
+                replica.Restart();
+            }
+        }
+
+        Assert.InRange(reloads, 1, 12);
+    }
+
+    [Fact]
+    public void A_later_version_applies_no_command_of_the_history()
+    {
+        var (replica, later) = (StartWithFreeSlot(), new GuardedReplica<Seats>(new()));
+        later.Machine.Install(replica.Snapshot());
+        Assert.NotEqual(0, HistoryOf(replica).CommandBytes);
+        Assert.Equal((replica.Json, 0), (later.Json, later.Reports.Count));
+    }
+
+    [Fact]
+    public void A_large_state_reloads_only_for_a_member_of_the_earlier_release()
+    {
+        _bytesMax = 1;
+        var replica = StartWithFreeSlot();
+        Assert.Equal((ReloadNeed.None, 0), (replica.Trust.Progress.Need, HistoryOf(replica).CommandBytes));
+
+        _bytesMax = 1_000_000;
+        replica.Check();
+        Assert.Equal(ReloadNeed.Due, replica.Trust.Progress.Need);
+        replica.Reload(ReloadNeed.Due);
+        replica.Run(new Toggle(2, string.Empty));
+        Assert.Equal(NextOrderOf(Install(replica)), NextOrderOf(LoadAsEarlierRelease(replica)));
+    }
+
+    private static CommandHistory HistoryOf(GuardedReplica<Seats> replica) =>
+        CommandHistory.Decode(SnapshotFiles.Read(replica.Snapshot(), SnapshotFiles.History));
+
+    private static Seats Install(GuardedReplica<Seats> replica)
+    {
+        var other = new GuardedReplica<Seats>(_commands);
+        other.Machine.Install(replica.Snapshot());
+        return other.State;
+    }
+
+    private static Seats LoadAsEarlierRelease(GuardedReplica<Seats> replica)
+    {
+        var (history, machine) = (HistoryOf(replica), new CommandStateMachine<Seats>(_commands));
+        machine.Install(replica.Snapshot());
+        var state = history.CommandBytes == 0 ? machine.State
+            : history.Origin.Length == 0 ? new()
+            : _commands.ReadState(new(history.Origin));
+        foreach (var command in history.ReadCommands())
+        {
+            machine.Run(state, command.Payload.Span, command);
+        }
+
+        return state;
+    }
+
+    private static string NextOrderOf(Seats seats)
+    {
+        seats.Taken.UnionWith(Enumerable.Range(100, 12));
+        return string.Join(',', seats.Taken);
+    }
+
+    private GuardedReplica<Seats> Start() => new(_commands, new() { EarlierBytesMax = () => _bytesMax });
+
+    private GuardedReplica<Seats> StartWithFreeSlot()
+    {
+        var replica = Start();
+        Array.ForEach([1, 2, 3, 1], seat => replica.Run(new Toggle(seat, string.Empty)));
+        replica.Check();
+        return replica;
+    }
+
+    private sealed class Seats
+    {
+        public HashSet<int> Taken { get; } = [];
+    }
+
+    private sealed record Toggle(int Seat, string Note) : ICommand<Seats, bool>
+    {
+        public bool Apply(Seats state, CommandContext context) => state.Taken.Remove(Seat) || state.Taken.Add(Seat);
+    }
+}
