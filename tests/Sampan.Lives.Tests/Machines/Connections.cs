@@ -34,7 +34,7 @@ internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
         _options = options;
         _events = events;
         _listed = options.Peers;
-        _wire = new SimulatedTransport(world.Network, computer.Number, computer.Process!) { Lists = Dials };
+        _wire = new SimulatedTransport(world.Network, computer.Number, computer.Process!) { Lists = TryDial };
     }
 
     public ITransport Messages => this;
@@ -75,7 +75,7 @@ internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
 
     public void SetMembers(Member[] members)
     {
-        // A simulated store never dials an address at which another store listens.
+        // The addresses of former members are not remembered.
     }
 
     public bool IsConnected(StoreId store) => _open.Contains(store);
@@ -192,14 +192,26 @@ internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
     private StoreId StoreOn(StoreId computer) =>
         _world.Network.TryGet(computer, out var other) ? ((Connections)other.Handler)._options.Store : default;
 
-    private bool Dials(StoreId computer) =>
-        _listed.Any(peer => peer.Store == StoreOn(computer) && Computer.NumberOf(peer.Host) == computer)
-        || _reported.GetValueOrDefault(StoreOn(computer), [])
-            .Contains(ListedStores.AddressOf(computer), StringComparer.Ordinal);
+    // If another store listens at an address, it gets the hello, and the caller then ends the connection.
+    private bool TryDial(StoreId computer)
+    {
+        var address = ListedStores.AddressOf(computer);
+        var expected = _listed.Where(peer => Computer.NumberOf(peer.Host) == computer).Select(peer => peer.Store)
+            .Concat(_reported.Where(one => one.Value.Contains(address, StringComparer.Ordinal)).Select(one => one.Key))
+            .ToArray();
+        var isExpected = expected.Contains(StoreOn(computer));
+        if (!isExpected && expected.Length > 0 && _world.Network.TryGet(computer, out var other))
+        {
+            var hello = Handler.Introduce(expected[0]);
+            other.Answer(() => other.Handler.Decide(hello, new Reply(inner: null, (_, _) => { })));
+        }
+
+        return isExpected;
+    }
 
     private sealed class Reply(IHandshakeReply? inner, Action<string, Handshake?> refused) : IHandshakeReply
     {
-        public void Accept() => (inner ?? throw new InvalidOperationException("A question was accepted.")).Accept();
+        public void Accept() => inner?.Accept();
 
         public void Refuse(string reason, Handshake? shown = null)
         {

@@ -80,10 +80,19 @@ public sealed class IdentityTests(Simulator simulator)
         admin.Cluster.Do("read", admin.Cluster.Loads[0].CheckAsync);
     });
 
-    [Fact]
-    public Task The_only_founder_does_not_found_its_cluster_again() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task The_only_founder_does_not_found_its_cluster_again(bool isRestored) => simulator.RunAsync(world =>
     {
-        var admin = new Administrator(world).Found(members: 1);
+        var admin = new Administrator(world);
+        admin.Cluster.Flags["defaults"] = isRestored ? "0.3" : "0.2";
+        admin.Found(members: 1);
+        if (isRestored)
+        {
+            new Lifetime(world, admin).Restore();
+        }
+
         admin.Add(admin.Cluster.CreateNode());
         admin.Add(admin.Cluster.CreateNode());
         admin.Cluster.AwaitNoProblem();
