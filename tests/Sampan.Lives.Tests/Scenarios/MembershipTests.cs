@@ -1,3 +1,4 @@
+using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Lives.Tests.Members;
@@ -49,6 +50,40 @@ public sealed class MembershipTests(Simulator simulator)
         admin.Cluster.AwaitMembers(Journals.Id, [first]);
         Assert.Equal(1, Journals.Append(first));
     });
+
+    /// <summary>A member can found a region just before it learns of its removal.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_removed_member_leaves_a_group_of_its_own_only_if_that_is_empty(bool isUsed) =>
+        simulator.RunAsync(world =>
+        {
+            var admin = new Administrator(world).Found(members: 3).UseAllParts();
+            var (first, last, region) = (admin.Cluster.Members[0], admin.Cluster.Members[2], RegionNumber.ToGroup(99));
+            admin.Cluster.AwaitNoProblem();
+            world.CutOff([last.Computer]);
+            world.Pass(TimeSpan.FromSeconds(5));
+            Assert.Null(last.Call(async member =>
+            {
+                await member.Core.Host.Groups.CreateAsync(region, StoreHost.VotersOn([last.Id]), default);
+                var group = member.Core.Host.ReplicaOf(region)!;
+                while (group.Status.AppliedIndex < 2)
+                {
+                    await Task.Delay(TimeSpan.FromMilliseconds(10), member.Core.Time);
+                }
+
+                await (isUsed ? group.ProposeAsync(new byte[1], default).AsTask() : Task.CompletedTask);
+            }));
+
+            last.MayFail = true;
+            _ = first.Running!.EtcdAsync<MemberRemoveResponse>(new MemberRemoveRequest { ID = last.Id });
+            world.Pass(TimeSpan.FromSeconds(5));
+            world.Heal();
+            world.Await(() => last.StatusOf(EtcdGroup.Id) is null);
+            world.Pass(TimeSpan.FromSeconds(30));
+
+            Assert.Equal(isUsed, last.Exit is null);
+        });
 
     /// <summary>A region of the key-value store has replicas on some members only.</summary>
     [Fact]

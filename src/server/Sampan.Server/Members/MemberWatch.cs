@@ -18,6 +18,9 @@ internal sealed class MemberWatch(MemberCore core)
     /// <summary>The interval between two checks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
+    // The configuration, and the empty entry of the first leader.
+    private const ulong FoundingEntries = 2;
+
     private readonly IGroupDirectory _groups = core.Host.Groups;
     private Configuration? _known;
 
@@ -50,6 +53,13 @@ internal sealed class MemberWatch(MemberCore core)
         // A group that the program lacks is stopped here.
         foreach (var group in hasLeft ? _groups.List().Where(group => group.Status.Failure is null) : [])
         {
+            if (group.Status is { Configuration.Members.Length: 1, LastIndex: <= FoundingEntries })
+            {
+                // This store has founded a region while it was being removed. No other store will ever join it.
+                await _groups.AbandonAsync(group.Id, stopping).ConfigureAwait(false);
+                continue;
+            }
+
             try
             {
                 await group.ChangeMembershipAsync(MembershipChange.Remove(new StoreId(core.Options.Self.Id)), stopping)
