@@ -71,7 +71,8 @@ internal sealed class QueuePlacement(StoreHost host, RegionStore store, IPlacedQ
         foreach (var region in FindChosen(state))
         {
             var members = await FindOwnAsync(groups, self, region, stopping).ConfigureAwait(false);
-            if (HasState(members) && !RegionRescue.IsLost(members, placement.Status.Configuration))
+            if (HasState(members) && !await RegionMajority.IsLostAsync(
+                host, region, members, placement.Status.Configuration, stopping).ConfigureAwait(false))
             {
                 continue;
             }

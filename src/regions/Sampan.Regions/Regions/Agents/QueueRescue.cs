@@ -54,7 +54,8 @@ internal sealed class QueueRescue(
                 continue;
             }
 
-            if (best.Members is null || RegionRescue.IsLost(best.Members, _cluster))
+            if (best.Members is null || await RegionMajority.IsLostAsync(
+                host, RegionNumber.ToGroup(region), best.Members, _cluster, term.Ended).ConfigureAwait(false))
             {
                 var (store, reason) = best.Members is null
                     ? (host.Self, await NameLossAsync(region, queue).ConfigureAwait(false))

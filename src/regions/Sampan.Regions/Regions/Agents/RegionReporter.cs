@@ -174,7 +174,7 @@ internal sealed class RegionReporter(StoreHost host, RegionStore regions, KeyVal
         // A leader without a majority still leads for a while. Its report would count as that of the continued group.
         if (state.Regions.GetValueOrDefault(RegionNumber.Of(group.Id))?.Rescuer > 0
             && host.StatusOf(RegionNumber.Placement) is { } placement
-            && RegionRescue.IsLost(status.Configuration, placement.Configuration))
+            && RegionMajority.IsLost(status.Configuration, placement.Configuration))
         {
             return null;
         }

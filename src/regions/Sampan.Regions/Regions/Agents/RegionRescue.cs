@@ -79,11 +79,6 @@ internal sealed class RegionRescue(
         await ProposeAsync(new EndRescue(lost, _cluster.RecoveryGeneration, recovered)).ConfigureAwait(false);
     }
 
-    /// <summary>Whether the members of the cluster are no majority of a region's voters.</summary>
-    public static bool IsLost(Configuration region, Configuration cluster) =>
-        !HasMajority(region, region.Voters, cluster)
-        || (region.IsJoint && !HasMajority(region, region.VotersOutgoing, cluster));
-
     private StoreId Self => host.Self;
 
     // Clients find the new owners by the reports.
@@ -131,8 +126,13 @@ internal sealed class RegionRescue(
             _version = Math.Max(_version, known?.Report?.Version ?? 0);
             var replicas = await Task.WhenAll(stores.Select(store => ReadReplicaAsync(store, region)))
                 .ConfigureAwait(false);
-            var best = replicas.Where(replica => replica.Claim is not null).OrderByDescending(replica => replica.Index)
-                .Select(replica => replica.Claim).FirstOrDefault();
+            var (best, members, _) = replicas.Where(replica => replica.Claim is not null)
+                .OrderByDescending(replica => replica.Index).FirstOrDefault();
+            best = best is null ? null : best with
+            {
+                IsLost = await RegionMajority.IsLostAsync(host, best.Region, members, _cluster, term.Ended)
+                    .ConfigureAwait(false),
+            };
 
             // A recovered member without the first region creates it again, with all keys and no values.
             var isAnew = best?.Report is { Version: 1, Revision: 0, Range: not null } && known?.Report?.Version > 1;
@@ -143,7 +143,8 @@ internal sealed class RegionRescue(
         }
     }
 
-    private async Task<(RangeClaim? Claim, ulong Index)> ReadReplicaAsync(StoreId store, ulong region)
+    private async Task<(RangeClaim? Claim, Configuration Members, ulong Index)> ReadReplicaAsync(
+        StoreId store, ulong region)
     {
         try
         {
@@ -151,7 +152,7 @@ internal sealed class RegionRescue(
             var (members, read) = await groups.ReadReplicaAsync(store, group, RegionFormat.Describe(), term.Ended)
                 .ConfigureAwait(false);
             var report = RegionResult.TryDecode(read.Answer)?.Region ?? throw Unreadable(store);
-            return (new RangeClaim(group, report, store, IsLost(members, _cluster)), read.Applied.Index);
+            return (new RangeClaim(group, report, store, IsLost: false), members, read.Applied.Index);
         }
         catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownGroup)
         {
@@ -171,13 +172,6 @@ internal sealed class RegionRescue(
             .ConfigureAwait(false);
         return RegionResult.TryDecode(read.Answer) ?? throw Unreadable(claim.Store);
     }
-
-    // A store that lost its data and was added again has another incarnation.
-    private static bool HasMajority(Configuration region, ReadOnlySpan<ReplicaId> voters, Configuration cluster) =>
-        region.RecoveryGeneration == cluster.RecoveryGeneration && voters.Length < 2 * voters.ToArray().Count(
-            voter => region.TryGetMember(voter, out var member) && cluster.Members.ToArray().Any(
-                store => store.Store == member.Store && (store.Incarnation == member.Incarnation
-                    || !store.Incarnation.IsBound || !member.Incarnation.IsBound)));
 
     private async Task RepairAsync(RescueStep.Repair step)
     {

@@ -1,0 +1,46 @@
+using Sampan.Lives.Tests.Machines;
+using Sampan.Lives.Tests.Members;
+using Sampan.Model;
+using Sampan.Placement;
+using Sampan.Placement.Commands;
+
+namespace Sampan.Lives.Tests.Scenarios;
+
+/// <summary>A rescue continues each region that cannot continue by itself.</summary>
+[Collection(Simulator.Shared)]
+[Trait("Level", "Slow")]
+public sealed class RescueTests(Simulator simulator)
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task The_last_replica_may_have_missed_the_removal_of_a_voter(bool isQueue) => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 5).UseAllParts();
+        var (cluster, region) = (admin.Cluster, RegionNumber.ToGroup(isQueue ? RegionNumber.OfQueue(1) : 1));
+        cluster.Do("pause", member => PauseAsync(member, world.Now.AddDays(1)));
+        world.Pass(TimeSpan.FromSeconds(5));
+        var voters = cluster.Members.FindAll(member => member.StatusOf(region) is not null);
+        var (leader, stale, leaving) = (voters[0], voters[1], voters[2]);
+        var joining = cluster.Members.Except(voters).First();
+        cluster.Lead(leader, region);
+
+        world.CutOff([stale.Computer]);
+        var change = MembershipChange.Replace(new StoreId(leaving.Id), new StoreId(joining.Id));
+        Assert.Null(leader.Call(
+            member => member.Core.Host.ReplicaOf(region)!.ChangeMembershipAsync(change, default).AsTask()));
+        world.Await(() => leaving.StatusOf(region) is null);
+        leader.Kill();
+        joining.Kill();
+        world.Heal();
+        admin.Remove(leader);
+        admin.Remove(joining);
+        cluster.Do("resume", member => PauseAsync(member, until: null));
+        admin.Rescue();
+
+        cluster.AssertLikeNew();
+    });
+
+    private static async Task PauseAsync(Clients member, DateTimeOffset? until) =>
+        await member.Placement.ProposeAsync(new PauseDecisions(until), term: null, default);
+}
