@@ -22,11 +22,7 @@ internal sealed class RegionCluster : IDisposable
 
     private readonly RegionRun _run;
     private readonly ServerCluster _servers;
-    private readonly SampanClient _client = new(new SampanClientOptions
-    {
-        Addresses = [.. Enumerable.Range(0, Members).Select(AddressOf)],
-    });
-
+    private readonly SampanClient _client = Connect();
     private readonly RemoteGroup<PlacementState> _placement;
 
     private RegionCluster(RegionRun run, long memoryBytes, bool hasQueue)
@@ -66,6 +62,10 @@ internal sealed class RegionCluster : IDisposable
             is { Exists: true } found
             ? found.EnumerateFiles(pattern, SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0)
             : 0;
+
+    /// <summary>Returns another client.</summary>
+    public static SampanClient Connect() =>
+        new(new SampanClientOptions { Addresses = [.. Enumerable.Range(0, Members).Select(AddressOf)] });
 
     /// <summary>Returns the address of a member for clients.</summary>
     public static string AddressOf(int member) => ServerCluster.UrlOf(member);

@@ -11,6 +11,7 @@ internal static class RegionsCommand
         ("one", OneRegion.MeasureAsync),
         ("many", ManyRegions.MeasureAsync),
         ("transfers", Transfers.MeasureAsync),
+        ("busy", BusyAccounts.MeasureAsync),
         ("placement", LargePlacement.MeasureAsync),
         ("kahuna", EmbeddedStores.MeasureAsync),
         ("large", LargeStore.MeasureAsync),

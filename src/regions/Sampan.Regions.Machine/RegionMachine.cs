@@ -38,7 +38,10 @@ internal sealed class RegionMachine : IStateMachine
     private readonly RegionBackups _backups;
     private readonly TransactionTable _rows;
     private readonly RegionTransactions _transactions;
+    private readonly KeyReservations _reservations;
+    private readonly KeyConflicts _conflicts;
     private RegionState _state;
+    private long _answeredConflicts;
     private (long TimeTicks, Action<ulong, IStorageView> Receive)? _cut;
 
     /// <summary>
@@ -53,9 +56,11 @@ internal sealed class RegionMachine : IStateMachine
         _sessions = new RegionSessions(_keys, _pending);
         _expiry = new KeyExpiry(_keys, _pending);
         _rows = new TransactionTable(_keys, _pending);
-        var conflicts = new KeyConflicts(_rows);
-        _writer = new KeyWriter(region, _keys, _pending, _expiry, conflicts);
-        _transactions = new RegionTransactions(_rows, conflicts, _writer);
+        _reservations = new KeyReservations(_rows);
+        var additions = new SharedAdditions(_keys, _pending, _rows);
+        _conflicts = new KeyConflicts(_rows, _reservations, additions);
+        _writer = new KeyWriter(region, _keys, _pending, _expiry, _conflicts);
+        _transactions = new RegionTransactions(_rows, _conflicts, additions, _writer);
         _moves = new RegionMoves(region, _keys, _pending, _expiry, _rows);
         _backups = new RegionBackups(_keys, storage, _rows);
         _state = storage.TryRead(_keys.State, out var stored)
@@ -82,6 +87,8 @@ internal sealed class RegionMachine : IStateMachine
         new(_state.NextExpiryTicks, _backups.ViewEndTicks, _state.Hold, _rows.Oldest, _state.LastRow)
         {
             HasPresenceSteps = _state.HasPresenceSteps,
+            SharesKeys = _state.SharesKeys,
+            Conflicts = _answeredConflicts,
         };
 
     /// <inheritdoc/>
@@ -202,6 +209,8 @@ internal sealed class RegionMachine : IStateMachine
             RegionCommandKind.FinishMove => _moves.Finish(_state, body).Encode(),
             RegionCommandKind.Repair => _moves.Repair(_state, body).Encode(),
             RegionCommandKind.RaiseRevision => RevisionRaise.Apply(_state, body).Encode(),
+            RegionCommandKind.ShareKeys => ShareKeys().Encode(),
+            RegionCommandKind.ReserveForRead => _reservations.Apply(_state, body).Encode(),
             _ => throw new InvalidDataException(
                 $"the entry at {command.Position} needs a later version of Sampan: update this store"),
         };
@@ -217,9 +226,17 @@ internal sealed class RegionMachine : IStateMachine
 
         // NotHere is stored like any other result. Otherwise a late copy of the command could take effect here after
         // the keys have returned, and its caller has sent it to another region.
+        (_conflicts.Session, _conflicts.Count) = (position.Session, 0);
         var result = RegionBackups.TryBeginChange(_state) ? Run(kind, body) : RegionResult.OfDelay(_region, Report);
+        _answeredConflicts += isWanted ? _conflicts.Count : 0;
         _sessions.End(position, result);
         return isWanted ? result.Encode() : [];
+    }
+
+    private RegionResult ShareKeys()
+    {
+        _state.SharesKeys = true;
+        return new RegionResult { Status = RegionStatus.Done };
     }
 
     private RegionResult Run(RegionCommandKind kind, ReadOnlyMemory<byte> body) =>

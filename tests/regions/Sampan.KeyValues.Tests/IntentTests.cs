@@ -103,12 +103,19 @@ public sealed class IntentTests
     }
 
     [Theory]
-    [InlineData(100, 20)]
-    [InlineData(2, 110)]
-    [InlineData(1, 210)]
-    public async Task Concurrent_transfers_to_one_merchant_need_few_commands(int payers, int commandsMax)
+    [InlineData(100, false, 20)]
+    [InlineData(2, false, 160)]
+    [InlineData(1, false, 310)]
+    [InlineData(2, true, 20)]
+    [InlineData(1, true, 20)]
+    public async Task Concurrent_transfers_to_one_merchant_need_few_commands(int payers, bool shares, int commandsMax)
     {
         var three = new ThreeRegions();
+        if (shares)
+        {
+            three.Regions.ShareKeys();
+        }
+
         await three.Store.WriteAsync(Add("a", 0), Add("shop", 0));
         three.Regions.AcceptsBatches = true;
         three.Time.Advance(TimeSpan.FromSeconds(1));
@@ -131,14 +138,18 @@ public sealed class IntentTests
     public void Write_does_not_stay_behind_one_that_gets_no_answer()
     {
         var three = new ThreeRegions();
+        var resolving = three.Delay(TransactionStepKind.Resolve);
+        _ = three.NewStore().WriteAsync(Add("a", -1), Add("z", 1)).AsTask();
+        var writes = Enumerable.Range(0, 2).Select(_ => three.Store.WriteAsync(Put("a", "2"), Put("z", "2")).AsTask())
+            .ToList();
+        resolving.SetResult();
         three.Delay(TransactionStepKind.Prepare);
-        _ = three.Store.WriteAsync(Add("a", -1), Add("z", 1)).AsTask();
-        var next = three.Store.WriteAsync(Add("a", -1), Add("z", 1)).AsTask();
-        Assert.False(next.IsCompleted);
+        three.Step(milliseconds: 200);
+        Assert.DoesNotContain(writes, write => write.IsCompleted);
 
-        three.Time.Advance(TimeSpan.FromSeconds(1));
+        three.Step(milliseconds: 800);
 
-        Assert.True(next.IsCompletedSuccessfully);
+        Assert.Single(writes, write => write.IsCompletedSuccessfully);
     }
 
     [Fact]

@@ -14,11 +14,12 @@ public sealed class DamagedStepTests
     public void Steps_in_any_order_and_with_any_bytes_have_a_result_and_their_rows_can_move()
     {
         var prng = new Prng(5);
-        for (var round = 0; round < 300; round++)
+        for (var round = 0; round < 600; round++)
         {
             var region = new TestRegion(1, hasAllKeys: true);
             for (var number = 1UL; number <= 30; number++)
             {
+                _ = prng.Chance(1, 20) ? region.Apply(RegionFormat.ShareKeys()) : null;
                 var step = Draw(prng).Encode().ToArray();
                 step[prng.NextBelow(step.Length)] ^= prng.Chance(1, 2) ? (byte)0 : (byte)prng.NextBelow(256);
                 var length = prng.Chance(1, 20) ? prng.NextBelow(step.Length) : step.Length;
@@ -53,8 +54,9 @@ public sealed class DamagedStepTests
 
         long Ticks() => ((long[])[0, TimeSpan.TicksPerHour, DateTime.MaxValue.Ticks, long.MaxValue])[prng.NextBelow(4)];
 
-        WriteOperation Operation() => prng.NextBelow(4) switch
+        WriteOperation Operation() => prng.NextBelow(8) switch
         {
+            > 3 => WriteOperation.Add(Key(), prng.NextBetween(-2, 2)).IfNumber(ConditionKind.AtLeast, -1),
             0 => WriteOperation.Check(Key()).ReturnPrevious(),
             1 => WriteOperation.Add(Key(), 1).IfNumber(ConditionKind.AtMost, 1),
             2 => WriteOperation.Put(Key(), Key()) with { KeepsExpiry = true, LifeMilliseconds = 3 },

@@ -66,6 +66,23 @@ public sealed class StoredFormatTests
         Assert.True(new RegionMachine(region.Id, region.Storage, hasAllKeys: false).Deadlines.HasPresenceSteps);
     }
 
+    [Fact]
+    public void A_snapshot_of_format_6_continues_with_its_shared_key()
+    {
+        var lines = Read("region-6");
+        var region = new TestRegion(1) { TimeTicks = 2_000 };
+        using var snapshot = new MemorySnapshot(lines[0], index: 1);
+        region.Machine.Install(snapshot);
+        Assert.Equal("NotHere", region.Get("a"));
+
+        Assert.Equal(
+            ["Queued", "", "ConditionFailed Done Done Done", ""],
+            lines[1..].Select(command => string.Join(
+                ' ', region.ApplyMove(command).Found.Select(one => TestRegion.Decode(one.Value.ToArray()).Status))));
+        Assert.Equal("45", region.Get("a"));
+        Assert.Equal((true, 0UL), (region.Machine.Deadlines.SharesKeys, region.Machine.Deadlines.OldestRow));
+    }
+
     /// <summary>A replica of an earlier release gives this result too.</summary>
     [Fact]
     public void Kind_12_cannot_carry_the_conditions_of_kind_14()

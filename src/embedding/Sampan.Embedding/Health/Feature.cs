@@ -35,10 +35,13 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The steps with the condition that a key exists.</summary>
     public static readonly Feature IfPresent = new("if-present", "the condition IfPresent");
 
+    /// <summary>The intents of additions, which can share a key, and the reservations of reads.</summary>
+    public static readonly Feature SharedKeys = new("shared-keys", "additions that share a key");
+
     /// <summary>The features of this release, the oldest first.</summary>
     public static IReadOnlyList<Feature> All =>
     [
         KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,
-        ConsumerProtocol, KafkaListeners, Transactions, IfPresent,
+        ConsumerProtocol, KafkaListeners, Transactions, IfPresent, SharedKeys,
     ];
 }

@@ -74,7 +74,7 @@ internal sealed class RegionRouter
                     return result;
                 }
 
-                if (report.Serves(key.Span) && report.Move is null)
+                if (report.Serves(key.Span))
                 {
                     Learn(new RegionRoute(region, report.Range, report.Version));
                     return result;
@@ -167,9 +167,12 @@ internal sealed class RegionRouter
     }
 
     /// <summary>Throws a <see cref="RaftException"/> if a request has waited too long for a key with intents.</summary>
-    public void RequireTime(long begin, ReadOnlyMemory<byte> key)
+    /// <param name="begin">When it began.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="share">The part of its time that it may have used.</param>
+    public void RequireTime(long begin, ReadOnlyMemory<byte> key, double share = 1)
     {
-        if (_time.GetElapsedTime(begin) >= _requestTimeout)
+        if (_time.GetElapsedTime(begin) >= _requestTimeout * share)
         {
             throw new RaftException(
                 RaftErrorCode.TimedOut,

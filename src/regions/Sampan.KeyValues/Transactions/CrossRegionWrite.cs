@@ -14,6 +14,9 @@ namespace Sampan.Transactions;
 internal sealed class CrossRegionWrite(
     WriteCoordinator coordinator, WriteOperation[] operations, long begin, CancellationToken cancellation)
 {
+    // A write that begins later would probably run out of time, and only delay the others.
+    private const double WaitingShare = 0.8;
+
     // The caller may reuse its bytes while the intents are resolved.
     private readonly WriteOperation[] _writes =
         Array.ConvertAll(operations, static write => write with { Key = write.Key.ToArray() });
@@ -24,8 +27,8 @@ internal sealed class CrossRegionWrite(
     // The time of a home that has refused a deadline.
     private long _homeTicks;
 
-    // The delay while older writes wait too, and the number of conflicts since then.
-    private TimeSpan _queueDelay;
+    // How often older requests were waiting too, and the number of conflicts since then.
+    private int _queued;
     private int _conflicts;
 
     // The present attempt.
@@ -34,43 +37,79 @@ internal sealed class CrossRegionWrite(
     /// <summary>Executes the write. The result is <c>NotHere</c> if a part has keys in several regions.</summary>
     public async Task<RegionResult> RunAsync(List<List<int>> positions)
     {
-        // Checks can share their intents, and the keys at the home get none.
-        var keys = Array.ConvertAll(
-            _writes, static write => (Key: new Bytes(write.Key), IsShared: write.Kind == OperationKind.Check));
-        var homePart = positions.FindIndex(part => part.Contains(_home));
-        positions[homePart].ForEach(position => keys[position].IsShared = true);
-        var place = coordinator.Queue.Enter(keys);
-        try
+        var busy = coordinator.Turns.FindBusy(_writes.Select(static write => new Bytes(write.Key)));
+        while (true)
         {
-            if (await coordinator.Queue.WaitAsync(place).ConfigureAwait(false) is { } busy)
+            var turn = busy is null ? default : await BeginTurnAsync(busy).ConfigureAwait(false);
+            var widens = false;
+            try
             {
-                coordinator.Router.RequireTime(begin, busy.Memory);
-            }
+                var others = positions.ConvertAll(part => new Part(part, _writes));
+                var last = await AttemptInTurnAsync(others).ConfigureAwait(false);
+                if (last.Result.Status is not (RegionStatus.Yield or RegionStatus.Queued or RegionStatus.Aborted))
+                {
+                    widens = busy is { } key && Array.TrueForAll(_writes, write => CanShare(write, key));
+                    return Combine(last, others);
+                }
 
-            return await RepeatAsync(positions, homePart).ConfigureAwait(false);
-        }
-        finally
-        {
-            coordinator.Queue.Leave(place);
+                var refused = new Bytes(_writes[last.Failed].Key);
+                if (refused == busy)
+                {
+                    coordinator.Turns.Narrow(turn);
+                }
+
+                (busy, _homeTicks) = (refused, Math.Max(_homeTicks, last.Result.DeadlineTicks));
+                await PauseAsync(last).ConfigureAwait(false);
+            }
+            finally
+            {
+                if (turn != default)
+                {
+                    coordinator.Turns.End(turn, widens);
+                }
+            }
         }
     }
 
-    private async ValueTask<RegionResult> RepeatAsync(List<List<int>> positions, int homePart)
-    {
-        while (true)
-        {
-            _id = coordinator.NextId();
-            var others = positions.ConvertAll(part => new Part(part, _writes));
-            var home = others[homePart];
-            others.Remove(home);
-            var last = await AttemptAsync(home, others).ConfigureAwait(false);
-            if (last.Result.Status is not (RegionStatus.Yield or RegionStatus.Queued or RegionStatus.Aborted))
-            {
-                return Combine(last, others);
-            }
+    // The home takes no intent.
+    private bool CanShare(WriteOperation write, Bytes key) => new Bytes(write.Key) != key
+        || new Bytes(_writes[_home].Key) == key || write.Kind == OperationKind.Check || Addition.Of(write) is not null;
 
-            _homeTicks = Math.Max(_homeTicks, last.Result.DeadlineTicks);
-            await PauseAsync(last).ConfigureAwait(false);
+    private async ValueTask<WriteTurns.Turn> BeginTurnAsync(Bytes? key)
+    {
+        var waiting = coordinator.Turns.BeginAsync(key, _startTicks);
+        if (waiting.IsCompleted)
+        {
+            return await waiting.ConfigureAwait(false);
+        }
+
+        var turn = await waiting.ConfigureAwait(false);
+        try
+        {
+            coordinator.Router.RequireTime(begin, key?.Memory ?? _writes[_home].Key, WaitingShare);
+            return turn;
+        }
+        catch (RaftException)
+        {
+            coordinator.Turns.End(turn, widens: false);
+            throw;
+        }
+    }
+
+    // Removes the home from the parts.
+    private async ValueTask<Part> AttemptInTurnAsync(List<Part> parts)
+    {
+        var turn = await BeginTurnAsync(key: null).ConfigureAwait(false);
+        try
+        {
+            var home = parts[parts.FindIndex(part => part.Has(_home))];
+            parts.Remove(home);
+            _id = coordinator.NextId();
+            return await AttemptAsync(home, parts).ConfigureAwait(false);
+        }
+        finally
+        {
+            coordinator.Turns.End(turn, widens: false);
         }
     }
 
@@ -210,8 +249,8 @@ internal sealed class CrossRegionWrite(
     {
         coordinator.Router.RequireTime(begin, _writes[refused.Failed].Key);
         var isQueued = refused.Result.Status == RegionStatus.Queued;
-        (_queueDelay, _conflicts) = isQueued ? (RegionRouter.Next(_queueDelay), 0) : (_queueDelay, _conflicts + 1);
-        var limit = isQueued ? _queueDelay : TimeSpan.FromMilliseconds(Math.Clamp(_conflicts - 3, 0, 25));
+        (_queued, _conflicts) = isQueued ? (_queued + 1, 0) : (_queued, _conflicts + 1);
+        var limit = TimeSpan.FromMilliseconds(isQueued ? Math.Min(_queued + 1, 50) : Math.Clamp(_conflicts - 3, 0, 25));
         return Task.Delay(coordinator.DrawDelay(limit), coordinator.Time, cancellation);
     }
 
@@ -263,6 +302,8 @@ internal sealed class CrossRegionWrite(
 
         // The position in the whole write of the operation that has failed or must wait.
         public int Failed => _positions[Result.Failed];
+
+        public bool Has(int position) => _positions.Contains(position);
 
         public void AddKeys(List<ReadOnlyMemory<byte>> keys, bool hasChecks)
         {

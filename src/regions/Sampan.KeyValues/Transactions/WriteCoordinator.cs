@@ -28,7 +28,7 @@ internal sealed class WriteCoordinator
     {
         (Router, Time, Resolver) = (router, time, new IntentResolver(router, time) { DefersDeletion = true });
         (_directory, _lastId) = (directory, directory.DrawBits() >> 1);
-        Queue = new WriteQueue(time);
+        Turns = new WriteTurns(directory, time);
         _delays = new Prng(unchecked((ulong)directory.DrawBits()));
     }
 
@@ -39,7 +39,7 @@ internal sealed class WriteCoordinator
     public TimeProvider Time { get; }
 
     /// <summary>Orders the writes.</summary>
-    public WriteQueue Queue { get; }
+    public WriteTurns Turns { get; }
 
     /// <summary>Completes the writes.</summary>
     public IntentResolver Resolver { get; }
@@ -161,7 +161,7 @@ internal sealed class WriteCoordinator
     {
         var result = await Router.WriteAsync(writes, cancellation).ConfigureAwait(false);
         var (first, last) = RegionFormat.KeysOf(writes);
-        return result.Status != RegionStatus.NotHere
+        return result.Status != RegionStatus.NotHere || result.Region?.Move is not null
             || await _directory.AreKeptTogetherAsync(first, last, cancellation).ConfigureAwait(false)
                 ? result
                 : throw new CommandException($"The keys are in different regions, and {reason}");

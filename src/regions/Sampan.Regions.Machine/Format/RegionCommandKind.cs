@@ -46,4 +46,10 @@ internal enum RegionCommandKind : byte
 
     /// <summary><see cref="Steps"/> whose operations can require that their keys exist.</summary>
     PresenceSteps = 14,
+
+    /// <summary>Sets <see cref="State.RegionState.SharesKeys"/>.</summary>
+    ShareKeys = 15,
+
+    /// <summary>Reserves keys for a read, or ends that reservation.</summary>
+    ReserveForRead = 16,
 }

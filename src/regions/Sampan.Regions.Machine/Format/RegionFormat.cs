@@ -30,6 +30,8 @@ namespace Sampan.Regions.Machine.Format;
 /// Backup       step (1), ID of the backup (8)
 /// Steps, PresenceSteps  number of steps (4), each as a TransactionStep
 /// IngestRows   as Ingest; after the chunk: the fence (8), the number of rows (4), each row (length, bytes)
+/// ShareKeys    none
+/// ReserveForRead  ID of the read (8), its keys (range), whether it has ended (1)
 /// </code>
 /// <para>
 /// The operand is the value of a put or an append, the number (8) of an addition, and the end of a deleted range; an
@@ -110,6 +112,9 @@ internal static class RegionFormat
         return RequestFormat.EncodeQuery([Version, (byte)RegionQueryKind.CopyChunk], body.Written);
     }
 
+    /// <summary>Encodes the command from which additions can share a key.</summary>
+    public static byte[] ShareKeys() => Command(RegionCommandKind.ShareKeys, new ByteWriter());
+
     /// <summary>Encodes a command.</summary>
     public static byte[] Command(RegionCommandKind kind, ByteWriter body) =>
         RequestFormat.EncodeCommand([Version, (byte)kind], body.Written);
@@ -157,7 +162,7 @@ internal static class RegionFormat
         RequestFormat.IsOpen(command)
         || (RequestFormat.TryReadCommand(command, out _)
             && KindOf(RequestFormat.NamedPartOf(command)) is >= (byte)RegionCommandKind.Write
-                and <= (byte)RegionCommandKind.PresenceSteps);
+                and <= (byte)RegionCommandKind.ReserveForRead);
 
     /// <summary>Whether a command belongs to the second set, which stores of earlier releases cannot apply.</summary>
     public static bool NeedsUpgrade(ReadOnlyMemory<byte> command) =>

@@ -80,8 +80,8 @@ internal sealed class RegionResult
     /// <remarks>
     /// If a key expires, the sum includes 16, and the start of the chunk consists of the expiry time of each key (8).
     /// Clients without expiring keys ignore a chunk here, but would refuse a further field. With 32, the deadline (8)
-    /// and the bytes (4) of a step come last. An <see cref="Intent"/> takes the places of the revision and the next
-    /// key.
+    /// and the bytes (4) of a step come last. An <see cref="Intent"/> takes the places of the revision, the next
+    /// key and the chunk.
     /// </remarks>
     public byte[] Encode()
     {
@@ -93,7 +93,7 @@ internal sealed class RegionResult
             hasTimes |= found.ExpiresTicks != 0;
         }
 
-        var chunk = hasTimes ? KeyRange.From(EncodeTimes()) : Chunk;
+        var chunk = hasTimes ? KeyRange.From(EncodeTimes()) : Intent?.Busy ?? Chunk;
         var (revision, key) = Intent is { } intent ? (intent.LastRow, intent.Key) : (Revision, Next);
         var writer = new ByteWriter(size + (key is { } rest ? sizeof(int) + rest.Length : 0));
         writer.Byte((byte)ResultKind.Value);
@@ -154,7 +154,7 @@ internal sealed class RegionResult
         MoveOutcome? outcome = (parts & 2) == 0 ? null : MoveOutcome.ReadFrom(ref reader);
         var key = (parts & 4) == 0 ? default(ReadOnlyMemory<byte>?) : reader.Bytes();
         var range = (parts & 8) == 0 ? null : reader.Range();
-        BlockingIntent? intent = status == RegionStatus.NotHere && key is { } busy ? new(busy, revision) : null;
+        BlockingIntent? intent = status == RegionStatus.NotHere && key is { } busy ? new(busy, revision, range) : null;
         var result = new RegionResult
         {
             Status = status,
@@ -165,7 +165,7 @@ internal sealed class RegionResult
             Outcome = outcome,
             Intent = intent,
             Next = intent is null ? key : null,
-            Chunk = (parts & HasTimes) == 0 ? range : null,
+            Chunk = (parts & HasTimes) == 0 && intent is null ? range : null,
             DeadlineTicks = (parts & HasDeadline) == 0 ? 0 : unchecked((long)reader.UInt64()),
             Bytes = (parts & HasDeadline) == 0 ? 0 : reader.Int32(),
         };

@@ -125,6 +125,7 @@ internal sealed class RegionMoves
 
         foreach (var row in entry.Unfinished?.Rows ?? [])
         {
+            state.SharesKeys |= row.Kind == RowKind.Add;
             _rows.Add(state, row);
         }
 

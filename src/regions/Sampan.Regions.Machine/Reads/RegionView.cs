@@ -137,8 +137,14 @@ internal sealed class RegionView : IAnswer
         }
 
         return HasIntent(key.Span)
-            ? RegionResult.OfDelay(_region, Report, new(key, LastRow))
+            ? Delay(key, KeyRange.Of(key.Span))
             : new RegionResult { Status = RegionStatus.Done, Revision = Report.Revision, Found = [Read(key.Span)] };
+    }
+
+    private RegionResult Delay(ReadOnlyMemory<byte> key, KeyRange read)
+    {
+        var isBusy = Intents.Any(intent => intent.NeedsReservation && read.Contains(intent.Key.Span));
+        return RegionResult.OfDelay(_region, Report, new(key, LastRow, isBusy ? read : null));
     }
 
     private bool HasIntent(ReadOnlySpan<byte> key)
@@ -216,7 +222,7 @@ internal sealed class RegionView : IAnswer
             : served;
         if (Intents.FirstOrDefault(intent => page.Contains(intent.Key.Span)) is { } met)
         {
-            return RegionResult.OfDelay(_region, Report, new(met.Key, LastRow));
+            return Delay(met.Key, page);
         }
 
         return new RegionResult

@@ -13,7 +13,7 @@ internal sealed class RegionState
 {
     // In format 1, sessions included no results. Its records are valid in the later ones. A state has the lowest
     // format with the fields that it needs, so that stores of earlier releases can read it.
-    private const byte PlainFormat = 2, TimedFormat = 3, StepsFormat = 4, Format = 5;
+    private const byte PlainFormat = 2, TimedFormat = 3, StepsFormat = 4, PresenceFormat = 5, Format = 6;
 
     /// <summary>The state of a new region, which has all keys or none.</summary>
     public RegionState(bool hasAllKeys) => Range = hasAllKeys ? KeyRange.All : null;
@@ -63,6 +63,12 @@ internal sealed class RegionState
     /// <summary>Whether the region has executed such a command, which proves that all members know it.</summary>
     public bool HasPresenceSteps { get; set; }
 
+    /// <summary>
+    /// Whether additions can share a key, and each request has its own reservation. An earlier release would give
+    /// the same steps other results, so a command of its own begins this.
+    /// </summary>
+    public bool SharesKeys { get; set; }
+
     /// <summary>Describes the region to its callers.</summary>
     public RegionReport Report => new(Range, Version, Revision, LastTarget, Move);
 
@@ -70,7 +76,8 @@ internal sealed class RegionState
     /// Encodes it: format (1), applied index (8), number of sessions (4), next checked session (8), and the
     /// <see cref="RegionReport"/>. Format 3 adds time (8), next expiry (8), the hold's backup (8), its end (8), whether
     /// it is intact (1), and whether the region is restored (1). Format 4 adds the last row (8) and the fence (8).
-    /// Format 5 has the same fields, and stands for <see cref="HasPresenceSteps"/>.
+    /// Format 5 has the same fields, and stands for <see cref="HasPresenceSteps"/>. Format 6 adds that flag (1), and
+    /// stands for <see cref="SharesKeys"/>.
     /// </summary>
     public byte[] Encode() => EncodeAt(AppliedIndex);
 
@@ -79,7 +86,8 @@ internal sealed class RegionState
     {
         var writer = new ByteWriter();
         var format = NextExpiryTicks == 0 && Hold == default && !IsRestored ? PlainFormat : TimedFormat;
-        format = HasPresenceSteps ? Format : LastRow == 0 && FenceTicks == 0 ? format : StepsFormat;
+        format = HasPresenceSteps ? PresenceFormat : LastRow == 0 && FenceTicks == 0 ? format : StepsFormat;
+        format = SharesKeys ? Format : format;
         writer.Byte(format);
         writer.UInt64(appliedIndex);
         writer.Int32(Sessions);
@@ -95,6 +103,11 @@ internal sealed class RegionState
         if (format >= StepsFormat)
         {
             writer.UInt64(LastRow, (ulong)FenceTicks);
+        }
+
+        if (SharesKeys)
+        {
+            writer.Byte(HasPresenceSteps ? (byte)1 : (byte)0);
         }
 
         return writer.ToArray();
@@ -116,7 +129,7 @@ internal sealed class RegionState
             AppliedIndex = reader.UInt64(),
             Sessions = reader.Int32(),
             NextChecked = reader.UInt64(),
-            HasPresenceSteps = format == Format,
+            SharesKeys = format == Format,
         };
         var report = RegionReport.ReadFrom(ref reader);
         if (format >= TimedFormat)
@@ -131,6 +144,7 @@ internal sealed class RegionState
             (state.LastRow, state.FenceTicks) = (reader.UInt64(), (long)reader.UInt64());
         }
 
+        state.HasPresenceSteps = state.SharesKeys ? reader.Byte() != 0 : format == PresenceFormat;
         if (!reader.IsComplete)
         {
             throw new InvalidDataException("the state of the region is damaged");

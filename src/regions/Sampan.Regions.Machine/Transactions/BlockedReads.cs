@@ -7,7 +7,8 @@ namespace Sampan.Regions.Machine.Transactions;
 /// <summary>Finds the intents for which a query must wait, because their writes may have committed.</summary>
 /// <remarks>
 /// An intent that was stored after a read began does not count: the key's value was current at that moment. So a read
-/// waits for one write at most, however busy its key is.
+/// waits for one write at most, however busy its key is. That is wrong once another addition has overtaken the intent,
+/// because the read could see a write without its predecessor. That read reserves its keys, and waits for all intents.
 /// </remarks>
 internal static class BlockedReads
 {
@@ -38,7 +39,7 @@ internal static class BlockedReads
         }
 
         // After a merge, the home can be in this region too. A page would then show half of a committed write.
-        return rows.FindAll(row => lastRow > 0 && (row.DelaysExpiry(timeTicks)
+        return rows.FindAll(row => lastRow > 0 && (row.DelaysExpiry(timeTicks) || row.NeedsReservation
             || (row.IsChange && (row.Number <= lastRow || row.HasMoved || table.FindRecord(row.Id) is not null))));
     }
 }

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
@@ -7,13 +8,16 @@ namespace Sampan.Regions.Machine.Transactions;
 /// <summary>Decides who waits for an intent, so that writes neither deadlock nor starve.</summary>
 /// <remarks>
 /// A write keeps its intents only while it waits for a younger one, so there is no cycle. The oldest write that waits
-/// reserves its keys; otherwise a caller whose next intent follows its previous one at once would keep a key for ever.
-/// A write within one region takes no intents, so it has the start time 0, and comes first.
+/// reserves its keys. A read, or a write within one region, takes no intents. So it has the start time 0, and comes
+/// first.
 /// </remarks>
-internal sealed class KeyConflicts(TransactionTable table)
+internal sealed class KeyConflicts(TransactionTable table, KeyReservations reservations, SharedAdditions additions)
 {
-    // Twice the longest delay between the attempts of a client of any release.
-    private const long ReservationTicks = 100 * TimeSpan.TicksPerMillisecond;
+    /// <summary>The session of the present command. Its next attempt comes in the same session.</summary>
+    public ulong Session { get; set; }
+
+    /// <summary>How many writes and steps had to wait. The caller can reset it.</summary>
+    public int Count { get; set; }
 
     /// <summary>Returns a key for which a write within one region must wait; null if it can be executed.</summary>
     public ReadOnlyMemory<byte>? Admit(RegionState state, ReadOnlySpan<WriteOperation> operations)
@@ -25,16 +29,26 @@ internal sealed class KeyConflicts(TransactionTable table)
         }
 
         var single = ListSingleKeys(operations);
-        foreach (ref readonly var operation in single)
+        for (var i = 0; i < single.Length; i++)
         {
-            if (JudgeIntents(state, operation, startTicks: 0) != RegionStatus.Done)
+            if (JudgeIntents(state, single, i, startTicks: 0) != RegionStatus.Done)
             {
-                busy ??= operation.Key;
-                Reserve(state, operation.Key, startTicks: 0);
+                busy ??= single[i].Key;
+                if (!state.SharesKeys)
+                {
+                    reservations.Reserve(state, single[i].Key, id: 0, startTicks: 0, end: []);
+                }
             }
         }
 
-        EndReservations(busy is null ? single : [], startTicks: 0);
+        if (busy is null)
+        {
+            Begin(state, state.SharesKeys ? operations : single, startTicks: 0, applies: true);
+            return null;
+        }
+
+        Count++;
+        Reserve(state, state.SharesKeys ? operations : [], startTicks: 0);
         return busy;
     }
 
@@ -44,34 +58,32 @@ internal sealed class KeyConflicts(TransactionTable table)
         var (worst, position) = (RegionStatus.Done, 0);
         for (var i = 0; i < step.Operations.Length; i++)
         {
-            var status = Judge(state, step, step.Operations[i]);
+            var status = Judge(state, step, i);
             (worst, position) = status > worst ? (status, i) : (worst, position);
         }
 
         if (worst == RegionStatus.Done)
         {
-            EndReservations(step.Operations, step.StartTicks);
+            Begin(state, step.Operations, step.StartTicks, applies: step.Kind == TransactionStepKind.Decide);
             return null;
         }
 
-        foreach (var operation in worst == RegionStatus.Queued ? [] : step.Operations)
-        {
-            Reserve(state, operation.Key, step.StartTicks);
-        }
-
+        Count++;
+        Reserve(state, worst == RegionStatus.Queued ? [] : step.Operations, step.StartTicks);
         return new RegionResult { Status = worst, Failed = position };
     }
 
-    private RegionStatus Judge(RegionState state, TransactionStep step, in WriteOperation operation)
+    private RegionStatus Judge(RegionState state, TransactionStep step, int position)
     {
-        var status = JudgeIntents(state, operation, step.StartTicks);
+        var key = step.Operations[position].Key;
+        var status = JudgeIntents(state, step.Operations, position, step.StartTicks);
         var takesIntent = step.Kind == TransactionStepKind.Prepare;
         if (status == RegionStatus.Done && !takesIntent)
         {
             return status;
         }
 
-        var first = FindWaiter(state, operation.Key);
+        var first = reservations.FindFirst(state, key);
         if ((first > 0 && first < step.StartTicks) || (takesIntent && table.IsFull))
         {
             return RegionStatus.Queued;
@@ -82,18 +94,26 @@ internal sealed class KeyConflicts(TransactionTable table)
             return status;
         }
 
-        // The write that has reserved the key waits for all its checks, so this step would wait for them too.
-        status = JudgeIntents(state, WriteOperation.Delete(operation.Key), step.StartTicks);
+        // The request that has reserved the key waits for all its intents, so this step would wait for them too.
+        status = state.SharesKeys
+            ? RegionStatus.Queued
+            : JudgeIntents(state, [WriteOperation.Delete(key)], position: 0, step.StartTicks);
         return status == RegionStatus.Done ? RegionStatus.Wait : status;
     }
 
-    private RegionStatus JudgeIntents(RegionState state, in WriteOperation operation, long startTicks)
+    private RegionStatus JudgeIntents(
+        RegionState state, ReadOnlySpan<WriteOperation> operations, int position, long startTicks)
     {
-        var status = RegionStatus.Done;
-        foreach (var row in table.On(operation.Key))
+        var (status, isIndependent) = (RegionStatus.Done, default(bool?));
+        foreach (var row in table.On(operations[position].Key))
         {
+            if (row.Kind == RowKind.Add && (isIndependent ??= additions.IsIndependent(state, operations, position)))
+            {
+                continue;
+            }
+
             if (row.IsChange || row.DelaysExpiry(state.TimeTicks)
-                || (row.Kind == RowKind.Check && operation.Kind != OperationKind.Check))
+                || (row.Kind == RowKind.Check && operations[position].Kind != OperationKind.Check))
             {
                 if (row.StartTicks <= startTicks)
                 {
@@ -107,39 +127,49 @@ internal sealed class KeyConflicts(TransactionTable table)
         return status;
     }
 
-    // Returns the start time of the write that has reserved a key; null if there is none.
-    private long? FindWaiter(RegionState state, ReadOnlyMemory<byte> key) =>
-        table.Find(key, id: 0) is { } row && row.DeadlineTicks > state.TimeTicks ? row.StartTicks : null;
-
-    private void Reserve(RegionState state, ReadOnlyMemory<byte> key, long startTicks)
+    // An operation that could share its key right now leaves it to the others.
+    private void Reserve(RegionState state, ReadOnlySpan<WriteOperation> operations, long startTicks)
     {
-        if (FindWaiter(state, key) < startTicks)
+        for (var i = 0; i < operations.Length; i++)
         {
-            return;
-        }
-
-        if (table.Find(key, id: 0) is { } replaced)
-        {
-            table.Remove(replaced);
-        }
-
-        table.Add(state, new TransactionRow(RowKind.Reservation, id: 0, key)
-        {
-            StartTicks = startTicks,
-            DeadlineTicks = state.TimeTicks + ReservationTicks,
-        });
-    }
-
-    private void EndReservations(ReadOnlySpan<WriteOperation> operations, long startTicks)
-    {
-        foreach (ref readonly var operation in operations)
-        {
-            if (table.Find(operation.Key, id: 0) is { } row && row.StartTicks == startTicks)
+            ref readonly var operation = ref operations[i];
+            var id = IdOf(state, operation, startTicks);
+            var mayShare = state.SharesKeys && table.Find(operation.Key, id) is null
+                && (Addition.Of(operation) is not null
+                    || (operation.Kind == OperationKind.Check && !table.On(operation.Key).IsEmpty));
+            if (!mayShare || JudgeIntents(state, operations, i, startTicks) != RegionStatus.Done)
             {
-                table.Remove(row);
+                var isRange = operation.Kind == OperationKind.DeleteRange;
+                reservations.Reserve(state, operation.Key, id, startTicks, isRange ? [operation.Operand] : []);
             }
         }
     }
+
+    private void Begin(RegionState state, ReadOnlySpan<WriteOperation> operations, long startTicks, bool applies)
+    {
+        foreach (ref readonly var operation in operations)
+        {
+            if (table.On(operation.Key).IsEmpty)
+            {
+                continue;
+            }
+
+            reservations.End(operation.Key, IdOf(state, operation, startTicks), startTicks);
+            if (applies && operation.Kind == OperationKind.Add)
+            {
+                table.Overtake(operation.Key);
+            }
+        }
+    }
+
+    // Equal operations of one client can stand in for each other.
+    private UInt128 IdOf(RegionState state, in WriteOperation operation, long startTicks) => startTicks > 0
+        ? KeyReservations.IdOf(state, session: 0, (ulong)startTicks)
+        : KeyReservations.IdOf(
+            state,
+            Session,
+            ((ulong)Crc32C.Of(operation.Operand.Span) << 32) | ((ulong)operation.Kind << 16)
+                | ((ulong)operation.Condition << 8) | (operation.ReturnsPrevious ? 1UL : 0));
 
     // Adds a deletion for each key in a deleted range that has a row.
     private ReadOnlySpan<WriteOperation> ListSingleKeys(ReadOnlySpan<WriteOperation> operations)

@@ -17,7 +17,8 @@ namespace Sampan.Regions.Machine.Transactions;
 /// <item>Resolving names the write, so a late step does not resolve the intent of another one.</item>
 /// </list>
 /// </remarks>
-internal sealed class RegionTransactions(TransactionTable table, KeyConflicts conflicts, KeyWriter writer)
+internal sealed class RegionTransactions(
+    TransactionTable table, KeyConflicts conflicts, SharedAdditions additions, KeyWriter writer)
 {
     /// <summary>The time from a prepare to the deadline of its write.</summary>
     public const long LifeTicks = 5 * TimeSpan.TicksPerSecond;
@@ -92,9 +93,11 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
         var changes = new List<PlannedChange>(step.Operations.Length);
         var result = writer.Plan(state, step.Operations, changes);
         var deadline = Math.Max(state.TimeTicks, step.DeadlineTicks) + LifeTicks;
-        foreach (var change in changes)
+        foreach (var (position, change) in changes.Index())
         {
-            var kind = result.Status == RegionStatus.Done ? change.Kind : RowKind.Check;
+            var hasFailed = result.Status != RegionStatus.Done;
+            var addition = additions.Plan(state, step.Operations, position, hasFailed && position == result.Failed);
+            var kind = addition is not null ? RowKind.Add : hasFailed ? RowKind.Check : change.Kind;
             var earlier = table.Find(change.Key, step.Id);
             if (earlier is not null && kind == RowKind.Check)
             {
@@ -106,13 +109,13 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
                 table.Remove(earlier);
             }
 
-            AssertNoConflict(change.Key, isChange: kind != RowKind.Check);
+            AssertNoConflict(change.Key, kind);
             table.Add(state, new TransactionRow(kind, step.Id, change.Key)
             {
                 Home = step.Home,
                 StartTicks = step.StartTicks,
                 DeadlineTicks = deadline,
-                Value = kind == RowKind.Put ? change.Next.Value : default,
+                Value = kind == RowKind.Put ? change.Next.Value : addition?.Encode(),
                 ExpiresTicks = kind == RowKind.Put ? change.Next.ExpiresTicks : 0,
                 PreviousExpiresTicks = earlier?.PreviousExpiresTicks ?? change.PreviousExpiresTicks,
             });
@@ -129,12 +132,13 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
         };
     }
 
-    // A key has either one intent that changes it, or any number of intents that only check it.
-    private void AssertNoConflict(ReadOnlyMemory<byte> key, bool isChange)
+    // A key has either one intent that replaces its value, or any number that all check it or all add to it.
+    private void AssertNoConflict(ReadOnlyMemory<byte> key, RowKind kind)
     {
         foreach (var row in table.On(key))
         {
-            Invariant.Holds(row.Kind == RowKind.Reservation || !(isChange || row.IsChange));
+            Invariant.Holds(
+                row.Kind == RowKind.Reservation || (row.Kind == kind && kind is RowKind.Check or RowKind.Add));
         }
     }
 
@@ -153,7 +157,11 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
         Invariant.Holds(step.DeadlineTicks > Math.Max(state.TimeTicks, state.FenceTicks));
         foreach (var operation in step.Operations)
         {
-            AssertNoConflict(operation.Key, isChange: operation.Kind != OperationKind.Check);
+            AssertNoConflict(
+                operation.Key,
+                operation.Kind == OperationKind.Check ? RowKind.Check
+                : Addition.Of(operation) is null ? RowKind.Put
+                : RowKind.Add);
         }
 
         var revision = Math.Max(state.Revision, step.Revision) + 1;
@@ -176,13 +184,25 @@ internal sealed class RegionTransactions(TransactionTable table, KeyConflicts co
                 table.Remove(intent);
                 if (intent.IsChange && step.Revision > 0)
                 {
-                    AssertNoConflict(intent.Key, isChange: true);
-                    writer.Apply(state, intent, step.Revision);
+                    AssertNoConflict(intent.Key, intent.Kind);
+                    Apply(state, intent, step.Revision);
                 }
             }
         }
 
         return _done;
+    }
+
+    private void Apply(RegionState state, TransactionRow intent, ulong revision)
+    {
+        if (intent.Kind == RowKind.Add)
+        {
+            additions.Apply(state, intent, revision);
+        }
+        else
+        {
+            writer.Apply(state, intent, revision);
+        }
     }
 
     private RegionResult Ask(RegionState state, TransactionStep step)

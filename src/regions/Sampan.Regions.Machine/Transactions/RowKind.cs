@@ -12,7 +12,7 @@ internal enum RowKind : byte
     /// <summary>An intent: the write depends on the key. Several writes can have this intent for one key.</summary>
     Check = 3,
 
-    /// <summary>A write waits for the key, so younger writes get no intent for it.</summary>
+    /// <summary>A request waits for the key, or for a range, so younger writes get no intent for it.</summary>
     Reservation = 4,
 
     /// <summary>A record: the write with this home has committed.</summary>
@@ -20,4 +20,7 @@ internal enum RowKind : byte
 
     /// <summary>A record: the write with this home will never commit.</summary>
     Aborted = 6,
+
+    /// <summary>An intent: an <see cref="Addition"/>. Several writes can have this intent for one key.</summary>
+    Add = 7,
 }

@@ -11,7 +11,7 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
     /// <summary>What it says about its key.</summary>
     public RowKind Kind => kind;
 
-    /// <summary>The ID of the write; 0 in a reservation.</summary>
+    /// <summary>The ID of the write. In a reservation, it is 0 or identifies the request that waits.</summary>
     public UInt128 Id => id;
 
     /// <summary>The key. That of a record is the home.</summary>
@@ -35,7 +35,7 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
     /// <summary>The value that an intent sets.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
-    /// <summary>When that value expires; 0 for never.</summary>
+    /// <summary>When that value expires; 0 for never. In a reservation, its duration or 0.</summary>
     public long ExpiresTicks { get; init; }
 
     /// <summary>When the value expires on which an intent depends; 0 for never.</summary>
@@ -44,17 +44,31 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
     /// <summary>The revision of a committed write.</summary>
     public ulong Revision { get; init; }
 
-    /// <summary>The keys that a committed write changes in other regions.</summary>
+    /// <summary>The keys that a committed write changes in other regions, or the end of a reserved range.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; init; } = [];
 
     /// <summary>The encoded row, if it comes from <see cref="TryDecode"/>.</summary>
     public ReadOnlyMemory<byte> Encoded { get; private init; }
 
+    /// <summary>The <see cref="Value"/> of an intent to add, if it comes from <see cref="TryDecode"/>.</summary>
+    public Addition Addition { get; private set; }
+
+    /// <summary>Whether another addition may have changed the key since this intent was stored. Not stored.</summary>
+    public bool IsOvertaken { get; set; }
+
+    /// <summary>Whether a read of the key must wait until the key has no intent at all.</summary>
+    public bool NeedsReservation => Kind == RowKind.Add && IsOvertaken;
+
+    /// <summary>The keys of a reservation that has a range; otherwise null.</summary>
+    public KeyRange? Range => Kind != RowKind.Reservation || Keys is not [var end] ? null
+        : end.IsEmpty ? KeyRange.From(Key)
+        : KeyRange.Between(Key, end);
+
     /// <summary>Whether it is the outcome of a write.</summary>
     public bool IsRecord => Kind is RowKind.Committed or RowKind.Aborted;
 
     /// <summary>Whether it is an intent that changes its key.</summary>
-    public bool IsChange => Kind is RowKind.Put or RowKind.Delete;
+    public bool IsChange => Kind is RowKind.Put or RowKind.Delete or RowKind.Add;
 
     /// <summary>
     /// Whether the key would have expired without this intent. The write has seen the key, so no read may find it
@@ -98,6 +112,7 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
             Keys = reader.List(),
             Encoded = bytes,
         };
-        return reader.IsComplete && row.Kind is >= RowKind.Put and <= RowKind.Aborted ? row : null;
+        row.Addition = row.Kind == RowKind.Add ? Addition.Decode(row.Value) : default;
+        return reader.IsComplete && row.Kind is >= RowKind.Put and <= RowKind.Add ? row : null;
     }
 }

@@ -27,6 +27,9 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
     private readonly Dictionary<ReadOnlyMemory<byte>, List<TransactionRow>> _byKey = new(new ByteEquality());
     private readonly Dictionary<UInt128, TransactionRow> _records = [];
 
+    // These are also in the index of keys, by their first key.
+    private readonly List<TransactionRow> _ranges = [];
+
     // The blocks that differ from those in the storage.
     private readonly HashSet<ulong> _changed = [];
     private long _bytes;
@@ -40,6 +43,9 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
     /// <summary>Whether any key has an intent or a reservation.</summary>
     public bool HasKeys => _byKey.Count > 0;
 
+    /// <summary>The reservations of ranges. They are valid until the next change.</summary>
+    public ReadOnlySpan<TransactionRow> Ranges => CollectionsMarshal.AsSpan(_ranges);
+
     /// <summary>Whether new intents must wait for memory.</summary>
     public bool IsFull => _bytes >= BytesMax;
 
@@ -49,20 +55,21 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         _blocks.Clear();
         _byKey.Clear();
         _records.Clear();
+        _ranges.Clear();
         _bytes = 0;
         using var view = state.LastRow == 0 ? null : storage.Freeze();
         using var cursor = view?.Scan(keys.AllRows);
         while (cursor?.Next() == true)
         {
-            Array.ForEach(new ByteReader(cursor.Value).List(), row => Insert(row.ToArray()));
+            Array.ForEach(new ByteReader(cursor.Value).List(), row => Insert(row.ToArray()).IsOvertaken = true);
         }
     }
 
-    /// <summary>Returns the intents and the reservation of a key. They are valid until the next change.</summary>
+    /// <summary>Returns the intents and the reservations of a key. They are valid until the next change.</summary>
     public ReadOnlySpan<TransactionRow> On(ReadOnlyMemory<byte> key) =>
         CollectionsMarshal.AsSpan(_byKey.GetValueOrDefault(key));
 
-    /// <summary>Finds the intent of a write for a key. With the ID 0, it finds the reservation.</summary>
+    /// <summary>Finds the intent of a write for a key, or the reservation with this ID.</summary>
     public TransactionRow? Find(ReadOnlyMemory<byte> key, UInt128 id)
     {
         foreach (var row in On(key))
@@ -74,6 +81,17 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         }
 
         return null;
+    }
+
+    /// <summary>Records that an addition changes a key in spite of its intents.</summary>
+    public void Overtake(ReadOnlyMemory<byte> key)
+    {
+        // The earlier rows are marked already.
+        var rows = On(key);
+        for (var i = rows.Length - 1; i >= 0 && !rows[i].IsOvertaken; i--)
+        {
+            rows[i].IsOvertaken = true;
+        }
     }
 
     /// <summary>Finds the outcome of a write.</summary>
@@ -112,6 +130,7 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         else
         {
             Remove(_byKey, row.Key, row);
+            _ = row.Kind == RowKind.Reservation && _ranges.Remove(row);
         }
     }
 
@@ -153,7 +172,7 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         }
     }
 
-    private void Insert(byte[] encoded)
+    private TransactionRow Insert(byte[] encoded)
     {
         var row = TransactionRow.TryDecode(encoded) ?? throw new InvalidDataException("an intent is damaged");
         if (!_blocks.TryGetValue(row.Number / BlockRows, out var block))
@@ -171,5 +190,12 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         {
             (CollectionsMarshal.GetValueRefOrAddDefault(_byKey, row.Key, out _) ??= new(1)).Add(row);
         }
+
+        if (row.Range is not null)
+        {
+            _ranges.Add(row);
+        }
+
+        return row;
     }
 }

@@ -46,7 +46,7 @@ internal static class OperationEffects
         }
 
         return (Int128?)NumberIn(stored) + operation.Number is { } sum && sum >= long.MinValue && sum <= long.MaxValue
-            ? Encoding.UTF8.GetBytes(((long)sum).ToString(CultureInfo.InvariantCulture))
+            ? TextOf((long)sum)
             : default(ReadOnlyMemory<byte>?);
     }
 
@@ -61,7 +61,11 @@ internal static class OperationEffects
             _ => stored.ExpiresTicks,
         };
 
-    private static long? NumberIn(in StoredValue stored) =>
+    /// <summary>Returns the value that stands for a number.</summary>
+    public static byte[] TextOf(long number) => Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Returns the number of a key, which is 0 if it is absent; null if its value is no number.</summary>
+    public static long? NumberIn(in StoredValue stored) =>
         long.TryParse(stored.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
         || stored.Revision == 0
             ? number

@@ -18,6 +18,11 @@ internal static class RegionInstruments
             requests.Add(1, kind, new KeyValuePair<string, object?>("outcome", request.Failure ?? "ok"));
             durations.Record(request.Duration.TotalSeconds, kind);
         };
+        meter.CreateObservableCounter(
+            "sampan.regions.conflicts",
+            store.Machines.CountConflicts,
+            "{conflict}",
+            "Attempts of writes that had to wait for a key of another write");
         meter.CreateObservableGauge(
             "sampan.regions.unavailable",
             store.Replicas.CountUnavailable,

@@ -50,6 +50,7 @@ internal sealed class RegionStore : IDisposable
         Machines = new DurableRegions(Database) { Problem = Problem };
         Transactions = new TransactionUpgrade(Replicas, Machines, Feature.Transactions, region => region.LastRow > 0);
         Presence = new TransactionUpgrade(Replicas, Machines, Feature.IfPresent, region => region.HasPresenceSteps);
+        Sharing = new TransactionUpgrade(Replicas, Machines, Feature.SharedKeys, region => region.SharesKeys);
         Upgrade = new RegionUpgrade(Replicas);
     }
 
@@ -79,6 +80,9 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>Knows whether all stores can apply the condition that a key exists.</summary>
     public TransactionUpgrade Presence { get; }
+
+    /// <summary>Knows whether all stores let additions share a key.</summary>
+    public TransactionUpgrade Sharing { get; }
 
     /// <summary>Completes the writes of callers that have crashed; null before the store runs.</summary>
     public AbandonedWrites? Abandoned { get; private set; }

@@ -47,6 +47,11 @@ internal sealed class KeyValueMetrics
             "Free part of the disk; 1 until the key-value store is used. Below 0.05, only deletions are accepted.",
             _store.Space.FreePart ?? 1);
 
+        text.Counter(
+            "sampan_regions_conflicts_total",
+            "Attempts of writes that had to wait for a key of another write.",
+            _store.Machines.CountConflicts());
+
         // Failures are read first, so that they never exceed the requests.
         text.Family(Failures, "Requests to regions that failed.", "counter");
         lock (_gate)

@@ -69,6 +69,7 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
             || (feature == Feature.RuleInheritance && placement.HasInheritance)
             || (feature == Feature.Transactions && member.Regions.Transactions.IsInUse)
             || (feature == Feature.IfPresent && member.Regions.Presence.IsInUse)
+            || (feature == Feature.SharedKeys && member.Regions.Sharing.IsInUse)
             || (feature == Feature.TopicSettings && member.Queue.Settings.AreExtended)
             || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(member.Queue))
             || ((feature == Feature.ConsumerProtocol || feature == Feature.KafkaListeners)

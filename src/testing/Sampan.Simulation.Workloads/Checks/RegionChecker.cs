@@ -50,6 +50,9 @@ internal sealed class RegionChecker
     /// <summary>What has happened to writes across regions.</summary>
     public TransactionCounts Transactions { get; } = new();
 
+    /// <summary>The keys to which many writes add.</summary>
+    public BusyKeys Busy { get; } = new();
+
     /// <summary>Whether a move is open.</summary>
     public bool HasOpenMove => _regions.Values.Any(region => region.Move is not null);
 
@@ -95,6 +98,9 @@ internal sealed class RegionChecker
                 when _executed.Add((id, position.Session, position.Sequence)):
                 Stepped(id, region, command, result);
                 break;
+            case RegionCommandKind.ReserveForRead when result.Status == RegionStatus.Done:
+                Transactions.Add(TransactionEvent.ReadReserved);
+                break;
             case RegionCommandKind.PrepareMove when result.Status == RegionStatus.Done:
                 region.Move = result.Region?.Move;
                 break;
@@ -135,10 +141,13 @@ internal sealed class RegionChecker
         }
 
         var isBatch = RegionFormat.SplitCommand(command).Kind == RegionCommandKind.WriteEach;
-        foreach (var (index, operation) in (RegionFormat.OperationsOf(command) ?? []).Index())
+        var operations = RegionFormat.OperationsOf(command) ?? [];
+        Busy.Commit(isBatch ? [] : operations, all.Revision);
+        foreach (var (index, operation) in operations.Index())
         {
             if ((isBatch ? BatchFormat.ResultOfWrite(all, index) : all) is { Status: RegionStatus.Done } result)
             {
+                Busy.Commit(isBatch ? [operation] : [], result.Revision);
                 Executed(id, region, operation, result.Revision);
             }
         }
@@ -154,6 +163,7 @@ internal sealed class RegionChecker
             }
 
             Transactions.Executed(step, result, command.TimeTicks);
+            Busy.Executed(step, result);
             if (result.Status == RegionStatus.Done && step.Kind != TransactionStepKind.Probe)
             {
                 Array.ForEach(step.Operations, operation => Executed(id, region, operation, result.Revision));

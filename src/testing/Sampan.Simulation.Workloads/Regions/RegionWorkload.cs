@@ -54,7 +54,8 @@ internal sealed class RegionWorkload : IPartClients
         _newAgent = () => new MoveAgent(
             regions, _checker, new RegionReports(world, clients, prng.Fork()), RequestTimeout, _clock, prng.Fork());
         _transactions = world.Shape.Workload == SimulatedWorkload.Transactions
-            ? new TransactionWorkload(world, clients, new Bank(_history), _checker.Transactions, prng.Fork())
+            ? new TransactionWorkload(
+                world, clients, new Bank(_history), _checker.Busy, _checker.Transactions, prng.Fork())
             : null;
     }
 

@@ -24,6 +24,9 @@ internal enum TransactionEvent
     /// <summary>A step met the intent or the reservation of another write.</summary>
     Conflict,
 
+    /// <summary>A read met additions that shared a key, and reserved it.</summary>
+    ReadReserved,
+
     /// <summary>An intent moved to another region.</summary>
     IntentMoved,
 

@@ -17,15 +17,19 @@ namespace Sampan.Simulation.Transactions;
 /// match the books, and no intent or record is left (I-106).
 /// </summary>
 internal sealed class TransactionWorkload(
-    SimulationWorld world, RegisterClients clients, Bank bank, TransactionCounts counts, Prng prng)
+    SimulationWorld world, RegisterClients clients, Bank bank, BusyKeys busy, TransactionCounts counts, Prng prng)
 {
     private static readonly TimeSpan _realInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _shortestInterval = TimeSpan.FromMilliseconds(30);
 
     private readonly ProgramClock _clock = new(world, speed: 1);
     private readonly List<StepProcess> _processes = [];
-    private readonly Dictionary<StoreId, (ulong Run, StepProcess Process, AbandonedWrites Job)> _members = [];
+    private readonly Dictionary<StoreId, Member> _members = [];
     private readonly uint _commandsPerFault = 16U << prng.NextBelow(3);
+
+    // Some runs stand for a cluster during an upgrade, whose regions begin to share keys late or never.
+    private readonly uint _checksPerSharing = prng.Chance(3, 4) ? 1U : 30U;
+    private readonly uint _busyInFour = (uint)prng.NextBelow(4);
 
     private BankCaller? _observer;
 
@@ -53,12 +57,13 @@ internal sealed class TransactionWorkload(
     /// <summary>Returns the action of a new caller, which restarts after each crash.</summary>
     public Func<Task> NewCaller()
     {
-        var (process, caller) = StartCaller();
+        var (process, caller, adder) = StartCaller();
         var observer = _observer ??= StartCaller(hasFaults: false).Caller;
         return () =>
         {
-            (process, caller) = process.Clock.HasEnded ? StartCaller() : (process, caller);
-            return Task.WhenAny(caller.ActAsync(observer), process.Ended).Unwrap();
+            (process, caller, adder) = process.Clock.HasEnded ? StartCaller() : (process, caller, adder);
+            var action = prng.Chance(_busyInFour, 4) ? adder.ActAsync() : caller.ActAsync(observer);
+            return Task.WhenAny(action, process.Ended).Unwrap();
         };
     }
 
@@ -68,9 +73,10 @@ internal sealed class TransactionWorkload(
     /// <summary>Records that a backup begins, and returns the check of its keys.</summary>
     public Action<List<FoundKey>> BeginBackup()
     {
-        var call = bank.Begin(Bank.Lists, []);
+        var (call, check) = (bank.Begin(Bank.Lists, []), busy.BeginRead("a backup", BusyKeys.All));
         return keys =>
         {
+            check(keys);
             var values = keys.ToDictionary(
                 found => $"{new Bytes(found.Key)}", found => $"{new Bytes(found.Value)}", StringComparer.Ordinal);
             bank.Audit("a backup", call, values.GetValueOrDefault);
@@ -118,12 +124,15 @@ internal sealed class TransactionWorkload(
         return (process, new RegionReports(world, clients, prng.Fork()) { Connect = process.Connect });
     }
 
-    private (StepProcess Process, BankCaller Caller) StartCaller(bool hasFaults = true)
+    private (StepProcess Process, BankCaller Caller, BusyCaller Adder) StartCaller(bool hasFaults = true)
     {
         var (process, directory) = StartProcess(isCaller: true, hasFaults);
         process.Clock.WallOffset = TimeSpan.FromSeconds(prng.Chance(1, 4) ? prng.NextBetween(-100, 100) : 0);
         var store = new KeyValueStore(directory, RegionWorkload.RequestTimeout, process.Clock);
-        return (process, new BankCaller(store, bank, counts, process.Clock, prng.Fork()));
+        return (
+            process,
+            new BankCaller(store, bank, counts, process.Clock, prng.Fork()),
+            new BusyCaller(store, busy, process.Clock, prng.Fork()));
     }
 
     private void CheckMembers()
@@ -146,11 +155,17 @@ internal sealed class TransactionWorkload(
                 var (process, directory) = StartProcess(isCaller: false);
                 var router = new RegionRouter(directory, RegionWorkload.RequestTimeout, process.Clock);
                 var job = new AbandonedWrites(router, process.Clock) { Patience = _shortestInterval / 2 };
-                _members[store.Id] = member = (store.ProcessRun, process, job);
+                _members[store.Id] = member = new(store.ProcessRun, process, job, directory);
             }
 
             member.Process.Clock.WallOffset = store.WallSkew;
             member.Job.Check(ListLed(store));
+            foreach (var (region, _) in ListLed(store).Where(one => !one.Item2.SharesKeys))
+            {
+                _ = prng.Chance(1, _checksPerSharing)
+                    ? member.Regions.Open(region).ProposeAsync(RegionFormat.ShareKeys(), term: null, default).AsTask()
+                    : null;
+            }
         }
 
         // In a slow cluster, impatient members would abort every attempt.
@@ -189,4 +204,6 @@ internal sealed class TransactionWorkload(
             PlanClockJump();
         }
     });
+
+    private readonly record struct Member(ulong Run, StepProcess Process, AbandonedWrites Job, RegionReports Regions);
 }

@@ -132,6 +132,15 @@ internal sealed class TestRegions : IRegionDirectory
         ? null
         : new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "upgrade member 3");
 
+    /// <summary>Lets additions share keys, as the members do after the first conflict.</summary>
+    public void ShareKeys()
+    {
+        foreach (var region in _regions.Values)
+        {
+            region.Apply(RegionFormat.ShareKeys());
+        }
+    }
+
     public RegionReport ReportOf(int region) => ((Region)Open(Id(region))).Report;
 
     /// <summary>Begins a move, which leaves the keys without a region.</summary>

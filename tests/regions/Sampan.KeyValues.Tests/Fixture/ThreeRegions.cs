@@ -33,6 +33,10 @@ internal sealed class ThreeRegions
     /// <summary>Returns another client, whose clock stands still by default.</summary>
     public KeyValueStore NewStore(ManualTime? time = null) => new(Regions, _timeout, time ?? new ManualTime());
 
+    /// <summary>Returns a client that is far from the regions.</summary>
+    public KeyValueStore NewStore(ManualTime time, TimeSpan roundTrip) =>
+        new(new DistantRegions(Regions, roundTrip, time), _timeout, time);
+
     /// <summary>Delays the next step of a kind until the result is completed.</summary>
     public TaskCompletionSource Delay(TransactionStepKind kind)
     {
@@ -53,6 +57,17 @@ internal sealed class ThreeRegions
             Regions.TimeTicks += TimeSpan.TicksPerSecond;
             Abandoned.Check(Regions.Deadlines);
             Time.Advance(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    /// <summary>Lets time pass in small steps, in which posted work runs.</summary>
+    public void Step(int milliseconds)
+    {
+        for (var i = 0; i < milliseconds; i++)
+        {
+            Regions.TimeTicks += TimeSpan.TicksPerMillisecond;
+            Time.Advance(TimeSpan.FromMilliseconds(1));
+            Regions.RunPosted();
         }
     }
 

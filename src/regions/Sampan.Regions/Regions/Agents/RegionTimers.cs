@@ -46,13 +46,20 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
         if (host.StatusOf(RegionNumber.Placement)?.Configuration is { } members)
         {
             // The first write across regions can come while a member is down.
-            Feature[] features = [Feature.Transactions, Feature.IfPresent];
+            Feature[] features = [Feature.Transactions, Feature.IfPresent, Feature.SharedKeys];
             host.Jobs.Begin("ask for features", key: 0, ended => host.Features.PrepareAsync(members, ended, features));
         }
 
         var now = host.Time.GetUtcNow().UtcTicks;
         foreach (var (group, region) in store.Machines.All)
         {
+            // The format prevents a rollback, so a cluster begins to use it only when it has had a conflict.
+            if (region.Deadlines is { SharesKeys: false, LastRow: > 0, Conflicts: var conflicts }
+                && (conflicts > 0 || (Leads(group) && store.Sharing.IsInUse)))
+            {
+                host.Jobs.Begin("let additions share keys", group.Value, stopping => TryShareAsync(group, stopping));
+            }
+
             // Only this replica knows of its view, so a follower proposes the command too.
             var (expiry, view, hold, _, _) = region.Deadlines;
             if (IsDue(view, now) || ((IsDue(expiry, now) || (hold.IsOpen && hold.EndTicks > now)) && Leads(group)))
@@ -73,6 +80,20 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
         catch (RaftException)
         {
             // A member is not upgraded yet, which is no failure.
+        }
+    }
+
+    private async Task TryShareAsync(GroupId group, CancellationToken stopping)
+    {
+        try
+        {
+            await store.Sharing.EnsureAsync(host).ConfigureAwait(false);
+            await new LocalChannel(group, host).ProposeAsync(RegionFormat.ShareKeys(), term: null, stopping)
+                .ConfigureAwait(false);
+        }
+        catch (RaftException)
+        {
+            // A member is not upgraded yet, or the region has no leader.
         }
     }
 

@@ -15,6 +15,10 @@ internal sealed class DurableRegions : IStateMachineFactory
     private readonly RegionMachineFactory _machines;
     private readonly ConcurrentDictionary<GroupId, DurableRegion> _regions = new();
 
+    // Guards the conflicts of deleted regions, and their deletion.
+    private readonly Lock _gate = new();
+    private long _earlierConflicts;
+
     /// <summary>Regions in this storage.</summary>
     public DurableRegions(IRegionStorage storage)
     {
@@ -33,13 +37,27 @@ internal sealed class DurableRegions : IStateMachineFactory
     /// <summary>The regions of this store, in any order.</summary>
     public IEnumerable<KeyValuePair<GroupId, DurableRegion>> All => _regions;
 
+    /// <summary>The <see cref="RegionDeadlines.Conflicts"/> of all regions since the start. Any thread.</summary>
+    public long CountConflicts()
+    {
+        lock (_gate)
+        {
+            return _earlierConflicts + _regions.Sum(pair => pair.Value.Deadlines.Conflicts);
+        }
+    }
+
     /// <summary>Finds a region of this store.</summary>
     public DurableRegion? Find(GroupId group) => _regions.GetValueOrDefault(group);
 
     /// <inheritdoc/>
     public void Delete(GroupId group)
     {
-        _regions.TryRemove(group, out var region);
+        DurableRegion? region;
+        lock (_gate)
+        {
+            _earlierConflicts += _regions.TryRemove(group, out region) ? region.Deadlines.Conflicts : 0;
+        }
+
         region?.Close();
         _machines.Delete(group);
     }

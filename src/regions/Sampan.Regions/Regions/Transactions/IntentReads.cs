@@ -1,5 +1,7 @@
+using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Routing;
 using Sampan.Sessions;
@@ -21,15 +23,49 @@ internal static class IntentReads
         CancellationToken cancellation)
     {
         var read = await ExpiryReads.ReadAsync(region, query, consistency, time, cancellation).ConfigureAwait(false);
-        var (delay, waited) = (TimeSpan.Zero, TimeSpan.Zero);
-        while (RegionResult.FindIntent(read.Answer) is { LastRow: var lastRow } && waited < _waitMax)
+        var (delay, waited, id) = (TimeSpan.Zero, TimeSpan.Zero, unchecked((ulong)time.GetTimestamp()));
+        List<KeyRange>? reserved = null;
+        try
         {
-            await Task.Delay(delay, time, cancellation).ConfigureAwait(false);
-            var again = BlockedReads.Repeat(query.Span, consistency == ReadConsistency.Local ? 0 : lastRow);
-            read = await ExpiryReads.ReadAsync(region, again, consistency, time, cancellation).ConfigureAwait(false);
-            (delay, waited) = (RegionRouter.Next(delay), waited + delay);
-        }
+            while (RegionResult.FindIntent(read.Answer) is var (_, lastRow, busy) && waited < _waitMax)
+            {
+                var isLocal = consistency == ReadConsistency.Local;
+                if (!isLocal && busy is { } keys && reserved?.Exists(range => range.Includes(keys)) != true)
+                {
+                    (reserved ??= []).Add(keys);
+                    await TrySendAsync(region, KeyReservations.EncodeForRead(id, keys, ends: false), cancellation)
+                        .ConfigureAwait(false);
+                }
 
-        return read;
+                await Task.Delay(delay, time, cancellation).ConfigureAwait(false);
+                var again = BlockedReads.Repeat(query.Span, isLocal ? 0 : lastRow);
+                read = await ExpiryReads.ReadAsync(region, again, consistency, time, cancellation)
+                    .ConfigureAwait(false);
+
+                // Writes wait for a read that has a reservation, so it looks often.
+                waited += delay;
+                delay = reserved is null ? RegionRouter.Next(delay) : RegionRouter.Next(TimeSpan.Zero) + (waited / 8);
+            }
+
+            return read;
+        }
+        finally
+        {
+            reserved?.ForEach(
+                keys => _ = TrySendAsync(region, KeyReservations.EncodeForRead(id, keys, ends: true), default));
+        }
+    }
+
+    // Without its reservation, the read may still succeed. A reservation that is not ended expires.
+    private static async Task TrySendAsync(IGroupChannel region, byte[] command, CancellationToken cancellation)
+    {
+        try
+        {
+            await region.ProposeAsync(command, term: null, cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException)
+        {
+            // The next read reports a lasting failure.
+        }
     }
 }

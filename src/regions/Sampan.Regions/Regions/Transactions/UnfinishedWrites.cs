@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Machine.Writes;
 
 namespace Sampan.Regions.Transactions;
 
@@ -49,14 +50,23 @@ internal sealed class UnfinishedWrites
             return page;
         }
 
-        var changed = intents.Select(intent => intent.Key).ToHashSet(new ByteEquality());
-        List<FoundKey> keys =
-        [
-            .. page.Found.Where(found => !changed.Contains(found.Key)),
-            .. from intent in intents
-               where intent.Kind == RowKind.Put
-               select new FoundKey(intent.Key, RevisionOf(intent), intent.Value) { ExpiresTicks = intent.ExpiresTicks },
-        ];
+        var byKey = page.Found.ToDictionary(found => found.Key, new ByteEquality());
+        foreach (var intent in intents)
+        {
+            byKey.Remove(intent.Key, out var before);
+            var value = intent.Kind == RowKind.Add
+                ? OperationEffects.TextOf(
+                    OperationEffects.NumberIn(new(before.Revision, before.Value)).GetValueOrDefault()
+                    + intent.Addition.Amount)
+                : intent.Value;
+            if (intent.Kind != RowKind.Delete)
+            {
+                var revision = Math.Max(RevisionOf(intent), before.Revision);
+                byKey[intent.Key] = new(intent.Key, revision, value) { ExpiresTicks = intent.ExpiresTicks };
+            }
+        }
+
+        var keys = byKey.Values.ToList();
         keys.Sort(static (one, other) => one.Key.Span.SequenceCompareTo(other.Key.Span));
         return new RegionResult { Status = RegionStatus.Done, Found = keys, Next = page.Next };
     }

@@ -1,0 +1,140 @@
+using Sampan.Base;
+using Sampan.Routing;
+
+namespace Sampan.Transactions;
+
+/// <summary>
+/// Limits how many writes across regions a client attempts at once, for each key that has refused one and in all. The
+/// others wait here, the oldest first. Otherwise hundreds would poll a busy key, and an overload would let all of them
+/// miss their deadlines. Correctness does not depend on this. Any thread.
+/// </summary>
+internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
+{
+    private const int WidthMax = 512;
+
+    // Each addition that succeeds makes room for so many more, until the key refuses one again.
+    private const int Growth = 3;
+
+    // An attempt that takes longer may wait for an unavailable region, which the next write does not need.
+    private static readonly TimeSpan _turnMax = TimeSpan.FromMilliseconds(500);
+
+    // Guards the lines. That of a key exists while a write is in it.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Bytes, Line> _byKey = [];
+    private readonly Line _all = new(key: null) { Width = WidthMax };
+
+    /// <summary>Returns the first of these keys for which writes take turns; null if there is none.</summary>
+    public Bytes? FindBusy(IEnumerable<Bytes> keys)
+    {
+        lock (_gate)
+        {
+            return _byKey.Count == 0 ? default(Bytes?) : keys.Where(_byKey.ContainsKey).Cast<Bytes?>().FirstOrDefault();
+        }
+    }
+
+    /// <summary>Waits for a turn at a key or, with null, among all writes. The caller must end it.</summary>
+    public ValueTask<Turn> BeginAsync(Bytes? key, long startTicks)
+    {
+        lock (_gate)
+        {
+            var line = key is not { } some ? _all : _byKey.GetValueOrDefault(some) ?? (_byKey[some] = new(some));
+            if (line.Running < line.Width && line.Waiting.Count == 0)
+            {
+                line.Running++;
+                return new(new Turn(line, line.Period));
+            }
+
+            var waiter = new Waiter();
+            line.Waiting.Enqueue(waiter, startTicks);
+            line.Timer ??= time.CreateTimer(_ => EndPeriod(line), state: null, _turnMax, _turnMax);
+            return new(waiter.Task);
+        }
+    }
+
+    /// <summary>The key of a turn has refused its write, so only one write at a time tries again.</summary>
+    public void Narrow(Turn turn)
+    {
+        lock (_gate)
+        {
+            turn.Line.Width = 1;
+        }
+    }
+
+    /// <summary>Lets the next writes begin. More of them begin after an operation that can share the key.</summary>
+    public void End(Turn turn, bool widens)
+    {
+        lock (_gate)
+        {
+            var line = turn.Line;
+            line.Running -= turn.Period == line.Period ? 1 : 0;
+            line.Width = Math.Min(line.Width + (widens ? Growth : 0), WidthMax);
+            Admit(line);
+        }
+    }
+
+    private void EndPeriod(Line line)
+    {
+        lock (_gate)
+        {
+            (line.Running, line.Period) = (0, line.Period + 1);
+            Admit(line);
+        }
+    }
+
+    // The caller holds the lock.
+    private void Admit(Line line)
+    {
+        for (; line.Running < line.Width && line.Waiting.TryDequeue(out var waiter, out _); line.Running++)
+        {
+            waiter.Turn = new Turn(line, line.Period);
+            directory.Post(waiter);
+        }
+
+        if (line.Waiting.Count == 0)
+        {
+            line.Timer?.Dispose();
+            line.Timer = null;
+        }
+
+        if (line is { Key: { } key, Waiting.Count: 0 } && (line.Running == 0 || line.Width == WidthMax)
+            && _byKey.GetValueOrDefault(key) == line)
+        {
+            _byKey.Remove(key);
+        }
+    }
+
+    /// <summary>The permission for one attempt.</summary>
+    internal readonly record struct Turn(Line Line, long Period);
+
+    /// <summary>The writes that take turns.</summary>
+    internal sealed class Line(Bytes? key)
+    {
+        /// <summary>Their key; null for all writes.</summary>
+        public Bytes? Key => key;
+
+        /// <summary>How many may run.</summary>
+        public int Width { get; set; } = 1;
+
+        /// <summary>How many of this period run.</summary>
+        public int Running { get; set; }
+
+        /// <summary>Rises when the running writes are forgotten.</summary>
+        public long Period { get; set; }
+
+        /// <summary>Runs while writes wait.</summary>
+        public ITimer? Timer { get; set; }
+
+        /// <summary>The writes that wait, by their start times.</summary>
+        public PriorityQueue<Waiter, long> Waiting { get; } = new();
+    }
+
+    /// <summary>A write that waits.</summary>
+    internal sealed class Waiter : TaskCompletionSource<Turn>, ICompletion
+    {
+        /// <summary>The turn that it has got.</summary>
+        public Turn Turn { get; set; }
+
+        /// <inheritdoc/>
+        public void Complete() => SetResult(Turn);
+    }
+}

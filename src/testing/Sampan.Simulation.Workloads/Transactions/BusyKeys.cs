@@ -1,0 +1,100 @@
+using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Machine.Writes;
+
+namespace Sampan.Simulation.Transactions;
+
+/// <summary>
+/// The numbers of a few keys to which many writes add at once (I-105). It executes each write at its decision, as if
+/// there were no intents. Each condition and each read must fit that order.
+/// </summary>
+internal sealed class BusyKeys
+{
+    private readonly Dictionary<UInt128, List<WriteOperation>> _prepared = [];
+
+    // These conditions must stay false while their writes have intents.
+    private readonly List<(UInt128 Id, WriteOperation Operation)> _failed = [];
+
+    // The values of all keys after each write.
+    private readonly List<StoredValue[]> _states = [new StoredValue[All.Count]];
+
+    /// <summary>The keys, which lie between those of the lists.</summary>
+    public static IReadOnlyList<string> All { get; } = ["b#", "f#", "k#"];
+
+    /// <summary>A region has executed a step.</summary>
+    public void Executed(TransactionStep step, RegionResult result)
+    {
+        if (result.Status == RegionStatus.ConditionFailed)
+        {
+            Require(step.Operations[result.Failed], holds: false);
+            var hasIntent = step.Kind == TransactionStepKind.Prepare;
+            _failed.AddRange(hasIntent ? [(step.Id, step.Operations[result.Failed])] : []);
+        }
+        else if (step.Kind == TransactionStepKind.Resolve)
+        {
+            _failed.RemoveAll(one => one.Id == step.Id);
+        }
+        else if (result.Status == RegionStatus.Done && step.Kind == TransactionStepKind.Prepare)
+        {
+            _prepared[step.Id] = [.. _prepared.GetValueOrDefault(step.Id, []), .. step.Operations];
+        }
+        else if (result.Status == RegionStatus.Done
+            && step.Kind is TransactionStepKind.Write or TransactionStepKind.Decide)
+        {
+            Commit([.. _prepared.GetValueOrDefault(step.Id, []), .. step.Operations], result.Revision);
+        }
+    }
+
+    /// <summary>A write has taken effect.</summary>
+    public void Commit(IEnumerable<WriteOperation> operations, ulong revision)
+    {
+        var next = _states[^1].ToArray();
+        foreach (var operation in operations)
+        {
+            Require(operation, holds: true);
+            if (PositionOf(operation.Key) is >= 0 and var key && operation.Kind != OperationKind.Check)
+            {
+                var value = OperationEffects.ValueAfter(operation, next[key]).GetValueOrDefault();
+                var highest = Math.Max(revision, next[key].Revision);
+                next[key] = operation.Kind == OperationKind.Delete ? default : new(highest, value);
+            }
+        }
+
+        _states.AddRange(next.SequenceEqual(_states[^1]) ? [] : [next]);
+        _failed.ForEach(one => Require(one.Operation, holds: false));
+    }
+
+    /// <summary>Begins a read of some keys at one point in time, and returns the check of what it has found.</summary>
+    public Action<IEnumerable<FoundKey>> BeginRead(string reader, IReadOnlyList<string> keys)
+    {
+        var first = _states.Count - 1;
+        return found =>
+        {
+            var seen = keys.Select(key => (
+                Key: PositionOf(((Bytes)key).Memory),
+                Found: found.FirstOrDefault(one => new Bytes(one.Key) == key))).ToArray();
+            if (!_states.Skip(first).Any(state => Array.TrueForAll(seen, one =>
+                one.Found.Value.Span.SequenceEqual(state[one.Key].Value.Span)
+                && one.Found.Revision >= state[one.Key].Revision)))
+            {
+                var values = seen.Select(one => $"{All[one.Key]}={new Bytes(one.Found.Value)}@{one.Found.Revision}");
+                throw new SimulationFailedException(
+                    $"{reader} has {string.Join(", ", values)}, which the writes never left (I-105)");
+            }
+        };
+    }
+
+    private static int PositionOf(ReadOnlyMemory<byte> key) => All.ToList().IndexOf($"{new Bytes(key)}");
+
+    private void Require(in WriteOperation operation, bool holds)
+    {
+        if (PositionOf(operation.Key) is >= 0 and var key
+            && OperationEffects.Judge(operation, _states[^1][key]) == RegionStatus.Done != holds)
+        {
+            throw new SimulationFailedException(
+                $"the condition {operation.Condition} {unchecked((long)operation.Revision)} on {All[key]} has "
+                + $"{(holds ? "held" : "failed")} at {new Bytes(_states[^1][key].Value)} (I-105)");
+        }
+    }
+}

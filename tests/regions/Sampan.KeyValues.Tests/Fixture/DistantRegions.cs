@@ -1,0 +1,48 @@
+using Sampan.Base;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement.Rules;
+using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Transactions;
+using Sampan.Routing;
+using Sampan.Sessions;
+
+namespace Sampan.KeyValues.Tests.Fixture;
+
+/// <summary>Regions whose answers take a long time. Reads wait for intents near the regions, as in a member.</summary>
+internal sealed class DistantRegions(TestRegions regions, TimeSpan roundTrip, TimeProvider time) : IRegionDirectory
+{
+    public IGroupChannel Open(GroupId region) => new Channel(regions.Open(region), roundTrip, time);
+
+    public Task<IReadOnlyCollection<RegionRoute>> ReadRoutesAsync(
+        bool wantsAll, ReadConsistency consistency, CancellationToken cancellation) =>
+        regions.ReadRoutesAsync(wantsAll, consistency, cancellation);
+
+    public Task<bool> AreKeptTogetherAsync(
+        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last, CancellationToken cancellation) =>
+        regions.AreKeptTogetherAsync(first, last, cancellation);
+
+    public Task<bool> IsUpgradedAsync() => regions.IsUpgradedAsync();
+
+    public void Post(ICompletion work) => regions.Post(work);
+
+    public Task SetRuleAsync(PlacementRule rule, CancellationToken cancellation) =>
+        regions.SetRuleAsync(rule, cancellation);
+
+    private sealed class Channel(IGroupChannel region, TimeSpan roundTrip, TimeProvider time) : IGroupChannel
+    {
+        public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
+            ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)
+        {
+            await Task.Delay(roundTrip, time, cancellation);
+            return await region.ProposeAsync(command, term, cancellation);
+        }
+
+        public async ValueTask<ReadResult> ReadAsync(
+            ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation)
+        {
+            await Task.Delay(roundTrip, time, cancellation);
+            return await IntentReads.ReadAsync(region, query, consistency, time, cancellation);
+        }
+    }
+}
