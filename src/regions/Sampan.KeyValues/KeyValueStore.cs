@@ -312,10 +312,14 @@ public sealed class KeyValueStore
     /// Reserves numbers of a sequence for this caller, and returns the first one. A new sequence begins with 1. Numbers
     /// are never given twice; some are left out if a caller does not use them.
     /// </summary>
+    /// <remarks>
+    /// With the defaults of release 0.3, this also holds after a restore, a recovery or an import: from then on, all
+    /// sequences continue at the time in microseconds, including new ones.
+    /// </remarks>
     public async ValueTask<long> NextAsync(Bytes sequence, int count = 1, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
-        return await AddAsync(sequence, count, cancellation).ConfigureAwait(false) - count + 1;
+        return await Sequences.NextAsync(this, sequence, count, cancellation).ConfigureAwait(false);
     }
 
     /// <inheritdoc cref="WriteAsync(IReadOnlyList{KeyWrite}, CancellationToken)"/>

@@ -34,6 +34,18 @@ internal sealed class UsageChecks(bool hasDefaults03, Action<string>? warn)
         "a transaction reads a key through the store after changing it, and gets the value without that change. Call "
         + "GetAsync of that transaction, or set Defaults to 0.3");
 
+    /// <summary>Returns whether a sequence that was restored may skip the numbers that it could repeat.</summary>
+    public bool MayRaiseSequence()
+    {
+        if (!hasDefaults03)
+        {
+            Warn("the keys were restored, recovered or imported, so a sequence can repeat numbers. Add enough to each "
+                + "sequence, or set Defaults to 0.3, which makes sequences continue at the time in microseconds");
+        }
+
+        return hasDefaults03;
+    }
+
     /// <summary>A caller changes the key of a lock that this client holds.</summary>
     public void OnWriteToLock(ReadOnlySpan<byte> key)
     {

@@ -163,6 +163,21 @@ public sealed class UsageTests
         Assert.True((await store.WriteAsync(second.CheckHeld(), KeyWrite.Add("a", 1))).Succeeded);
     }
 
+    [Theory]
+    [InlineData(true, 1_800_000_000_000_002, 0)]
+    [InlineData(false, 2, 1)]
+    public async Task Sequence_continues_at_the_time_after_a_restore(bool isStrict, long expected, int warnings)
+    {
+        var store = NewStore(isStrict);
+        Assert.Equal(1, await store.NextAsync("order"));
+
+        await store.Revisions.RaiseAsync(1_800_000_000_000_000, default);
+
+        Assert.InRange(await store.NextAsync("order"), expected, expected + 1);
+        Assert.Equal(await store.NextAsync("order") + 1, await store.NextAsync("order"));
+        Assert.Equal(warnings, _warnings.Count);
+    }
+
     private KeyValueStore NewStore(bool isStrict)
     {
         SynchronizationContext.SetSynchronizationContext(null);
