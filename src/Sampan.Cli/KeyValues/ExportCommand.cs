@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Runtime.CompilerServices;
 using System.Text;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
@@ -26,6 +25,7 @@ internal static class ExportCommand
             Description = "The file to write, or - for standard output. A file is replaced only by a complete one.",
         };
         var prefix = KeyArguments.Key("--prefix", "Exports only the keys with this prefix, and their rules.");
+        var defaults = new DefaultsOption("fails if the keys cannot be read at one point in time");
         var command = new ExplainedCommand(
             "export",
             "Exports keys, values and placement rules to a text file.",
@@ -33,15 +33,15 @@ internal static class ExportCommand
             Each line has a key, a tab and the value, in key order. Lines without a tab hold
             the placement rules, the highest revision and the number of keys.
 
-            The export is not a consistent snapshot: a key that changes during the export
-            has either its old or its new value. For a backup, use `sampan backup save`.
+            The export shows one point in time, so it has all of each write or none of it.
+            At its start, writes wait for a moment. For a backup, use `sampan backup save`.
 
             Examples:
               sampan kv export keys.txt
               sampan kv export - --prefix user/
             """)
         {
-            file, prefix,
+            file, prefix, defaults,
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
@@ -50,7 +50,9 @@ internal static class ExportCommand
             var keys = parsed.GetValue(prefix);
             var rules = await ReadRulesAsync(client, keys, console.Error, cancellation);
             var progress = new KeyProgress(console.Error, total: 0, new BootTimeProvider());
-            var lines = ListLinesAsync(client.KeyValues(), keys, rules, progress, cancellation);
+            await using var exported = await ExportedKeys.OpenAsync(
+                client, keys, mayScan: !defaults.Includes03(parsed), console.Error, cancellation);
+            var lines = ListLinesAsync(exported, rules, progress);
             if (parsed.GetValue(file) is "-")
             {
                 await foreach (var line in lines)
@@ -87,11 +89,7 @@ internal static class ExportCommand
     }
 
     private static async IAsyncEnumerable<string> ListLinesAsync(
-        KeyValueStore store,
-        Bytes prefix,
-        PlacementRule[] rules,
-        KeyProgress progress,
-        [EnumeratorCancellation] CancellationToken cancellation = default)
+        ExportedKeys exported, PlacementRule[] rules, KeyProgress progress)
     {
         var inherits = rules.Any(rule => rule.Inherited != RuleValues.None);
         yield return inherits ? KeyFile.InheritanceFormatLine : KeyFile.FirstLine;
@@ -101,7 +99,7 @@ internal static class ExportCommand
         }
 
         var hasExpiring = false;
-        await foreach (var found in store.ScanAsync(prefix, cancellation: cancellation))
+        await foreach (var found in exported.Keys)
         {
             if (found.ExpiresAt is { } end)
             {
@@ -118,7 +116,7 @@ internal static class ExportCommand
             progress.Add();
         }
 
-        var revision = await store.Revisions.ReadHighestAsync(cancellation);
+        var revision = await exported.ReadRevisionAsync();
         yield return KeyFile.RevisionStart + revision.ToString(CultureInfo.InvariantCulture);
         yield return KeyFile.LastLineOf(progress.Keys);
     }

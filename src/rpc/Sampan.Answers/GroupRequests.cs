@@ -195,6 +195,16 @@ internal sealed class GroupRequests(
         Task SendAsync(ReadOnlyMemory<byte> part) => send(new() { Part = UnsafeByteOperations.UnsafeWrap(part) });
     }
 
+    /// <summary>Sends keys from one point in time, in parts.</summary>
+    public Task ExportAsync(ExportRequest request, Func<SaveResponse, Task> send, CancellationToken cancellation)
+    {
+        Divert(host.IsDamaged ? DiskState.Impaired : DiskState.Stopped);
+        return find(new GroupId(request.Group))?.ExportAsync(host, request.Prefix.Memory, SendAsync, cancellation)
+            ?? throw new RaftException(RaftErrorCode.UnknownGroup, RequestOutcome.NotApplied, "The group is unknown.");
+
+        Task SendAsync(ReadOnlyMemory<byte> part) => send(new() { Part = UnsafeByteOperations.UnsafeWrap(part) });
+    }
+
     /// <summary>The trailers of each answer, also of a failure: this store, and the one that leads the group.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> TrailersOf(ulong group) =>
     [

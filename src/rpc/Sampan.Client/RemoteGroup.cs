@@ -70,6 +70,10 @@ public sealed class RemoteGroup
     internal IAsyncEnumerable<ReadOnlyMemory<byte>> ReadClusterAsync(
         bool hasMessages, CancellationToken cancellation) => _channel.ReadBackupAsync(hasMessages, cancellation);
 
+    /// <summary>For a region, reads all keys of the cluster with a prefix, as the parts of an export.</summary>
+    internal IAsyncEnumerable<ReadOnlyMemory<byte>> ExportAsync(Bytes prefix, CancellationToken cancellation) =>
+        _channel.ExportAsync(prefix, cancellation);
+
     /// <summary>Returns the answer to a linearizable query in the format of the group's state machine.</summary>
     internal async Task<ReadOnlyMemory<byte>> ReadAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation)
     {

@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Sampan.Cli.KeyValues;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Auth;
 using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
@@ -136,6 +138,7 @@ public sealed class KvCommandTests : IDisposable
             "kv", "import", file, "--user", "ada:pw", "--endpoints", store.Options.ClientEndpoints[0].ToString());
         Assert.Equal(0, import.Code);
         Assert.StartsWith("Revisions are not raised, ", import.Error, StringComparison.Ordinal);
+        await AssertExportsOnlyUsersAsync($"http://{store.Options.ClientEndpoints[0]}");
 
         async Task<string> RunAsync(string? user, params string[] command)
         {
@@ -159,5 +162,21 @@ public sealed class KvCommandTests : IDisposable
         var run = await CommandRun.OfAsync(["kv", .. command]);
         Assert.Equal(1, run.Code);
         Assert.Contains(expected, run.Error, StringComparison.Ordinal);
+    }
+
+    private static async Task AssertExportsOnlyUsersAsync(string url)
+    {
+        using var client = new SampanClient(new SampanClientOptions
+        {
+            Addresses = [url],
+            UserName = "ada",
+            Password = "pw",
+            RequestTimeout = TimeSpan.FromMinutes(3),
+        });
+        await using var own = await ExportedKeys.OpenAsync(client, "user/", mayScan: false, TextWriter.Null, default);
+        Assert.Equal("user/2", $"{(await own.Keys.SingleAsync()).Key}");
+        var refusal = await Assert.ThrowsAsync<RaftException>(
+            () => ExportedKeys.OpenAsync(client, "user", mayScan: true, TextWriter.Null, default));
+        Assert.Equal(RaftErrorCode.AccessDenied, refusal.Code);
     }
 }

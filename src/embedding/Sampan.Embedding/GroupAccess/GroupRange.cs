@@ -95,6 +95,14 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     public virtual string? NameOf(GroupId group, ReadOnlyMemory<byte> command) =>
         (Machines as ICommandCatalog)?.NameOf(group, command);
 
+    /// <summary>Sends the keys with a prefix from one point in time, in parts.</summary>
+    public virtual Task ExportAsync(
+        StoreHost host,
+        ReadOnlyMemory<byte> prefix,
+        Func<ReadOnlyMemory<byte>, Task> receive,
+        CancellationToken cancellation) =>
+        throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, "The group has no keys.");
+
     /// <summary>Sends one backup of all these groups; null if each has its own.</summary>
     public Func<StoreHost, Func<ReadOnlyMemory<byte>, Task>, CancellationToken, Task>? SendBackupAsync { get; init; }
 }

@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using Sampan.Backups;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Io;
@@ -17,6 +19,9 @@ namespace Sampan.Regions;
 internal sealed class RegionRange : GroupRange
 {
     private readonly RegionStore _store;
+
+    // Every reader of keys can export them, so exports have a limit of their own, and cannot prevent backups.
+    private BackupSender? _exports;
 
     /// <summary>The regions of a store.</summary>
     public RegionRange(RegionStore store)
@@ -64,6 +69,17 @@ internal sealed class RegionRange : GroupRange
 
     /// <inheritdoc/>
     public override IGroupChannel ChannelTo(GroupId group, StoreHost host) => RegionChannel.Open(group, host);
+
+    /// <inheritdoc/>
+    public override Task ExportAsync(
+        StoreHost host,
+        ReadOnlyMemory<byte> prefix,
+        Func<ReadOnlyMemory<byte>, Task> receive,
+        CancellationToken cancellation) =>
+        LazyInitializer.EnsureInitialized(ref _exports, () => new BackupSender(host.Time)).SendAsync(
+            send => new BackupRun(host, _store, sources: null, send, cancellation).ExportAsync(KeyRange.Prefix(prefix)),
+            receive,
+            cancellation);
 
     /// <inheritdoc/>
     public override void AddInstruments(Meter meter) => RegionInstruments.Add(meter, _store);

@@ -56,6 +56,16 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
             return true;
         });
 
+    /// <inheritdoc/>
+    public override Task Export(
+        ExportRequest request, IServerStreamWriter<SaveResponse> responseStream, ServerCallContext context) =>
+        AnswerAsync(request.Group, context, async ended =>
+        {
+            await _requests.ExportAsync(request, part => responseStream.WriteAsync(part, ended), ended)
+                .ConfigureAwait(false);
+            return true;
+        });
+
     /// <summary>Only the application knows at which addresses it serves clients.</summary>
     public override Task<AddressesResponse> Addresses(AddressesRequest request, ServerCallContext context) =>
         Task.FromResult(new AddressesResponse());

@@ -150,8 +150,21 @@ internal sealed class GroupChannel : IGroupChannel
     }
 
     /// <summary>Reads the state on one store as a backup file, in parts.</summary>
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(
-        bool hasMessages, [EnumeratorCancellation] CancellationToken cancellation)
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(bool hasMessages, CancellationToken cancellation) =>
+        ReadPartsAsync(
+            (client, options) => client.Save(new SaveRequest { Group = _group, Messages = hasMessages }, options),
+            cancellation);
+
+    /// <summary>Reads the keys with a prefix from one point in time, in parts.</summary>
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ExportAsync(Bytes prefix, CancellationToken cancellation)
+    {
+        var request = new ExportRequest { Group = _group, Prefix = ByteString.CopyFrom(prefix.Span) };
+        return ReadPartsAsync((client, options) => client.Export(request, options), cancellation);
+    }
+
+    private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadPartsAsync(
+        Func<Groups.GroupsClient, CallOptions, AsyncServerStreamingCall<SaveResponse>> begin,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         AsyncServerStreamingCall<SaveResponse>? call = null;
         try
@@ -160,8 +173,7 @@ internal sealed class GroupChannel : IGroupChannel
                 async endpoint =>
                 {
                     call?.Dispose();
-                    call = endpoint.Client.Save(
-                        new SaveRequest { Group = _group, Messages = hasMessages }, endpoint.OptionsFor(cancellation));
+                    call = begin(endpoint.Client, endpoint.OptionsFor(cancellation));
                     await MoveNextAsync(endpoint, call, cancellation).ConfigureAwait(false);
                     return endpoint;
                 },

@@ -1,10 +1,12 @@
 using Sampan.Answers;
+using Sampan.Base;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
+using Sampan.Regions;
 using Sampan.Server.Queue;
 using Sampan.Server.Stores;
 using Sampan.Wire;
@@ -67,6 +69,7 @@ internal sealed class GroupService(
                     return true;
                 }).ConfigureAwait(false);
         })
+        .Streaming<ExportRequest, SaveResponse>("Export", ExportAsync)
         .Unary<AddressesRequest, AddressesResponse>("Addresses", (_, call) => AnswerAsync(
             EtcdGroup.Id.Value,
             call,
@@ -140,6 +143,23 @@ internal sealed class GroupService(
         && rights.ObjectionTo(user, group, command, isCommand: true) is null
             ? rights.AuditAsync(call, audited.Kind, audited.Subject, audited.IsFrequent)
             : ValueTask.CompletedTask;
+
+    private async Task ExportAsync(
+        GrpcStreamReader<ExportRequest> messages, GrpcStreamWriter<SaveResponse> responses, GrpcCall call)
+    {
+        var request = await messages.ReadAsync().ConfigureAwait(false) ?? new ExportRequest();
+        await AnswerAsync(
+            request.Group,
+            call,
+            async _ =>
+            {
+                var keys = new RequestedKeys(KeyRange.Prefix(request.Prefix.Memory), IsWrite: false);
+                await rights.CheckAsync(call, [keys]).ConfigureAwait(false);
+                await requests.ExportAsync(request, part => responses.WriteAsync(part).AsTask(), call.Cancellation)
+                    .ConfigureAwait(false);
+                return true;
+            }).ConfigureAwait(false);
+    }
 
     private async Task BatchAsync(
         GrpcStreamReader<BatchRequest> messages, GrpcStreamWriter<BatchResponse> responses, GrpcCall call)

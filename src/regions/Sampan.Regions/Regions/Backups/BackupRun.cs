@@ -38,7 +38,10 @@ internal sealed class BackupRun(
         _messages = sources?.BeginMessages(hasMessages, cancellation);
         try
         {
-            await RepeatAsync(hasMessages && _messages is not null).ConfigureAwait(false);
+            await RepeatAsync(
+                AttemptsMax,
+                regions => _messages?.TryFreezeAsync(() => TryFreezeAsync(regions)) ?? TryFreezeAsync(regions),
+                regions => SendAsync(regions, hasMessages && _messages is not null)).ConfigureAwait(false);
         }
         finally
         {
@@ -46,11 +49,51 @@ internal sealed class BackupRun(
         }
     }
 
-    private async Task RepeatAsync(bool hasMessages)
+    /// <summary>Sends the keys of a range instead, as the parts of <see cref="KeyExport"/>.</summary>
+    public Task ExportAsync(KeyRange keys) => RepeatAsync(AttemptsMax, TryFreezeKeysAsync, async regions =>
+    {
+        var (all, renewedAt) = (regions.List(), host.Time.GetTimestamp());
+        await send(KeyExport.EncodeStart(all.Max(region => region.Value.Revision))).ConfigureAwait(false);
+        foreach (var (region, _) in all)
+        {
+            await regions.ReadAsync(region, keys, SendPageAsync, cancellation).ConfigureAwait(false);
+        }
+
+        async Task SendPageAsync(RegionResult page)
+        {
+            // The thread that completed a read must be free for the next one.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            foreach (var part in KeyExport.Encode(page.Found))
+            {
+                await send(part).ConfigureAwait(false);
+                renewedAt = await RenewAsync(regions, renewedAt).ConfigureAwait(false);
+            }
+        }
+    });
+
+    /// <summary>Only freezes the regions and releases them, which gives a learner a recovery point.</summary>
+    public Task FreezeOnceAsync() => RepeatAsync(attemptsMax: 1, TryFreezeKeysAsync, _ => Task.CompletedTask);
+
+    private Task<bool> TryFreezeKeysAsync(FrozenRegions regions) =>
+        regions.TryFreezeAsync(() => Task.CompletedTask, cancellation);
+
+    private async Task<long> RenewAsync(FrozenRegions regions, long renewedAt)
+    {
+        if (host.Time.GetElapsedTime(renewedAt) >= _renewal)
+        {
+            renewedAt = host.Time.GetTimestamp();
+            await regions.NotifyAsync(BackupStep.Renew).ConfigureAwait(false);
+        }
+
+        return renewedAt;
+    }
+
+    private async Task RepeatAsync(
+        int attemptsMax, Func<FrozenRegions, Task<bool>> tryFreeze, Func<FrozenRegions, Task> read)
     {
         var directory = new RegionDirectory(group => new RegionChannel(group, host), _timeout, host.Time);
         var failures = new Dictionary<GroupId, int>();
-        for (var attempt = 1; attempt <= AttemptsMax; attempt++)
+        for (var attempt = 1; attempt <= attemptsMax; attempt++)
         {
             var id = host.NextRandom();
             var regions = new FrozenRegions(directory, id, _timeout, host.Time)
@@ -60,10 +103,9 @@ internal sealed class BackupRun(
             };
             try
             {
-                if (await (_messages?.TryFreezeAsync(() => TryFreezeAsync(regions)) ?? TryFreezeAsync(regions))
-                    .ConfigureAwait(false))
+                if (await tryFreeze(regions).ConfigureAwait(false))
                 {
-                    await SendAsync(regions, hasMessages).ConfigureAwait(false);
+                    await read(regions).ConfigureAwait(false);
                     return;
                 }
             }
@@ -75,14 +117,14 @@ internal sealed class BackupRun(
             }
 
             // The writes that have waited come first, and two backups do not meet again.
-            await Task.Delay(TimeSpan.FromMilliseconds(attempt * (250 + (long)(id % 250))), host.Time, cancellation)
-                .ConfigureAwait(false);
+            var pause = TimeSpan.FromMilliseconds(attempt < attemptsMax ? attempt * (250 + (long)(id % 250)) : 0);
+            await Task.Delay(pause, host.Time, cancellation).ConfigureAwait(false);
         }
 
         throw new RaftException(
             RaftErrorCode.Busy,
             RequestOutcome.NotApplied,
-            $"the regions could not be frozen together within a second, in {AttemptsMax} attempts: look for warnings "
+            $"the regions could not be frozen together within a second, in {attemptsMax} attempts: look for warnings "
             + "in `sampan region list`, or retry while clients write to fewer regions");
     }
 
@@ -164,11 +206,7 @@ internal sealed class BackupRun(
             for (var sent = 0; sent < bytes.Length; sent += MessageBytesMax)
             {
                 await send(bytes.Slice(sent, Math.Min(MessageBytesMax, bytes.Length - sent))).ConfigureAwait(false);
-                if (host.Time.GetElapsedTime(renewedAt) >= _renewal)
-                {
-                    renewedAt = host.Time.GetTimestamp();
-                    await regions.NotifyAsync(BackupStep.Renew).ConfigureAwait(false);
-                }
+                renewedAt = await RenewAsync(regions, renewedAt).ConfigureAwait(false);
             }
         }
     }

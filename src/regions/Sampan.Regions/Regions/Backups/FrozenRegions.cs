@@ -94,9 +94,15 @@ internal sealed class FrozenRegions(IRegionDirectory directory, ulong id, TimeSp
     }
 
     /// <summary>Passes the pages of a region's view to a receiver.</summary>
-    public async Task ReadAsync(GroupId region, Func<RegionResult, Task> receive, CancellationToken cancellation)
+    public Task ReadAsync(GroupId region, Func<RegionResult, Task> receive, CancellationToken cancellation) =>
+        ReadAsync(region, KeyRange.All, receive, cancellation);
+
+    /// <summary>The same for those keys of the view that are in a range.</summary>
+    public async Task ReadAsync(
+        GroupId region, KeyRange wanted, Func<RegionResult, Task> receive, CancellationToken cancellation)
     {
-        for (var rest = _held[region].Range; rest is { } keys;)
+        var rest = _held[region].Range is { } all && all.Overlaps(wanted) ? all.Within(wanted) : default(KeyRange?);
+        while (rest is { } keys)
         {
             var query = RegionBackups.EncodeScan(id, keys);
             var page = await ReadViewAsync(region, query, cancellation).ConfigureAwait(false);
