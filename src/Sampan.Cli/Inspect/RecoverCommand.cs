@@ -6,6 +6,7 @@ using Sampan.Etcd.Machine;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Hosting;
+using Sampan.Regions.Recovery;
 using Sampan.Storage.Recovery;
 using Spectre.Console;
 
@@ -46,7 +47,9 @@ internal static class RecoverCommand
             its data. Acknowledged writes that only other members have are lost. Afterward,
             the member rejects the other members, even if their data directories are empty.
             Revisions, fencing tokens and offsets continue at the current time, and open
-            sagas wait for an operator. The member can be a learner at a second site.
+            sagas wait for an operator. The member can be a learner at a second site. If
+            clients write across regions, its keys then return to its recovery point, at
+            which all these writes are whole.
 
             Without {Confirmation}, the command only shows what it would do. Before you add
             that flag:
@@ -104,6 +107,7 @@ internal static class RecoverCommand
             var recovery = Recovery(machine, path, etcd, wanted, discards);
             var planned = recovery.Look();
             RecoveryView.Show(planned, isConfirmed, output);
+            RecoveryView.ShowPoint(planned, PointFile.Read(machine.Files, path)?.Time, machine.Time, output);
             if (DescribeDamage(all, discards) is { } damage)
             {
                 output.WriteLine(damage);

@@ -37,6 +37,28 @@ internal static class RecoveryView
         ShowLoss(plan, console);
     }
 
+    /// <summary>Writes what the plan means for writes across regions, with the time of the recovery point.</summary>
+    public static void ShowPoint(RecoveryPlan plan, DateTimeOffset? point, TimeProvider time, IAnsiConsole console)
+    {
+        var regions = plan.Groups.Select(group => RegionNumber.Of(group.Found.Group))
+            .Count(region => region > 0 && !RegionNumber.IsQueue(region));
+        if (plan.IsNeeded && point is { } known)
+        {
+            var age = Number((ulong)Math.Max(0, (time.GetUtcNow() - known).TotalSeconds));
+            console.WriteLine(
+                "If clients write across regions, the key-value store continues from its recovery point of "
+                + $"{Printing.Time(known.UtcTicks)}, {age} s ago, or from a later one in its log. All writes up to "
+                + "the point are whole, and later ones are discarded. After the start, `sampan region history` names "
+                + "the point.");
+        }
+        else if (plan.IsNeeded && regions > 1)
+        {
+            console.WriteLine(
+                "Warning: this member has no recovery point, so its regions can be at different points in time. If "
+                + "clients write across regions, some writes can be incomplete, and totals can be wrong.");
+        }
+    }
+
     /// <summary>Writes that the plan was executed.</summary>
     public static void ShowDone(RecoveryPlan plan, string? savedPath, IAnsiConsole console)
     {

@@ -13,9 +13,14 @@ internal static class RescuePreview
         SampanClient client, PlacementAccess placement, CancellationToken cancellation)
     {
         var members = placement.Members.Select(member => member.Report.Store).ToHashSet();
-        var regions = placement.Regions.Select(region => region.Report).OfType<ReportedRegion>();
-        var lines = await Task.WhenAll(regions.Where(region => region.HasContents).Select(DescribeAsync));
-        return [.. lines.OfType<string>()];
+        var regions = placement.Regions.Select(region => region.Report).OfType<ReportedRegion>()
+            .Where(region => region.HasContents).ToArray();
+        var lines = await Task.WhenAll(regions.Select(DescribeAsync));
+        string[] totals = regions.Where((region, i) => lines[i] is not null && !region.IsQueue).Any()
+            && regions.Count(region => !region.IsQueue) > 1
+                ? ["If clients write across regions, some writes can be incomplete afterward, and totals can be wrong."]
+                : [];
+        return [.. lines.OfType<string>(), .. totals];
 
         async Task<string?> DescribeAsync(ReportedRegion region)
         {

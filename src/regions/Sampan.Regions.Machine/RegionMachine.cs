@@ -62,7 +62,7 @@ internal sealed class RegionMachine : IStateMachine
         _writer = new KeyWriter(region, _keys, _pending, _expiry, _conflicts);
         _transactions = new RegionTransactions(_rows, _conflicts, additions, _writer);
         _moves = new RegionMoves(region, _keys, _pending, _expiry, _rows);
-        _backups = new RegionBackups(_keys, storage, _rows);
+        _backups = new RegionBackups(region, _keys, storage, _rows);
         _state = storage.TryRead(_keys.State, out var stored)
             ? RegionState.Decode(stored)
             : new RegionState(hasAllKeys);

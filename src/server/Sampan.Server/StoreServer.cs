@@ -266,7 +266,7 @@ public sealed class StoreServer : IAsyncDisposable
             FindDiversion = () => _host.Disk.FindDiversion(DiskState.Full),
             FindLost = store => _host.CanReach(store) ? null : Core.Text.Of(store.Value),
         };
-        var cluster = new ClusterEndpoints(Core.Cluster, _options.Self.Id);
+        var cluster = new ClusterEndpoints(Core.Cluster, Core.Regions, _options.Self.Id);
         var http = new HttpEndpoints(_metrics, health, cluster, Member.Etcd.Options.RequestTimeout);
         var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time)) : null;
         var answer = Member.Parts.Aggregate((RequestDelegate)http.AnswerAsync, (next, part) => part.Before(next));

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Lives.Tests.Members;
+using Sampan.Placement;
 
 namespace Sampan.Lives.Tests.Loads;
 
@@ -11,6 +12,19 @@ internal sealed class Transfers(World world) : Load
 
     /// <summary>The sum of all accounts; null after a command has warned that it can be wrong.</summary>
     public long? Total { get; set; } = 0;
+
+    /// <summary>Checks the total of an export, during which another transfer begins.</summary>
+    public async Task CheckExportAsync(Clients member)
+    {
+        var (host, total) = (member.Core.Host, 0L);
+        world.Observe(WriteAsync(member), failure => Node.RefusalOf(failure) is not null);
+        await host.Find(RegionNumber.ToGroup(RegionNumber.First))!.ExportAsync(
+            host,
+            "account/"u8.ToArray(),
+            part => Task.FromResult(total += KeyExport.Decode(part).Keys.Sum(NumberOf)),
+            default);
+        Assert.True(total == Total, $"An export has a total of {total} instead of {Total}.");
+    }
 
     protected override async Task<long> WriteAsync(Clients member, int number)
     {

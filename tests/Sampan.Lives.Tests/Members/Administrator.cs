@@ -37,6 +37,9 @@ internal sealed class Administrator(World world)
         RefusedException.Unless(decision is { Failure: null }, $"{decision?.Failure}");
     }
 
+    public static async Task<Decision[]> ReadHistoryAsync(Clients member) =>
+        await member.Placement.ReadAsync(new ListDecisions(Count: int.MaxValue), ReadConsistency.Linearizable, default);
+
     public static void List(IReadOnlyList<Node> nodes, string state)
     {
         foreach (var node in nodes)
@@ -78,7 +81,8 @@ internal sealed class Administrator(World world)
 
     public void AwaitSafeToStop(Node node) => Cluster.Do($"stop {node.Name} safely", async member =>
     {
-        var (status, text) = await new ClusterEndpoints(member.Core.Cluster, node.Id).CheckStopAsync(null, default);
+        var (status, text) = await new ClusterEndpoints(member.Core.Cluster, member.Core.Regions, node.Id)
+            .CheckStopAsync(null, default);
         RefusedException.Unless(status == 200, text);
     });
 
@@ -133,24 +137,32 @@ internal sealed class Administrator(World world)
         AcceptLosses(begun);
     }
 
-    /// <summary>Runs <c>sampan recover</c>. The clients then know only this member.</summary>
-    public void Recover(Node survivor)
+    /// <summary>The same as <see cref="BeginRecovery"/>, but it returns when the member serves keys.</summary>
+    public string Recover(Node survivor)
+    {
+        var begun = world.Now;
+        var output = BeginRecovery(survivor);
+        Cluster.Do("read after a recovery", async member => await member.Keys.GetAsync("any"));
+        AcceptLosses(begun);
+        return output;
+    }
+
+    /// <summary>Runs <c>sampan recover</c>, and returns its output. The clients then know only this member.</summary>
+    public string BeginRecovery(Node survivor)
     {
         world.Note($"  recover {survivor.Name}");
-        var begun = world.Now;
         survivor.Kill();
         Members.Clear();
         Members.Add(survivor);
         Cluster.Loads.ForEach(load => load.Forget(all: false));
         using var output = new StringWriter();
-        var console = new InvocationConfiguration { Output = TextWriter.Null, Error = output };
+        var console = new InvocationConfiguration { Output = output, Error = output };
         var code = survivor.Computer.Run(machine => RecoverCommand
             .RunAsync(machine, Node.DataPath, [], isConfirmed: true, discardsQueue: false, console)
             .GetAwaiter().GetResult());
         Assert.True(code == 0, $"The recovery has failed: {output}");
         survivor.Start();
-        Cluster.Do("read after a recovery", async member => await member.Keys.GetAsync("any"));
-        AcceptLosses(begun);
+        return output.ToString();
     }
 
     public byte[] Save()
@@ -191,15 +203,12 @@ internal sealed class Administrator(World world)
         });
     }
 
-    private static async Task<Decision[]> ReadHistoryAsync(Clients member) =>
-        await member.Placement.ReadAsync(new ListDecisions(Count: int.MaxValue), ReadConsistency.Linearizable, default);
-
-    // Old records may be missing only if `sampan region history` says so.
+    // Old records may be missing, and the total may be wrong, only if `sampan region history` says so.
     private void AcceptLosses(DateTimeOffset begun) => Cluster.Do("read the history", async member =>
     {
         var history = await ReadHistoryAsync(member);
         var losses = history.Where(one => one.Time >= begun).Select(DataLoss.Of).OfType<DataLoss>().ToList();
-        Cluster.Transfers.Total = null;
+        Cluster.Transfers.Total = losses.Exists(loss => loss.Partitions is null) ? null : Cluster.Transfers.Total;
         Cluster.Transfers.Forget(all: losses.Contains(DataLoss.Keys));
         Cluster.Messages.Forget(all: losses.Exists(loss => loss.Partitions is not null));
     });

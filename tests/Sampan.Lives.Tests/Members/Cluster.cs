@@ -80,8 +80,9 @@ internal sealed class Cluster
         var topic = new Messages(_world, this, $"new-{++_topics}", partitions: 1);
         Do("create a topic", topic.CreateAsync);
         Do("write to a new topic", topic.WriteAsync);
-        Do("split or merge a region", ChangeRegionAsync);
+        ChangeRegion();
         AssertServes(Members);
+        Do("export the accounts", Transfers.CheckExportAsync);
         AwaitNoProblem();
         if (Members.Count >= 3 && _world.Random.Chance(1, 2))
         {
@@ -97,6 +98,8 @@ internal sealed class Cluster
         Loads.ForEach(load => load.MarkSafe());
         AwaitNoProblem();
     }
+
+    public void ChangeRegion() => Do("split or merge a region", ChangeRegionAsync);
 
     public void AssertServes(IReadOnlyList<Node> members)
     {

@@ -1,4 +1,6 @@
 using Sampan.Lives.Tests.Machines;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 using Sampan.Server.Endpoints;
 
 namespace Sampan.Lives.Tests.Members;
@@ -17,25 +19,85 @@ internal sealed class Sites(World world, Administrator admin)
         Array.ForEach(old, admin.Remove);
     }
 
-    /// <summary>The learner lags when the site with all voters is lost.</summary>
+    /// <summary>The site with all voters is lost while the learner catches up, and every sum stays exact.</summary>
     public void LoseSite()
     {
         var learner = AddLearner();
-        world.CutOff([learner.Computer]);
-        world.Pass(world.UpTo(5));
-        Cluster.Members.ForEach(member => member.Kill());
-        world.Heal();
-        admin.Recover(learner);
+        world.Pass(world.UpTo(2));
+        Interrupt(learner, restarts: world.Random.Chance(1, 2));
+        Transfer(10);
+        if (world.Random.Chance(1, 2))
+        {
+            Cluster.ChangeRegion();
+        }
+
+        Transfer(10);
+        world.Pass(world.UpTo(3));
+        CatchUpInPart(learner);
+        world.Pass(world.UpTo(world.Choose([0.0001, 0.01, 2])));
+        world.Plan(world.UpTo(20), () => (learner.Running is null ? null : learner)?.Restart());
+        Recover(learner);
     }
 
-    private Node AddLearner()
+    /// <summary>Adds a learner, which then has all transfers so far.</summary>
+    public Node AddLearner()
     {
         var learner = admin.Add(Cluster.CreateNode(), isLearner: true);
-        world.Repeat("let the learner catch up", () => learner.Call(async member =>
-        {
-            var missing = await new ClusterEndpoints(member.Core.Cluster, learner.Id).CheckLearnerAsync(default);
-            RefusedException.Unless(missing.Length == 0, missing);
-        }));
+        AwaitCaughtUp(learner);
         return learner;
     }
+
+    public void AwaitCaughtUp(Node learner) => world.Repeat("let the learner catch up", () =>
+        learner.Call(async member =>
+        {
+            Cluster.Transfers.MarkSafe();
+            var missing = await new ClusterEndpoints(member.Core.Cluster, member.Core.Regions, learner.Id)
+                .CheckLearnerAsync(default);
+            RefusedException.Unless(missing.Length == 0, missing);
+        }));
+
+    public void Interrupt(Node learner, bool restarts)
+    {
+        world.CutOff([learner.Computer]);
+        (restarts ? learner : null)?.Kill();
+    }
+
+    public void Transfer(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            Cluster.Do("transfer", Cluster.Transfers.WriteAsync);
+        }
+    }
+
+    /// <summary>Ends an interruption, and returns when the first region of the learner has caught up.</summary>
+    public void CatchUpInPart(Node learner)
+    {
+        if (learner.Computer.Process is null)
+        {
+            learner.Start();
+            world.Await(() => learner.Running is not null);
+        }
+
+        var behind = ListRegions(learner).ToDictionary(region => region.Group, region => region.LastIndex);
+        world.Heal();
+        world.RunUntil(
+            () => ListRegions(learner).Any(one => one.AppliedIndex > behind.GetValueOrDefault(one.Group) + 2),
+            TimeSpan.FromSeconds(30));
+    }
+
+    /// <summary>Loses the first site now. Returns the output of <c>sampan recover</c>.</summary>
+    public string Recover(Node learner)
+    {
+        var total = Cluster.Transfers.Total;
+        Cluster.Members.ForEach(member => member.Kill());
+        var output = admin.Recover(learner);
+        Assert.True(Cluster.Transfers.Total == total, "The recovery has accepted a wrong total.");
+        return output;
+    }
+
+    public static IEnumerable<GroupStatus> ListRegions(Node node) =>
+        from replica in node.Running?.Core.Host.Groups.List() ?? []
+        where RegionNumber.Of(replica.Id) is > 0 and var region && !RegionNumber.IsQueue(region)
+        select replica.Status;
 }

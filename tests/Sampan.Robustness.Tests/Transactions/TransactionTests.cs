@@ -128,6 +128,7 @@ public sealed class TransactionTests : IDisposable
         const string Listed = "assume that the write of ann, zoe is aborted";
         var rescue = await RunUntilAsync(said => said.Contains("again", StringComparison.Ordinal), "region", "rescue");
         Assert.Contains(Listed, rescue, StringComparison.Ordinal);
+        Assert.Contains("no common point in time", rescue, StringComparison.Ordinal);
         Assert.Equal(0, await Store.AddAsync("zoe", 0));
         await RunUntilAsync(said => !said.Contains("1 write has", StringComparison.Ordinal), "status");
         Assert.Contains(

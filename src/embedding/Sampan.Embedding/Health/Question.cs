@@ -52,4 +52,7 @@ internal enum Question : byte
 
     /// <summary>The receiver sends an index, and the hash of the keys that a region had there.</summary>
     RegionHash = 40,
+
+    /// <summary>The receiver freezes all regions for a moment, which gives a learner a recovery point.</summary>
+    Freeze = 41,
 }

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Engine;
+using Sampan.Model;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
@@ -12,7 +13,7 @@ namespace Sampan.Regions.Machine.Backups;
 /// A region's part in backups. The hold on writes is replicated state. The frozen views are only in the memory of the
 /// replicas that applied the entry, and no result of a command depends on them.
 /// </summary>
-internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage, TransactionTable rows)
+internal sealed class RegionBackups(GroupId region, RegionKeys keys, IRegionStorage storage, TransactionTable rows)
 {
     /// <summary>How long writes wait. With the delay of their next attempt, this stays below a second.</summary>
     public const long HoldTicks = 800 * TimeSpan.TicksPerMillisecond;
@@ -22,7 +23,9 @@ internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage, Tra
 
     // After a hold has expired, the writes that waited come before the next hold.
     private const long GapTicks = 200 * TimeSpan.TicksPerMillisecond;
-    private const int ViewsMax = 4;
+
+    // Exports must not displace the view of a long backup.
+    private const int ViewsMax = 32;
 
     // In the order of their renewals.
     private readonly List<Frozen> _views = [];
@@ -82,6 +85,11 @@ internal sealed class RegionBackups(RegionKeys keys, IRegionStorage storage, Tra
                 Hold(state, backup);
                 break;
             case BackupStep.Resume when isOwn:
+                if (storage is IMarkedStorage marked && state is { Hold.IsOpen: true, Move: null, Range: not null })
+                {
+                    marked.Mark(region, backup, state.TimeTicks, state.Report, rows.All);
+                }
+
                 state.Hold = state.Hold with { EndTicks = 0 };
                 break;
             case BackupStep.Renew when _views.Find(view => view.Backup == backup) is { } renewed:

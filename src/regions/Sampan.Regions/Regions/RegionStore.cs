@@ -8,6 +8,7 @@ using Sampan.Regions.Agents;
 using Sampan.Regions.Backups;
 using Sampan.Regions.Health;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Recovery;
 using Sampan.Regions.Storage;
 using Sampan.Regions.Transactions;
 using Sampan.RocksDb;
@@ -18,6 +19,9 @@ namespace Sampan.Regions;
 /// <summary>What the regions of a store share: their database, and the jobs that work on them.</summary>
 internal sealed class RegionStore : IDisposable
 {
+    /// <summary>The folder of the database in the data directory.</summary>
+    public const string Folder = "regions";
+
     // A crash loses what was not flushed, and the store applies it again from the log. So these limit the time of a
     // start.
     private const long FlushBytes = 64 << 20;
@@ -32,11 +36,10 @@ internal sealed class RegionStore : IDisposable
     // How long a request of a job may take. Afterwards the job begins again.
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromSeconds(5);
 
-    private const string Folder = "regions";
-
     private readonly KeyValueOptions _options;
     private string _dataPath = string.Empty;
     private KeyValueStore? _client;
+    private (IFileSystem Files, PointFile? Point)? _opened;
     private (long Bytes, long Timestamp) _flushed;
 
     /// <summary>Creates it for a store that is not open yet.</summary>
@@ -47,7 +50,8 @@ internal sealed class RegionStore : IDisposable
         Database = new RegionDatabase(options.OpenStorage ?? OpenRocksDb) { FailsAlone = options.FailsAlone };
         Space = new DiskSpace(folder => DiskSpace.FreePartOf(options.ReadUsage(folder)));
         Problem = options.FindProblem();
-        Machines = new DurableRegions(Database) { Problem = Problem };
+        Undo = new UndoStorage(Database);
+        Machines = new DurableRegions(Undo) { Problem = Problem };
         Transactions = new TransactionUpgrade(Replicas, Machines, Feature.Transactions, region => region.LastRow > 0);
         Presence = new TransactionUpgrade(Replicas, Machines, Feature.IfPresent, region => region.HasPresenceSteps);
         Sharing = new TransactionUpgrade(Replicas, Machines, Feature.SharedKeys, region => region.SharesKeys);
@@ -68,6 +72,12 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>The database.</summary>
     public RegionDatabase Database { get; }
+
+    /// <summary>The database as the regions use it.</summary>
+    public UndoStorage Undo { get; }
+
+    /// <summary>Keeps the point from which a recovery of a learner continues; null before the store runs.</summary>
+    public RecoveryPoints? Points { get; private set; }
 
     /// <summary>Where the regions are.</summary>
     public RegionReplicas Replicas { get; } = new();
@@ -112,13 +122,24 @@ internal sealed class RegionStore : IDisposable
         _dataPath = dataPath;
         _flushed = (0, time.GetTimestamp());
         Database.Locate(Path.Combine(dataPath, Folder), files, time, opens: Problem is null);
+        _opened = (files, PointFile.Read(files, dataPath));
+        Undo.IsOn = _opened.Value.Point is not null;
+        try
+        {
+            Undo.Load();
+        }
+        catch (FileSystemException) when (Database.Damage is not null)
+        {
+            // The store continues without a recovery point, until it has replaced its database.
+        }
     }
 
-    /// <summary>Lets other stores ask for the hashes of regions.</summary>
+    /// <summary>Lets other stores ask for the hashes of regions, and for recovery points.</summary>
     public void AddAnswers(StoreHost host)
     {
         Comparison = new RegionComparison(host, this);
         host.Questions.AnswerLater(Question.RegionHash, Comparison.AnswerAsync);
+        host.Questions.AnswerLater(Question.Freeze, _ => Points?.AnswerAsync() ?? Task.FromResult<byte[]>([0]));
     }
 
     /// <summary>Returns why the disk has no space for a command of a client; null if it can be proposed.</summary>
@@ -136,6 +157,8 @@ internal sealed class RegionStore : IDisposable
         _ = host.Jobs.Stopping.Register(Database.BeginStop);
         var regions = new RegionDirectory(group => new RegionChannel(group, host), _requestTimeout, host.Time);
         Abandoned = new AbandonedWrites(new RegionRouter(regions, _requestTimeout, host.Time), host.Time);
+        Invariant.Holds(_opened is not null);
+        Points = new RecoveryPoints(host, this, _opened.Value.Files, _opened.Value.Point);
         var agent = new RegionAgent(
             host, this, new RegionReporter(host, this, _options, queue), _requestTimeout, queue);
         return
@@ -145,8 +168,9 @@ internal sealed class RegionStore : IDisposable
             .. new RegionTimers(host, this, _requestTimeout).DeclareJobs(Abandoned),
             StoreJob.Every(SpaceRecovery.Interval, "free the space of keys", new SpaceRecovery(this, host).CheckAsync),
             .. Comparison?.DeclareJobs(_options.ComparisonInterval) ?? [],
+            Points.DeclareJob(),
             StoreJob.AsLeader(host, RegionNumber.Placement, "decide on regions", term =>
-                new PlacementLeader(host, _options.Placement, Goals, term) { Queue = queue }.LeadAsync()),
+                new PlacementLeader(host, _options.Placement, Goals, term) { Queue = queue, Store = this }.LeadAsync()),
         ];
     }
 

@@ -7,8 +7,8 @@ using Sampan.Server.Discovery;
 namespace Sampan.Server.Alarms;
 
 /// <summary>
-/// Raises an alarm for the keys and partitions of which a rescue or a recovery has found no copy. Only a person ends
-/// it, because the cluster looks healthy afterward. For one term of the leader.
+/// Raises an alarm for the keys and partitions of which a rescue or a recovery has found no copy, and for totals that
+/// can be wrong. Only a person ends it, because the cluster looks healthy afterward. For one term of the leader.
 /// </summary>
 internal sealed class LossChecks(Func<PlacementState> getPlacement, Func<string, CancellationToken, Task<string?>> read)
     : IAlarmChecks
@@ -19,7 +19,7 @@ internal sealed class LossChecks(Func<PlacementState> getPlacement, Func<string,
     private const string Alarm = "cluster.loss";
 
     // The text of an alarm is cut after 500 characters.
-    private const int LossesLengthMax = 300;
+    private const int LossesLengthMax = 220;
 
     private long _reportedTicks;
 
@@ -45,15 +45,18 @@ internal sealed class LossChecks(Func<PlacementState> getPlacement, Func<string,
     // Receivers may have no right to see keys.
     private static string TextOf(List<Decision> losses)
     {
-        var partitions = losses.Select(loss => DataLoss.Of(loss)?.Partitions).OfType<string>().ToArray();
+        var all = losses.Select(DataLoss.Of).ToArray();
+        var partitions = all.Select(loss => loss?.Partitions).OfType<string>().ToArray();
         string?[] parts =
         [
-            partitions.Length < losses.Count ? "keys of the key-value store" : null,
+            all.Contains(DataLoss.Keys) ? "keys of the key-value store" : null,
             partitions.Length > 0 ? $"the messages in the partitions {string.Join(", ", partitions)}" : null,
         ];
-        return "This data is lost, because no member had a copy: "
-            + $"{PlainText.Line(string.Join(", and ", parts.OfType<string>()), LossesLengthMax)}. `sampan region "
-            + $"history --limit 1000` has the details. After you have dealt with the loss: `sampan alarms end {Alarm}`";
+        var lost = PlainText.Line(string.Join(", and ", parts.OfType<string>()), LossesLengthMax);
+        return (all.Contains(DataLoss.Totals) ? "Writes across regions can be incomplete: totals can be wrong. " : null)
+            + (lost.Length > 0 ? $"This data is lost, because no member had a copy: {lost}. " : null)
+            + "`sampan region history --limit 1000` has the details. After you have dealt with the loss: "
+            + $"`sampan alarms end {Alarm}`";
     }
 
     // A recovery can repeat the numbers of decisions, but not their times.

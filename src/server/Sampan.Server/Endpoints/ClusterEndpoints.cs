@@ -1,12 +1,13 @@
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
+using Sampan.Regions;
 using Sampan.Regions.Health;
 using Sampan.Server.Health;
 
 namespace Sampan.Server.Endpoints;
 
 /// <summary>The answers of the HTTP endpoints that concern all groups of the cluster. Any thread.</summary>
-internal sealed class ClusterEndpoints(ClusterWatch cluster, ulong self)
+internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions, ulong self)
 {
     private volatile bool _hasCaughtUp;
 
@@ -86,7 +87,9 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, ulong self)
         var health = await cluster.Survey.ReadAsync(cancellation).ConfigureAwait(false);
         return !health.HasMajority || !health.Learners.Contains(self) ? "this member is no learner of a working cluster"
             : health.FindMissingOn(self) is [_, ..] groups ? $"it lacks writes of {GroupHealth.NamesOf(groups)}"
-            : string.Empty;
+            : regions.Points is { } points && await points.TryCatchUpAsync(cancellation).ConfigureAwait(false)
+                ? string.Empty
+                : "its recovery point lacks recent writes of keys";
     }
 
     private string DescribeWork(ClusterHealth health, GroupHealth[] groups)

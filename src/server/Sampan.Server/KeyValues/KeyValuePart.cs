@@ -121,6 +121,14 @@ internal sealed class KeyValuePart(MemberCore member, EtcdPart etcd, QueuePart m
                 "Stop the member that differs from the majority, move its folder regions away, and start it again.");
         }
 
+        if (Store.Points?.Warning is { } consequence)
+        {
+            yield return new(
+                "recovery_point_old", Severity.Warning, name,
+                $"The learner {name} has no recent recovery point, so a recovery from it {consequence}.",
+                "Make sure that all regions are available, and that the learner receives all of them.");
+        }
+
         if (Store.Database.IsOutOfSpace && host.Disk.State < DiskState.Full)
         {
             yield return new(

@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.Engine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -7,6 +8,7 @@ using Sampan.Regions.Machine;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Machine.Tests.Fixture;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Routing;
 using Sampan.Sessions;
@@ -17,10 +19,10 @@ namespace Sampan.KeyValues.Tests.Fixture;
 /// <summary>
 /// Regions without replication in this process. Each command is applied at once; a test can lose answers.
 /// </summary>
-internal sealed class TestRegions : IRegionDirectory
+internal sealed class TestRegions(IRegionStorage? storage = null) : IRegionDirectory
 {
     private readonly Dictionary<GroupId, Region> _regions = [];
-    private readonly RegionMachineFactory _machines = new(new SimulatedRegionStorage(), Id(0));
+    private readonly RegionMachineFactory _machines = new(storage ?? new SimulatedRegionStorage(), Id(0));
     private readonly Queue<ICompletion> _posted = new();
 
     /// <summary>How many of the next answers to commands are lost.</summary>
@@ -127,6 +129,20 @@ internal sealed class TestRegions : IRegionDirectory
         }
     }
 
+    /// <summary>Deletes the replica of a region.</summary>
+    public void Delete(int region)
+    {
+        _regions.Remove(Id(region));
+        _machines.Delete(Id(region));
+    }
+
+    /// <summary>Replaces a region by a snapshot of the same region in other storage.</summary>
+    public void Install(int region, TestRegions leader)
+    {
+        using var snapshot = MemorySnapshot.Of((RegionMachine)((Region)leader.Open(Id(region))).Machine);
+        ((Region)Open(Id(region))).Machine.Install(snapshot);
+    }
+
     /// <summary>Acts like a cluster with a member of an earlier release.</summary>
     public void RefuseSteps() => Refuse = command => RegionFormat.StepsOf(command) is null
         ? null
@@ -173,7 +189,7 @@ internal sealed class TestRegions : IRegionDirectory
         Finish(source);
     }
 
-    private RegionResult Apply(int region, ReadOnlyMemory<byte> command) =>
+    public RegionResult Apply(int region, ReadOnlyMemory<byte> command) =>
         RegionResult.TryDecode(((Region)Open(Id(region))).Apply(command))!;
 
     private sealed class Region(TestRegions all, IStateMachine machine) : IGroupChannel

@@ -8,6 +8,9 @@ public sealed class LossChecksTests
 {
     // The reasons as the history of every release stores them.
     private const string KeysLost = "no member has a copy of these keys: their values are lost";
+    private const string TotalsLost =
+        "the regions have no common point in time: writes across regions can be incomplete, and totals can be wrong";
+
     private const string MessagesLost = "no member has a copy of it: its messages are lost, in the partitions ";
 
     private readonly PlacementState _state = new();
@@ -29,6 +32,11 @@ public sealed class LossChecksTests
         Decide(MessagesLost + new string('x', 2000));
         var text = await RaiseAndEndAsync();
         Assert.Matches("copy: the messages in the partitions x.*alarms end cluster.loss`$", text);
+        Assert.InRange(text?.Length ?? 0, 1, 500);
+
+        Decide(TotalsLost, MessagesLost + new string('x', 2000));
+        text = await RaiseAndEndAsync();
+        Assert.Matches("^Writes across regions .* totals can be wrong.*copy: the messages", text);
         Assert.InRange(text?.Length ?? 0, 1, 500);
     }
 

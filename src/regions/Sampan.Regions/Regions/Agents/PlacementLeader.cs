@@ -35,6 +35,9 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     /// <summary>The message queue of this store; null if it has none.</summary>
     public IPlacedQueue? Queue { get; init; }
 
+    /// <summary>The regions of this store, for its recovery point.</summary>
+    public RegionStore? Store { get; init; }
+
     /// <summary>Decides until the term ends.</summary>
     public async Task LeadAsync()
     {
@@ -138,7 +141,8 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
         }
         else if (isRescue)
         {
-            await new RegionRescue(host, groups, placement, _client, term).RunAsync(Queue).ConfigureAwait(false);
+            await new RegionRescue(host, groups, placement, _client, term) { Store = Store }.RunAsync(Queue)
+                .ConfigureAwait(false);
         }
         else if (Survey(overview, queue) is { } decision)
         {

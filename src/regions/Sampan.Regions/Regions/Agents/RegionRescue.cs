@@ -10,6 +10,8 @@ using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Rescue;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Recovery;
 using Sampan.Regions.Transactions;
 using Sampan.Routing;
 using Sampan.Sessions;
@@ -37,6 +39,12 @@ internal sealed class RegionRescue(
     // were lost: clients accept the new owners, and fencing tokens still rise.
     private ulong _version = (ulong)(host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / 10;
 
+    // The point from which a recovery continues; null if the regions keep what they have.
+    private RecoveryPoint? _point;
+
+    /// <summary>The regions of this store, for its recovery point.</summary>
+    public RegionStore? Store { get; init; }
+
     /// <summary>Returns when each key has one owner, or when the rescue has ended with a reason why not.</summary>
     public async Task RunAsync(IPlacedQueue? queue)
     {
@@ -54,16 +62,30 @@ internal sealed class RegionRescue(
         }
 
         var claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
+        if (isRecovery && FindRecovered(claims) is { } other)
+        {
+            // Only that member can have a recovery point.
+            await placement.TransferLeadershipAsync(other, term.Ended).ConfigureAwait(false);
+            return;
+        }
+
         var recovered = isRecovery ? ++_version : 0;
         var writes = new RescuedWrites(
             claims, isRecovery, _state, host.Events.OnRemark, decision => ProposeAsync(decision).AsTask());
-        await writes.ListAsync(ReadAsync).ConfigureAwait(false);
+        var latest = isRecovery ? Store?.Undo.FindLatest() : null;
+        _point = isRecovery && await MaybeRecordPointAsync(claims, latest).ConfigureAwait(false) ? latest : null;
+        await (_point is null ? writes.ListAsync(ReadAsync) : Task.CompletedTask).ConfigureAwait(false);
 
         // A cluster that only uses the message queue gets no region of keys.
         var hasKeys = claims.Count > 0 || RegionReplicas.HasKeys(_state, host);
         while (hasKeys
             && RescueSteps.FindNext(claims, recovered) is var step && (step is not null || !AreReported(claims)))
         {
+            if (step is RescueStep.Copy && !isRecovery)
+            {
+                await MaybeRecordPointAsync(claims, point: null).ConfigureAwait(false);
+            }
+
             await (step switch
             {
                 RescueStep.Repair repair => RepairAsync(repair),
@@ -73,6 +95,7 @@ internal sealed class RegionRescue(
             claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
         }
 
+        await RewindAsync(claims).ConfigureAwait(false);
         await new QueueRescue(host, groups, placement, client, term).RunAsync(stores, queue, isRecovery)
             .ConfigureAwait(false);
         ulong[] lost = [.. _found.Where(found => hasKeys && found.Value?.IsLost != false).Select(one => one.Key)];
@@ -80,6 +103,61 @@ internal sealed class RegionRescue(
     }
 
     private StoreId Self => host.Self;
+
+    // Members that were added after the recovery have no regions yet.
+    private ReplicaId? FindRecovered(List<RangeClaim> claims) =>
+        claims.Count == 0 || claims.Exists(claim => claim.Store == Self) ? null
+        : _cluster.Members.ToArray().Where(one => one.Store == claims[0].Store && _cluster.IsVoter(one.Replica))
+            .Select(one => (ReplicaId?)one.Replica).FirstOrDefault();
+
+    // Records the point from which the keys continue, or that there is none. Returns false if all writes are whole
+    // anyway. An earlier attempt may have changed the regions, so its decision counts.
+    private async Task<bool> MaybeRecordPointAsync(List<RangeClaim> claims, RecoveryPoint? point)
+    {
+        var (text, reason) = point is null
+            ? ("keep the newest copy of each key", DataLoss.Totals.ToReason())
+            : ($"return all keys to the recovery point of {point.Time.UtcDateTime:u}",
+                "later writes across regions may have arrived only in part");
+        if (_state.Decisions.Exists(
+            one => one.Number > _state.Rescue && string.Equals(one.Text, text, StringComparison.Ordinal)))
+        {
+            return true;
+        }
+
+        var mayHaveSteps = Store?.Points?.HasSteps != false
+            || claims.Exists(claim => Store.Machines.Find(claim.Region) is null);
+        if (!mayHaveSteps || claims.MaxBy(claim => claim.Report.Version) is null
+            or { Report.Range: { Start.IsEmpty: true, IsUnbounded: true } })
+        {
+            return false;
+        }
+
+        host.Events.OnRemark($"the rescue must {text}, because {reason}");
+        await ProposeAsync(new RecordRescue(RegionNumber.First, Creator: 0, text, reason)).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task RewindAsync(List<RangeClaim> claims)
+    {
+        if (_point is null || Store?.Points is not { } points)
+        {
+            return;
+        }
+
+        // Each page blocks its thread, which must not be the one that has completed a request.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var owners = claims.Where(claim => claim is { IsLost: false, Report.Range: not null })
+            .Select(claim => (claim.Region, claim.Report.Range ?? default));
+        var bytes = Math.Min(host.CommandBytesMax / 2, RegionLimits.ValueBytesMax / 4);
+        await new PointRewind(Store.Undo, _point, Open, host.Time) { CommandBytes = bytes }
+            .RunAsync(owners, term.Ended).ConfigureAwait(false);
+
+        // Until its deadline, a client of the lost site could still commit a write whose intents are gone.
+        if (TimeSpan.FromTicks(RegionTransactions.LifeTicks) - points.Uptime is { Ticks: > 0 } rest)
+        {
+            await Task.Delay(rest, host.Time, term.Ended).ConfigureAwait(false);
+        }
+    }
 
     // Clients find the new owners by the reports.
     private bool AreReported(List<RangeClaim> claims) => claims.All(claim => claim.IsLost
@@ -200,7 +278,8 @@ internal sealed class RegionRescue(
             return;
         }
 
-        var reason = step.Source is not { } source ? DataLoss.Keys.ToReason()
+        var reason = _point is not null ? "the recovery point has their values"
+            : step.Source is not { } source ? DataLoss.Keys.ToReason()
             : $"{_state.NameOf(source.Store.Value)} has their newest copy, in region {RegionNumber.Of(source.Region)}; "
                 + "the last writes may be missing";
         await ProposeAsync(step.Region is { } known
