@@ -29,12 +29,25 @@ internal sealed class Transfers(World world) : Load
     protected override async Task<long> WriteAsync(Clients member, int number)
     {
         var accounts = world.Shuffle(Accounts);
+        if (world.Random.Chance(1, 4))
+        {
+            world.Observe(Task.WhenAll(accounts[..3].Select(PayAsync)), failure => Node.RefusalOf(failure) is not null);
+        }
+
         var result = await member.Keys.WriteAsync(
             KeyWrite.Add(accounts[0], -number),
             KeyWrite.Add(accounts[1], number),
             KeyWrite.Put($"receipt/{number}", $"{number}").ExpireAfter(Cluster.Retention));
         Assert.True(result.Succeeded);
         return 0;
+
+        // These payments all use one merchant and one fee account.
+        async Task PayAsync(Bytes payer)
+        {
+            var (merchant, fee) = (KeyWrite.Add(Accounts[0], 9), KeyWrite.Add(Accounts[^1], 1));
+            await member.Keys.WriteAsync(KeyWrite.Add(payer, -10).IfAtLeast(-100), merchant, fee);
+            await member.Keys.GetAsync(payer);
+        }
     }
 
     protected override async Task<Dictionary<int, long>> ReadAsync(Clients member)
