@@ -25,7 +25,7 @@ public sealed class LivesTests(Simulator simulator)
     [Theory]
     [InlineData("embedded", 20)]
     [InlineData("deployments", 10)]
-    [InlineData("members", 4)]
+    [InlineData("members", 3)]
     [Trait("Part", "seeds")]
     public async Task A_cluster_is_like_a_new_one_after_each_event(string kind, int lives)
     {

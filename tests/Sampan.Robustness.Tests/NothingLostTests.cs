@@ -49,8 +49,7 @@ public sealed class NothingLostTests
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
-    [Trait("Part", "kills")]
+    [Trait("Level", "Nightly"), Trait("Part", "kills")]
     public async Task What_was_acknowledged_survives_kills_freezes_and_broken_installs()
     {
         var rounds = RunSettings.Read("SAMPAN_ROUNDS", DefaultRounds);
@@ -89,7 +88,7 @@ public sealed class NothingLostTests
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly"), Trait("Part", "kills")]
     public async Task A_follower_that_missed_200000_writes_and_a_compaction_comes_back_while_writes_go_on()
     {
         using var cluster = new MemberCluster();

@@ -17,6 +17,7 @@ public sealed class QueueKillTests(ITestOutputHelper output)
     private const ulong Catalog = 2;
 
     [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "kills")]
     public async Task Messages_and_offsets_survive_kills_and_pauses()
     {
         var rounds = RunSettings.Read("SAMPAN_ROUNDS", DefaultRounds);

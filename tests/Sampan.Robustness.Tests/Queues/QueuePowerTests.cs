@@ -27,6 +27,7 @@ public sealed class QueuePowerTests(ITestOutputHelper output)
     private int _commits;
 
     [PowerFact("ext4")]
+    [Trait("Level", "Nightly"), Trait("Part", "power")]
     public Task Messages_and_offsets_survive_power_cuts_on_ext4() => RunAsync("ext4");
 
     [PowerFact("xfs")]

@@ -10,6 +10,7 @@ public sealed class BackupTests
     private const int Backups = 200;
 
     [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "transactions")]
     public async Task Each_backup_is_from_one_point_in_time_and_the_last_one_replaces_all_disks()
     {
         using var cluster = new MemberCluster();

@@ -15,6 +15,7 @@ public sealed class RegionDiskTests
 
     // One cluster has all faults, because its start takes longer than they do.
     [PowerFact("ext4")]
+    [Trait("Level", "Nightly"), Trait("Part", "cluster")]
     public async Task Full_disks_and_damaged_files_lose_nothing()
     {
         using var room = new PowerDirectory();
