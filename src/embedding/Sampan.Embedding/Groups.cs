@@ -79,6 +79,8 @@ public sealed class Groups<TState>
         {
             await _store.Raft.AbandonAsync(id, cancellation).ConfigureAwait(false);
         }
+
+        _store.Host.Replicas.OnLeft(id);
     }
 
     private void Check(ulong group)

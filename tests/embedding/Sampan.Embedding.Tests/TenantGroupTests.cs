@@ -60,11 +60,14 @@ public sealed class TenantGroupTests : IAsyncLifetime
         await Assert.ThrowsAsync<RaftException>(() => tenants.RemoveAsync(1));
         var alone = await tenants.CreateAsync(2, [1]);
         await alone.ProposeAsync(new Counter.Add(1));
+
+        // A watch waits so long for a replica that may return.
+        _stores[1].Options.RequestTimeout = TimeSpan.FromHours(1);
         await using var watch = alone.WatchAsync(state => state.Sum).GetAsyncEnumerator();
         Assert.True(await watch.MoveNextAsync());
         var next = watch.MoveNextAsync();
         await tenants.RemoveAsync(2);
-        Assert.False(await next);
+        Assert.False(await next.AsTask().WaitAsync(TimeSpan.FromMinutes(2)));
         Assert.Equal([1], tenants.List());
     }
 

@@ -31,7 +31,7 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
         {
             // A remote caller can find the group on another store, if only this one has left it.
             IsFinal = host.Replicas.WasDeleted(group) || (Guards is not null && !IsRemote && host.IsOpen
-                && host.Find(group)?.IsDynamic == true && host.WasRemoved(group)),
+                && host.Find(group)?.IsDynamic == true && (host.WasRemoved(group) || host.Replicas.HasLeft(group))),
         };
 
     /// <summary>Whether the store has stopped, so that it will get no replica.</summary>

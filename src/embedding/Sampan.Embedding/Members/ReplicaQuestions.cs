@@ -23,7 +23,7 @@ internal sealed class ReplicaQuestions
     private readonly ConcurrentDictionary<StoreId, (long Bytes, long Timestamp)> _received = new();
 
     // The groups that this store has deleted since its start.
-    private readonly ConcurrentDictionary<GroupId, bool> _deleted = new();
+    private readonly ConcurrentDictionary<GroupId, bool> _deleted = new(), _left = new();
 
     /// <summary>Creates it for a store that has not started.</summary>
     public ReplicaQuestions(StoreHost host)
@@ -36,6 +36,12 @@ internal sealed class ReplicaQuestions
 
     /// <summary>Whether a dynamic group of the application was deleted on all stores since this one started.</summary>
     public bool WasDeleted(GroupId group) => _deleted.ContainsKey(group);
+
+    /// <summary>Whether the application has removed this store's replica of a group since the start.</summary>
+    public bool HasLeft(GroupId group) => _left.ContainsKey(group);
+
+    /// <summary>Records that the application has removed this store's replica of a group.</summary>
+    public void OnLeft(GroupId group) => _left[group] = true;
 
     /// <summary>Notes which stores have sent something since the last call. Idle stores send heartbeats.</summary>
     public Task NoteContactsAsync(CancellationToken stopping)
