@@ -15,6 +15,8 @@ public sealed class RepairTests(Simulator simulator)
         Spoil(world, shop, wrong);
         world.Await(() => wrong.Running!.Guards.Find(new(1))!.Trust.Refusal is not null);
 
+        var (text, isUnready) = wrong.Running!.Guards.Problems.Single();
+        Assert.True(isUnready && text.Contains("differs from that of store", StringComparison.Ordinal), text);
         Assert.Contains("differs from that of store", wrong.Call(store => store.SaveAsync(1, "/saved")));
         world.Await(() => WasRepaired(wrong));
         Assert.False(Leads(wrong));
