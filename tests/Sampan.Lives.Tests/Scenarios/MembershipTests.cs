@@ -51,6 +51,22 @@ public sealed class MembershipTests(Simulator simulator)
         Assert.Equal(1, Journals.Append(first));
     });
 
+    [Fact]
+    public Task A_repeated_request_adds_no_second_member_at_the_same_URL() => simulator.RunAsync(world =>
+    {
+        var cluster = new Administrator(world).Found(members: 3).Cluster;
+        cluster.AwaitNoProblem();
+        var request = new MemberAddRequest { PeerURLs = { cluster.CreateNode().Url } };
+
+        var calls = cluster.Members.ConvertAll(member => member.Running!.EtcdAsync<MemberAddResponse>(request));
+        world.Await(() => calls.TrueForAll(call => call.IsCompleted));
+        world.Pass(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(
+            3 + Math.Min(calls.Count(call => call.IsCompletedSuccessfully), 1),
+            cluster.Members[0].StatusOf(EtcdGroup.Id)?.Configuration.Members.Length);
+    });
+
     /// <summary>A member can found a region just before it learns of its removal.</summary>
     [Theory]
     [InlineData(false)]

@@ -149,7 +149,7 @@ public sealed class IntentTests
 
         three.Step(milliseconds: 800);
 
-        Assert.Single(writes, write => write.IsCompletedSuccessfully);
+        Assert.Equal(1, writes.Count(write => write.IsCompletedSuccessfully));
     }
 
     [Fact]

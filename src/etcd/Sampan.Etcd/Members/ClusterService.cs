@@ -73,11 +73,18 @@ internal sealed class ClusterService
         // The store and the replica of a member have the same ID.
         var learner = new Model.Member(new ReplicaId(member.ID), new StoreId(member.ID)) { Address = address };
         await _requests.ChangeAsync(MembershipChange.AddLearner(learner), call).ConfigureAwait(false);
-        _log.Changed(
-            caller, $"added the {(member.IsLearner ? "learner" : "member")} {member.ID:x} at {member.PeerURLs[0]}");
 
         // Clients list the members of this store next, so it must know the new one.
         var after = (await ReadAsync(isLinearizable: true, call).ConfigureAwait(false)).Response;
+        if (UsesAny(after.Members.Where(other => other.ID != member.ID), request.PeerURLs))
+        {
+            // An earlier attempt of the caller has taken effect meanwhile. One of the two would never start.
+            await _requests.ChangeAsync(MembershipChange.Remove(learner.Store), call).ConfigureAwait(false);
+            throw EtcdErrors.PeerUrlExists;
+        }
+
+        _log.Changed(
+            caller, $"added the {(member.IsLearner ? "learner" : "member")} {member.ID:x} at {member.PeerURLs[0]}");
         return new MemberAddResponse { Header = after.Header, Member = member, Members = { after.Members } };
     }
 
@@ -252,10 +259,13 @@ internal sealed class ClusterService
         return addresses.ToArray() is [var first, ..] ? first : throw EtcdErrors.BadPeerUrls;
     }
 
+    private static bool UsesAny(IEnumerable<Member> members, IReadOnlyList<string> urls) =>
+        members.SelectMany(member => member.PeerURLs).Select(url => new Uri(url).Authority)
+            .Intersect(urls.Select(url => new Uri(url).Authority), StringComparer.Ordinal).Any();
+
     private static void RequireNewUrls(IReadOnlyList<string> urls, IEnumerable<Member> others)
     {
-        var used = others.SelectMany(member => member.PeerURLs).Select(url => new Uri(url).Authority);
-        if (used.Intersect(urls.Select(url => new Uri(url).Authority), StringComparer.Ordinal).Any())
+        if (UsesAny(others, urls))
         {
             throw EtcdErrors.PeerUrlExists;
         }
