@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Net;
 using Microsoft.AspNetCore.Http;
@@ -110,11 +111,18 @@ internal sealed class ConsulRequest
     /// <param name="cancellation">Ends the request.</param>
     public async Task<ReadOnlyMemory<byte>> ReadBodyAsync(int bytesMax, CancellationToken cancellation)
     {
-        var bytes = new byte[Math.Min(_http.Request.ContentLength ?? bytesMax, bytesMax) + 1];
-        var length = await _http.Request.Body.ReadAtLeastAsync(
-            bytes, bytes.Length, throwOnEndOfStream: false, cancellation).ConfigureAwait(false);
-        return length <= bytesMax
-            ? bytes.AsMemory(0, length)
+        // The buffer grows with the bytes that arrive, because a client can announce a length and then stall.
+        var body = new ArrayBufferWriter<byte>();
+        int length;
+        do
+        {
+            length = await _http.Request.Body.ReadAsync(body.GetMemory(), cancellation).ConfigureAwait(false);
+            body.Advance(length);
+        }
+        while (length > 0 && body.WrittenCount <= bytesMax);
+
+        return body.WrittenCount <= bytesMax
+            ? body.WrittenMemory
             : throw new ConsulException(
                 StatusCodes.Status413PayloadTooLarge,
                 $"The body of the request has more than {bytesMax} bytes, which is the limit.");

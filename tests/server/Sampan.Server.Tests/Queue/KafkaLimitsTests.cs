@@ -110,7 +110,7 @@ public sealed class KafkaLimitsTests : IDisposable
         using var stream = new MemoryStream([0, 0, 0x27, 0x10, .. new byte[10_000]]);
 
         var served = service.ServeAsync(stream, new KafkaFrames.Root(), "host", CancellationToken.None);
-        Assert.Equal((false, 4), (served.IsCompleted, stream.Position));
+        Assert.Equal((false, 4 + KafkaConnection.SmallRequestBytesMax), (served.IsCompleted, stream.Position));
         service.Requests.Return(15_000);
         await served;
 

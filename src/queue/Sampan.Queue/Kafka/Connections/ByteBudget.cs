@@ -7,7 +7,7 @@ internal sealed class ByteBudget(long limitBytes)
 {
     // Guards the fields below. No other lock is taken while it is held.
     private readonly Lock _gate = new();
-    private readonly LinkedList<(long Bytes, TaskCompletionSource Granted)> _waiting = [];
+    private readonly LinkedList<Waiter> _waiting = [];
     private long _takenBytes;
 
     /// <summary>The arrays for callers that have taken megabytes.</summary>
@@ -41,18 +41,27 @@ internal sealed class ByteBudget(long limitBytes)
     }
 
     /// <summary>Waits until the bytes fit. More than the limit fits when nothing else is taken.</summary>
-    public async ValueTask TakeAsync(long bytes, CancellationToken cancellation)
+    public ValueTask TakeAsync(long bytes, CancellationToken cancellation) => GrowAsync(0, bytes, cancellation);
+
+    /// <summary>Waits until more bytes fit, for a caller that keeps those that it has.</summary>
+    /// <remarks>
+    /// A caller that has bytes goes before new ones, and gets more if all others together are within the limit:
+    /// 1. The total never exceeds the limit by more than the bytes of one caller.
+    /// 2. The caller that got bytes last can always get more. So callers do not wait for each other forever.
+    /// </remarks>
+    public async ValueTask GrowAsync(long heldBytes, long bytes, CancellationToken cancellation)
     {
-        LinkedListNode<(long Bytes, TaskCompletionSource Granted)> waiter;
+        LinkedListNode<Waiter> waiter;
         lock (_gate)
         {
-            if (_waiting.Count == 0 && Fits(bytes))
+            if ((_waiting.Count == 0 || heldBytes > 0) && Fits(heldBytes, bytes))
             {
                 _takenBytes += bytes;
                 return;
             }
 
-            waiter = _waiting.AddLast((bytes, new(TaskCreationOptions.RunContinuationsAsynchronously)));
+            var added = new Waiter(heldBytes, bytes, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            waiter = heldBytes > 0 ? _waiting.AddFirst(added) : _waiting.AddLast(added);
         }
 
         try
@@ -80,14 +89,25 @@ internal sealed class ByteBudget(long limitBytes)
         {
             _takenBytes -= bytes;
             Invariant.Holds(_takenBytes >= 0);
-            while (_waiting.First is { } next && Fits(next.Value.Bytes))
+            for (var next = _waiting.First; next is { Value: var waiter } node;)
             {
-                _waiting.RemoveFirst();
-                _takenBytes += next.Value.Bytes;
-                next.Value.Granted.SetResult();
+                next = node.Next;
+                if (Fits(waiter.HeldBytes, waiter.Bytes))
+                {
+                    _waiting.Remove(node);
+                    _takenBytes += waiter.Bytes;
+                    waiter.Granted.SetResult();
+                }
+                else if (waiter.HeldBytes == 0)
+                {
+                    return;
+                }
             }
         }
     }
 
-    private bool Fits(long bytes) => _takenBytes == 0 || _takenBytes + bytes <= limitBytes;
+    private bool Fits(long heldBytes, long bytes) =>
+        heldBytes > 0 ? _takenBytes - heldBytes <= limitBytes : _takenBytes == 0 || _takenBytes + bytes <= limitBytes;
+
+    private readonly record struct Waiter(long HeldBytes, long Bytes, TaskCompletionSource Granted);
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
@@ -37,7 +36,6 @@ internal sealed class KafkaConnection : IDisposable
     /// </summary>
     public const int SmallRequestBytesMax = 8 << 10;
 
-    private const int PooledBytesMax = 4 << 20;
     private const int WrittenBytesMax = 256 << 10;
     private const short ProduceKey = 0;
 
@@ -231,32 +229,25 @@ internal sealed class KafkaConnection : IDisposable
         return (head, size - buffer.Length - skipped + head.Length);
     }
 
-    private ByteBudget BudgetOf(int size) => size > WaitingBytesMax ? _service.LargeRequests : _service.Requests;
-
     private async ValueTask ReadRequestAsync(int size)
     {
         await CheckSizeAsync(size).ConfigureAwait(false);
         (var head, size) = size > WaitingBytesMax ? await ReadHeadAsync(size).ConfigureAwait(false) : (default, size);
         var ownBytes = Math.Max(size, WaitingBytesMax / WaitingRequestsMax);
         await _waiting.TakeAsync(ownBytes, _ended.Token).ConfigureAwait(false);
-        var sharedBytes = size <= SmallRequestBytesMax && _answered.IsCompleted ? 0 : size;
-        if (sharedBytes > 0)
-        {
-            await BudgetOf(size).TakeAsync(sharedBytes, _ended.Token).ConfigureAwait(false);
-        }
-
-        var frame = new Frame(
-            size <= PooledBytesMax ? ArrayPool<byte>.Shared.Rent(size) : BudgetOf(size).Arrays.Rent(size),
-            size,
-            ownBytes,
-            sharedBytes);
+        var frame = new Frame(new(size > WaitingBytesMax ? _service.LargeRequests : _service.Requests, size), ownBytes);
         var isRead = false;
         try
         {
-            _readLimit.CancelAfter(_transferTime);
-            head.CopyTo(frame.Buffer);
-            await _stream.ReadExactlyAsync(frame.Buffer.AsMemory(head.Length..size), _readLimit.Token)
-                .ConfigureAwait(false);
+            frame.Buffer.Begin(head.Span);
+            await FillAsync(frame.Buffer).ConfigureAwait(false);
+            while (!frame.Buffer.IsComplete)
+            {
+                await frame.Buffer.GrowAsync(_ended.Token).ConfigureAwait(false);
+                await FillAsync(frame.Buffer).ConfigureAwait(false);
+            }
+
+            await frame.Buffer.ShareAsync(_answered.IsCompleted ? 0 : size, _ended.Token).ConfigureAwait(false);
             isRead = true;
         }
         finally
@@ -267,7 +258,7 @@ internal sealed class KafkaConnection : IDisposable
             }
         }
 
-        var key = size < 2 ? -1 : BinaryPrimitives.ReadInt16BigEndian(frame.Buffer);
+        var key = size < 2 ? -1 : BinaryPrimitives.ReadInt16BigEndian(frame.Buffer.Received.Span);
         var proposed = key == ProduceKey
             ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
             : null;
@@ -276,9 +267,26 @@ internal sealed class KafkaConnection : IDisposable
         if (_caller.FindRights() is null)
         {
             // The limit of the next request depends on whether this one is a login that succeeds.
-            _readLimit.CancelAfter(Timeout.InfiniteTimeSpan);
             await _answered.ConfigureAwait(false);
         }
+    }
+
+    private async ValueTask FillAsync(RequestBuffer buffer)
+    {
+        _readLimit.CancelAfter(_transferTime);
+        while (!buffer.Free.IsEmpty)
+        {
+            var read = _stream.ReadAsync(buffer.Free, _readLimit.Token).AsTask();
+            if (!read.IsCompleted && buffer.SharedBytes > 0)
+            {
+                await WatchAsync(read, () => buffer.IsWanted, "sending its request").ConfigureAwait(false);
+            }
+
+            var bytes = await read.ConfigureAwait(false);
+            buffer.Advance(bytes > 0 ? bytes : throw new EndOfStreamException());
+        }
+
+        _readLimit.CancelAfter(Timeout.InfiniteTimeSpan);
     }
 
     // Throws only for a violated invariant.
@@ -291,7 +299,7 @@ internal sealed class KafkaConnection : IDisposable
             await mayBegin.ConfigureAwait(false);
             if (!_refusal.Task.IsCompleted)
             {
-                call = await HandleAsync(frame.Buffer.AsMemory(0, frame.Size), proposed).ConfigureAwait(false);
+                call = await HandleAsync(frame.Buffer.Received, proposed).ConfigureAwait(false);
                 await previous.ConfigureAwait(false);
                 await WriteAsync(call).ConfigureAwait(false);
                 refusal = call.CloseReason;
@@ -341,7 +349,9 @@ internal sealed class KafkaConnection : IDisposable
                 var write = _stream.WriteAsync(piece, _writeLimit.Token).AsTask();
                 if (!write.IsCompleted && call.Lease is { } lease)
                 {
-                    await WatchAsync(write, lease).ConfigureAwait(false);
+                    _service.CountUnread(_host, lease.ReservedBytes);
+                    await WatchAsync(write, () => lease.IsWanted, "reading its messages").ConfigureAwait(false);
+                    _service.CountUnread(_host, -lease.ReservedBytes);
                 }
 
                 await write.ConfigureAwait(false);
@@ -351,42 +361,31 @@ internal sealed class KafkaConnection : IDisposable
         _writeLimit.CancelAfter(Timeout.InfiniteTimeSpan);
     }
 
-    // Ends the connection if its client does not read while other clients wait for the memory of its response.
-    private async Task WatchAsync(Task write, BatchBuffer lease)
+    // Ends the connection if a transfer stalls while other clients wait for its memory.
+    private async Task WatchAsync(Task transfer, Func<bool> isWanted, string activity)
     {
-        _service.CountUnread(_host, lease.ReservedBytes);
         do
         {
-            await write.WaitAsync(_stallTime, _service.Time, CancellationToken.None)
+            await transfer.WaitAsync(_stallTime, _service.Time, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        while (!write.IsCompleted && !lease.IsWanted);
+        while (!transfer.IsCompleted && !isWanted());
 
-        _service.CountUnread(_host, -lease.ReservedBytes);
-        if (!write.IsCompleted)
+        if (!transfer.IsCompleted)
         {
-            _refusal.TrySetResult("the client has stopped reading its messages, and other clients need their memory");
+            _refusal.TrySetResult($"the client has stopped {activity}, and other clients need that memory");
             await _ended.CancelAsync().ConfigureAwait(false);
         }
     }
 
     private void Release(Frame frame)
     {
-        if (frame.Size <= PooledBytesMax)
-        {
-            ArrayPool<byte>.Shared.Return(frame.Buffer);
-        }
-        else
-        {
-            BudgetOf(frame.Size).Arrays.Return(frame.Buffer);
-        }
-
-        BudgetOf(frame.Size).Return(frame.SharedBytes);
+        frame.Buffer.Dispose();
         _waiting.Return(frame.OwnBytes);
     }
 
     private static InvalidDataException NoUser() => new(
         "the cluster has users, and the client has not logged in as one of them: it needs SASL with mechanism PLAIN");
 
-    private readonly record struct Frame(byte[] Buffer, int Size, int OwnBytes, int SharedBytes);
+    private readonly record struct Frame(RequestBuffer Buffer, int OwnBytes);
 }
