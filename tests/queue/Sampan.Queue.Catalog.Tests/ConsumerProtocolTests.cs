@@ -60,6 +60,22 @@ public sealed class ConsumerProtocolTests
         Assert.Equal("1", Send(Of("b")));
     }
 
+    [Theory]
+    [InlineData(true, "1", "0")]
+    [InlineData(false, "", "0 1")]
+    public void A_new_topic_is_matched_for_the_whole_group(bool maySecondSee, string ofSecond, string ofFirst)
+    {
+        _ = (Send(Matching("a")), Send(Matching("b")));
+        var created = CreateTopics(1, 2);
+
+        Assert.Equal("0", Send(Matching("a", created)));
+        Assert.Equal(ofSecond, Send(Matching("b", maySecondSee ? created : [])));
+        Assert.Equal(ofFirst, Send(Matching("a", created)));
+
+        MemberHeartbeat Matching(string id, params string[] topics) =>
+            Of(id) with { Topics = [], Pattern = "t.*", Matches = (topics, _catalog.State.Version) };
+    }
+
     [Fact]
     public void The_partitions_of_a_static_member_wait_for_its_next_process()
     {

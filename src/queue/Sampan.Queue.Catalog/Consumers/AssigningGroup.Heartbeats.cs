@@ -89,7 +89,7 @@ internal sealed partial class AssigningGroup
 
     private bool TryContinue(long ticket, AssignedMember? member, MemberHeartbeat request, long bytesMax, Instant now)
     {
-        var consumer = Merge(member, request);
+        var (consumer, before) = (Merge(member, request), member?.Share);
         if (member is null || consumer != member.Consumer)
         {
             if (!Fits(member, consumer, bytesMax))
@@ -103,6 +103,10 @@ internal sealed partial class AssigningGroup
         if (request.Matches is { } matches)
         {
             member.Matched = (matches.Version, now.After(MatchInterval));
+            if (before is not null && Equal(before.Pattern, member.Share.Pattern))
+            {
+                ShareMatches(member, [.. matches.Topics.Except(before.Matches, StringComparer.Ordinal)], bytesMax);
+            }
         }
 
         // A member with the previous epoch has missed an answer, and first gets that answer again.
@@ -119,6 +123,23 @@ internal sealed partial class AssigningGroup
         };
         Answer(member, answer, now);
         return true;
+    }
+
+    // Otherwise the first member would get a new topic entirely, and would then have to give up a part. Each of the
+    // others matches again, with the rights of its own user, before it gets a partition.
+    private void ShareMatches(AssignedMember first, string[] added, long bytesMax)
+    {
+        var others = _members.Where(
+            one => Equal(one.Share.Pattern, first.Share.Pattern) && one.Matched.Version < first.Matched.Version);
+        foreach (var other in added.Length > 0 ? others : [])
+        {
+            string[] all = [.. other.Share.Matches.Union(added, StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+            var consumer = other.Consumer with { Share = other.Share with { Matches = all } };
+            if (Fits(other, consumer, bytesMax))
+            {
+                Admit(other, consumer);
+            }
+        }
     }
 
     private bool TryStep(AssignedMember member, MemberHeartbeat request, long bytesMax)
