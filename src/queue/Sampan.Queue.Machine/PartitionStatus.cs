@@ -3,12 +3,18 @@ namespace Sampan.Queue.Machine;
 /// <summary>The applied state of a partition. Before its first batch, offsets and size are 0.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="StartOffset">The offset of the first message.</param>
-/// <param name="EndOffset">The offset that the next message gets.</param>
+/// <param name="EndOffset">The offset after the last message.</param>
 /// <param name="SizeBytes">The size of its files.</param>
 /// <param name="MaxTimestamp">The highest timestamp in its files, as the producers have set it; -1 for none.</param>
 internal readonly record struct PartitionStatus(
     PartitionId Partition, long StartOffset, long EndOffset, long SizeBytes, long MaxTimestamp)
 {
+    /// <summary>The target of a jump that no message has followed yet. Queries do not return it.</summary>
+    public long? JumpOffset { get; init; }
+
+    /// <summary>The offset that the next message gets.</summary>
+    public long NextOffset => JumpOffset ?? EndOffset;
+
     /// <summary>
     /// The offsets without messages, in ascending order; null for none. The messages of a compacted file count as if
     /// they had its last offsets, so a count from within that file can be too high.

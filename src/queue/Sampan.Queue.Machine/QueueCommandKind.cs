@@ -47,4 +47,10 @@ internal enum QueueCommandKind
 
     /// <summary>Replaces files with that new file. The first release with a queue cannot apply it.</summary>
     Replace = 16,
+
+    /// <summary>Like <see cref="SkipToClock"/>, without storing a gap. Release 0.2 cannot apply it.</summary>
+    Jump = 17,
+
+    /// <summary>Like <see cref="BeginAtClock"/>, without storing a gap. Release 0.2 cannot apply it.</summary>
+    BeginWithJump = 18,
 }

@@ -167,6 +167,17 @@ internal static class QueueCommands
         return command;
     }
 
+    /// <summary>
+    /// Lets the next message of each partition get the time of the command as its offset, in microseconds. Until that
+    /// message arrives, the partition ends where it did. The parameters are those of <see cref="Skip"/>.
+    /// </summary>
+    public static byte[] Jump(long lastProducer, params IReadOnlyList<PartitionId> partitions) =>
+        [(byte)QueueCommandKind.Jump, .. SkipToClock(lastProducer, partitions).AsSpan(1)];
+
+    /// <summary>Like <see cref="Jump"/>, only for those of the partitions that never had a batch or a jump.</summary>
+    public static byte[] BeginWithJump(params IReadOnlyList<PartitionId> partitions) =>
+        [(byte)QueueCommandKind.BeginWithJump, .. BeginAtClock(partitions).AsSpan(1)];
+
     /// <summary>Forgets a topic's producers whose last batch is older than this time. The result is empty.</summary>
     public static byte[] Forget(long topic, long beforeTicks)
     {

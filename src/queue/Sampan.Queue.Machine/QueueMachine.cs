@@ -177,7 +177,7 @@ internal sealed class QueueMachine : IDurableStateMachine
         }
     }
 
-    /// <summary>Returns all partitions that have had a batch, ordered by ID.</summary>
+    /// <summary>Returns all partitions that have had a batch or a jump, ordered by ID.</summary>
     public PartitionStatus[] GetPartitions()
     {
         PartitionStatus[] statuses;
@@ -191,7 +191,7 @@ internal sealed class QueueMachine : IDurableStateMachine
     }
 
     /// <summary>
-    /// Copies whole batches from one file, beginning with the batch that contains the offset, and checks their CRCs.
+    /// Copies whole batches from one file, beginning with the first that ends above the offset, and checks their CRCs.
     /// Waits for the disk. Throws <see cref="StorageDamagedException"/> or <see cref="FileSystemException"/>, and has
     /// then added nothing to <paramref name="into"/>.
     /// </summary>

@@ -38,12 +38,15 @@ internal static class SavedPartitions
     }
 
     /// <summary>Returns a state with these partitions, whose offsets the first command raises.</summary>
-    public static byte[] Encode(IEnumerable<Partition> partitions)
+    /// <param name="partitions">The partitions.</param>
+    /// <param name="startsRegion">Whether a region starts with it. A backup has the oldest format that fits.</param>
+    public static byte[] Encode(IEnumerable<Partition> partitions, bool startsRegion = false)
     {
-        var state = new QueueState { IsRestored = true };
+        var state = new QueueState { IsRestored = true, HasFloors = startsRegion };
         foreach (var partition in partitions)
         {
             state.Partitions[partition.Id] = partition;
+            state.HasFloors |= partition.FloorOffset > 0;
         }
 
         state.Uploads.LastId = state.Files.Select(file => file.Upload).DefaultIfEmpty().Max();

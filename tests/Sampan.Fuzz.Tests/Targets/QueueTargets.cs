@@ -34,7 +34,7 @@ internal static class QueueTargets
                 return null;
             }
         },
-        Seeds = () => Commands().Concat(UploadCommands()).Select(StateAfter),
+        Seeds = () => Commands().Concat(UploadCommands()).Append(QueueCommands.Jump(0)).Select(StateAfter),
         Seal = bytes => BinaryPrimitives.TryWriteUInt32LittleEndian(
             bytes.AsSpan(Math.Max(0, bytes.Length - 4)), Crc32C.Of(bytes.AsSpan(0, Math.Max(0, bytes.Length - 4)))),
         FixedBytes = 4 << 20,

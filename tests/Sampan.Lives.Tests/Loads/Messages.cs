@@ -63,8 +63,12 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
             var leader = await FindLeaderAsync(member, partition);
             var end = await ListOffsetAsync(leader, partition, time: -1);
             var offset = await ListOffsetAsync(leader, partition, time: -2);
-            while (offset < end && await FetchAsync(leader, partition, offset) is { IsEmpty: false } rest)
+            while (offset < end)
             {
+                // Clients wait for the message before the end offset, and some never pass a batch without messages.
+                var rest = await FetchAsync(leader, partition, offset);
+                RefusedException.Unless(!rest.IsEmpty, $"{topic}-{partition} has no message from {offset} to {end}");
+                Assert.True(RecordBatch.Count(rest.Span) > 0, $"{topic}-{partition} has an empty batch at {offset}.");
                 for (; !rest.IsEmpty; rest = rest[(int)RecordBatch.SizeBytes(rest.Span)..])
                 {
                     foreach (var message in BatchReader.Read(rest[..(int)RecordBatch.SizeBytes(rest.Span)]))

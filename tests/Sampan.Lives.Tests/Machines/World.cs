@@ -75,6 +75,16 @@ internal sealed class World
         }
     }
 
+    /// <summary>Breaks only the link between two computers, until <see cref="Heal"/>.</summary>
+    public void Break(Computer one, Computer other)
+    {
+        StoreId[] ends = [one.Number, other.Number];
+        foreach (var pair in Network.Pairs.Where(pair => ends.Contains(pair.First) && ends.Contains(pair.Second)))
+        {
+            Array.ForEach(ends, end => pair.Block(end, isBlocked: true));
+        }
+    }
+
     public bool AreLinked(StoreId one, StoreId other) => _cutOff.Contains(one) == _cutOff.Contains(other);
 
     public void Heal()

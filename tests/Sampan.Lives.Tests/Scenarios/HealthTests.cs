@@ -5,6 +5,7 @@ using Sampan.Lives.Tests.Machines;
 using Sampan.Lives.Tests.Members;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
 
 namespace Sampan.Lives.Tests.Scenarios;
@@ -95,6 +96,7 @@ public sealed class HealthTests(Simulator simulator)
         var region = new GroupId(members[0].Running!.Core.Queue.Catalog.View.FindTopic("orders")!.Regions[0]);
 
         // The member that has kept running still knows the release of the stopped one.
+        world.Pass(2 * ProducerExpiry.Interval);
         members[2].Kill();
         members[0].Restart();
         world.Repeat("plan a gap", Plan);
@@ -104,7 +106,7 @@ public sealed class HealthTests(Simulator simulator)
         Assert.Contains("does not answer: start or remove it", Plan(), StringComparison.Ordinal);
 
         string? Plan() => members[0].Call(async member => Assert.Equal(
-            QueueCommandKind.SkipToClock,
+            QueueCommandKind.Jump,
             QueueCommands.KindOf(await member.Core.Queue.Skips.PlanAsync(region, isEmpty: false, default))));
     });
 

@@ -18,7 +18,7 @@ public sealed class SkipTests
         replica.Apply(command);
         Assert.Equal(
             "06" + "0200000000000000" + "0300000000000000" + "070000000000000000000000", Convert.ToHexString(command));
-        var gap = Convert.ToHexString(replica.Read(0).Bytes);
+        var gap = Convert.ToHexString(replica.Disk.Peek("/queue/q1/7-0-3").AsSpan(0, RecordBatch.HeaderBytes));
         Assert.Equal("0000000000000003" + "00000031" + "00000000" + "02", gap[..34]);
         Assert.Equal("0000" + "3B9AC9FF" + new string('F', 60) + "00000000", gap[42..]);
     }
@@ -38,9 +38,7 @@ public sealed class SkipTests
         replica.CatchUp(restarted);
         replica.AssertEquals(restarted);
 
-        var (inGap, bytes) = replica.Read(9);
-        Assert.Equal((RecordBatch.HeaderBytes, Gap + 3), (bytes.Length, inGap.NextOffset));
-        Assert.Equal(new TestBatch(2).StoredAt(Gap + 3), replica.Read(Gap + 3).Bytes);
+        Assert.Equal(new TestBatch(2).StoredAt(Gap + 3), replica.Read(9).Bytes);
         Assert.Equal(Gap + 3, replica.Machine.FindTimestamp(TestReplica.First, 0, fromOffset: 3));
         var statuses = QueueQueries.ParsePartitions(
             QueueQueries.Answer(replica.Machine, QueueQueries.Partitions(7)).Span);
@@ -66,7 +64,7 @@ public sealed class SkipTests
         using var replica = new TestReplica();
         replica.CatchUp(restarted);
 
-        Assert.Equal(first, replica.Read(9).Read.NextOffset);
+        Assert.Equal(first + 2, replica.Read(9).Read.NextOffset);
         var status = replica.Machine.GetStatus(TestReplica.First);
         Assert.Equal([5, 2, 1], ((long[])[0, 9, first + 1]).Select(status.CountFrom));
     }
@@ -109,7 +107,7 @@ public sealed class SkipTests
         using var replica = before.AfterPowerCut();
 
         var read = replica.Read(2 * Gap).Read;
-        Assert.Equal((QueueOutcome.Done, FirstOffset + Gap), (read.Outcome, read.NextOffset));
+        Assert.Equal((QueueOutcome.Done, FirstOffset + Gap + 1), (read.Outcome, read.NextOffset));
         Assert.Equal(1, Assert.Single(replica.Machine.GetPartitions()).CountFrom(0));
     }
 

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Sampan.Server;
+using Sampan.TestSupport.Processes;
 using Wolverine;
 using Wolverine.Kafka;
 using Wolverine.Runtime;
@@ -23,16 +24,32 @@ public sealed class WolverineTests
     public async Task It_creates_its_topics_handles_messages_and_continues_after_a_restart()
     {
         await using var cluster = await LocalServer.StartAsync();
+        await RunTwiceAsync(cluster.KafkaAddress, between: () => Task.CompletedTask);
+    }
+
+    [Theory]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "queue")]
+    [MemberData(nameof(AgingMember.Histories), MemberType = typeof(AgingMember))]
+    public async Task It_continues_on_a_topic_with_a_history(TopicHistory history)
+    {
+        using var member = new AgingMember();
+        await member.StartAsync();
+        await RunTwiceAsync(member.KafkaAddress, between: () => member.PassAsync(history, "orders"));
+    }
+
+    private async Task RunTwiceAsync(string address, Func<Task> between)
+    {
         var client = new ConsumerConfig
         {
-            BootstrapServers = cluster.KafkaAddress,
+            BootstrapServers = address,
             GroupId = "test",
             AutoOffsetReset = AutoOffsetReset.Earliest,
         };
         using var limit = new CancellationTokenSource(_limit);
         Order[] orders = [.. Enumerable.Range(1, 40).Select(number => new Order($"c{number % 7}", number))];
         using var reader = new ConsumerBuilder<Ignore, string>(client).Build();
-        using (var first = await StartAsync(cluster))
+        using (var first = await StartAsync(address))
         {
             // A topic that is created by its first use has 3 partitions.
             using var admin = new DependentAdminClientBuilder(reader.Handle).Build();
@@ -46,8 +63,10 @@ public sealed class WolverineTests
             await first.StopAsync();
         }
 
+        await between();
+
         // An order with the same key would arrive first if its offset were lost.
-        using var second = await StartAsync(cluster);
+        using var second = await StartAsync(address);
         await SendAsync(second, [new Order("c1", 41)]);
         Assert.Equal(new Order("c1", 41), await _packed.Reader.ReadAsync(limit.Token));
         await second.StopAsync();
@@ -63,7 +82,7 @@ public sealed class WolverineTests
         }
     }
 
-    private Task<IHost> StartAsync(LocalServer cluster) => new HostBuilder()
+    private Task<IHost> StartAsync(string address) => new HostBuilder()
         .ConfigureLogging(logging => logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning))
         .UseWolverine(options =>
         {
@@ -73,7 +92,7 @@ public sealed class WolverineTests
             options.AddMessageHandler(new Packing(_packed.Writer));
 
             options.ServiceName = "packing";
-            options.UseKafka(cluster.KafkaAddress).AutoProvision().DeadLetterQueueTopicName("dead")
+            options.UseKafka(address).AutoProvision().DeadLetterQueueTopicName("dead")
                 .ConfigureConsumers(consumer => consumer.AutoOffsetReset = AutoOffsetReset.Earliest);
             options.PublishMessage<Order>().ToKafkaTopic("orders").Specification(topic => topic.NumPartitions = 5);
             options.ListenToKafkaTopic("orders").ProcessInline().EnableNativeDeadLetterQueue();

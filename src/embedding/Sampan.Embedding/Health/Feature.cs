@@ -38,10 +38,13 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The intents of additions, which can share a key, and the reservations of reads.</summary>
     public static readonly Feature SharedKeys = new("shared-keys", "additions that share a key");
 
+    /// <summary>The commands and the state with which the offsets of a queue region jump without a gap.</summary>
+    public static readonly Feature OffsetJumps = new("offset-jumps", "offsets that jump without an empty batch");
+
     /// <summary>The features of this release, the oldest first.</summary>
     public static IReadOnlyList<Feature> All =>
     [
         KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,
-        ConsumerProtocol, KafkaListeners, Transactions, IfPresent, SharedKeys,
+        ConsumerProtocol, KafkaListeners, Transactions, IfPresent, SharedKeys, OffsetJumps,
     ];
 }

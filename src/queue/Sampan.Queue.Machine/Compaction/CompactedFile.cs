@@ -12,8 +12,10 @@ namespace Sampan.Queue.Machine.Compaction;
 /// </remarks>
 internal sealed class CompactedFile(PartitionId partition, CompactionCommands commands, CompactionOptions options)
 {
+    /// <summary>The most offsets of one batch.</summary>
+    public const int OffsetsMax = 1_000_000_000;
+
     private const int RecordBytesMax = 1_000_000;
-    private const int OffsetsMax = 1_000_000_000;
 
     private readonly ArrayBufferWriter<byte> _part = new(), _records = new(), _record = new();
     private PartitionFile? _file;

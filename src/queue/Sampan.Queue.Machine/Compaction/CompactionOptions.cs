@@ -20,6 +20,9 @@ internal sealed record CompactionOptions
     /// <summary>Random bits, so that no producer can choose keys with equal hashes.</summary>
     public required (ulong First, ulong Second) HashKey { get; init; }
 
+    /// <summary>The largest batch that is read. A compaction needs several times its size in memory.</summary>
+    public int BatchBytesMax { get; init; } = RecordBatch.LargeBytesMax;
+
     /// <summary>The most keys of one pass over a partition. Each needs 20 bytes.</summary>
     public int KeysMax { get; init; } = 1_250_000;
 

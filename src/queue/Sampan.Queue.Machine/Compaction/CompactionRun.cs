@@ -14,6 +14,7 @@ namespace Sampan.Queue.Machine.Compaction;
 /// 1. A message is removed only for a later one with its key, or as an expired tombstone below the clean offset.
 /// 2. The clean offset passes a tombstone only when the earlier messages of its key are gone.
 /// 3. The last message of the partition stays, so that consumers reach the end offset.
+/// 4. A tombstone after an unreadable batch gets no time. So it never expires, even if a later leader reads that batch.
 /// </remarks>
 internal sealed class CompactionRun(
     QueueMachine machine, PartitionId id, CompactionRules? rules, CompactionOptions options)
@@ -53,6 +54,8 @@ internal sealed class CompactionRun(
 
     private static bool IsTombstone(in BatchMessage message) => message is { Key: not null, Value: null };
 
+    private static bool IsWhole(ReadOnlyMemory<byte> batch) => RecordBatch.SizeBytes(batch.Span) == batch.Length;
+
     private IEnumerable<byte[]?> Plan()
     {
         var commands = new CompactionCommands(id, Look(partition => partition.Revision));
@@ -76,7 +79,7 @@ internal sealed class CompactionRun(
             var files = Look(partition =>
             {
                 _isOutdated |= partition.Revision != commands.Revision;
-                _offsets = (partition.StartOffset, partition.CleanOffset, partition.EndOffset);
+                _offsets = (partition.StartOffset, partition.CleanOffset, partition.MessagesEndOffset);
                 return partition.Files.FindAll(file => file.Index is null);
             });
             foreach (var step in Map(dueOffset).Concat(Group(files ?? []).SelectMany(some => Compact(some, commands))))
@@ -112,13 +115,14 @@ internal sealed class CompactionRun(
         }
     }
 
-    // Small files are merged, so that their number does not grow.
+    // Small files are merged, so that their number does not grow. Across a jump, that would need empty batches.
     private IEnumerable<List<PartitionFile>> Group(List<PartitionFile> files)
     {
         var (group, sizeBytes) = (new List<PartitionFile>(), 0L);
         foreach (var file in files.TakeWhile(file => file.BaseOffset < _mappedOffset))
         {
-            if (group.Count > 0 && (file.IsGap || sizeBytes + file.BatchBytes > options.Files.FileBytes
+            if (group.Count > 0 && (file.IsGap || file.BaseOffset - group[^1].EndOffset >= CompactedFile.OffsetsMax
+                || sizeBytes + file.BatchBytes > Math.Min(options.Files.FileBytes, options.BatchBytesMax)
                 || CompactionRules.AgeMs(group[0].FirstTimeTicks, file.LastTimeTicks) > rules?.RetentionMs))
             {
                 yield return group;
@@ -148,9 +152,21 @@ internal sealed class CompactionRun(
         }
 
         var output = new CompactedFile(id, commands, options);
-        var steps = batches.SelectMany(batch => Filter(batch, output).Append<byte[]?>(null))
-            .Concat(output.Finish(Math.Min(end, _mappedOffset), start, end));
-        foreach (var step in isChanged ? steps : [])
+        foreach (var batch in isChanged ? batches : [])
+        {
+            if (!IsWhole(batch))
+            {
+                // The file stays as it is. The next command discards what was written of its successor.
+                yield break;
+            }
+
+            foreach (var step in Filter(batch, output).Append<byte[]?>(null))
+            {
+                yield return step;
+            }
+        }
+
+        foreach (var step in isChanged ? output.Finish(Math.Min(end, _mappedOffset), start, end) : [])
         {
             yield return step;
         }
@@ -198,8 +214,8 @@ internal sealed class CompactionRun(
             && (message.Key is not { } key || _latest?.HasLater(key.Span, offset) != true);
     }
 
-    private bool IsNewTombstone(in BatchMessage message) =>
-        IsTombstone(message) && message.Offset >= _offsets.Clean && message.Offset < _mappedOffset;
+    private bool IsNewTombstone(in BatchMessage message) => IsTombstone(message) && message.Offset >= _offsets.Clean
+        && message.Offset < Math.Min(_mappedOffset, Unreadable?.Offset ?? long.MaxValue);
 
     private static long TombstoneMsOf(ReadOnlySpan<byte> batch) =>
         (batch[BatchParser.FlagsPosition] & TombstoneTimeFlag) == 0 ? long.MaxValue : RecordBatch.BaseTimestamp(batch);
@@ -210,6 +226,11 @@ internal sealed class CompactionRun(
     // Returns the messages for any number of enumerations; null if one of them cannot be read.
     private IEnumerable<BatchMessage>? Open(ReadOnlyMemory<byte> batch)
     {
+        if (!IsWhole(batch))
+        {
+            return null;
+        }
+
         try
         {
             var records = options.Expand(RecordBatch.Compression(batch.Span), batch[RecordBatch.HeaderBytes..]);
@@ -218,23 +239,44 @@ internal sealed class CompactionRun(
         }
         catch (InvalidDataException damage)
         {
-            var offset = RecordBatch.BaseOffset(batch.Span);
-            Unreadable = Unreadable?.Offset <= offset ? Unreadable : (offset, damage.Message);
+            MarkUnreadable(RecordBatch.BaseOffset(batch.Span), damage.Message);
             return null;
         }
     }
 
-    // A batch is valid until the next one is returned.
+    private void MarkUnreadable(long offset, string reason) =>
+        Unreadable = Unreadable?.Offset <= offset ? Unreadable : (offset, reason);
+
+    // A batch is valid until the next one is returned. Of one that is too large, only the header is returned.
     private IEnumerable<ReadOnlyMemory<byte>> Read(long offset, long endOffset)
     {
         for (var cursor = default(ReadCursor); offset < endOffset && !_isOutdated;)
         {
             _buffer.ResetWrittenCount();
-            var read = machine.ReadBatches(id, offset, ReadBytes, atLeastOne: true, ref cursor, _buffer);
+            var limitBytes = Math.Min(ReadBytes, options.BatchBytesMax);
+            var read = machine.ReadBatches(id, offset, limitBytes, atLeastOne: false, ref cursor, _buffer);
+            if (read.OmittedBytes > options.BatchBytesMax)
+            {
+                machine.ReadPart(id, offset, 0, RecordBatch.HeaderBytes, _buffer);
+            }
+            else if (read.OmittedBytes > 0)
+            {
+                read = machine.ReadBatches(id, offset, read.OmittedBytes, atLeastOne: true, ref cursor, _buffer);
+            }
 
             // After a trim, or if the replica is closed, the new file would lack messages.
-            (_isOutdated, offset) = (read.LengthBytes == 0, read.NextOffset);
-            foreach (var batch in BatchParser.Split(_buffer.WrittenMemory))
+            var bytes = _buffer.WrittenMemory;
+            (_isOutdated, offset) = (bytes.IsEmpty, read.NextOffset);
+            var isHeader = !bytes.IsEmpty && read.LengthBytes == 0;
+            if (isHeader)
+            {
+                MarkUnreadable(
+                    RecordBatch.BaseOffset(bytes.Span),
+                    $"the memory of this member allows a compaction of at most {options.BatchBytesMax >> 20} MiB");
+                offset = Math.Max(offset + 1, BatchParser.EndOffset(bytes.Span));
+            }
+
+            foreach (var batch in isHeader ? [bytes] : BatchParser.Split(bytes))
             {
                 yield return batch;
             }

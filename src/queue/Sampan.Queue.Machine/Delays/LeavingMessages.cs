@@ -62,7 +62,7 @@ internal sealed class LeavingMessages(long startOffset, Decompressor expand)
         catch (InvalidDataException)
         {
             // The batch was not checked as a delayed one. Keeping it would block all later messages.
-            Discarded += BatchParser.EndOffset(batch.Span) - EndOffset;
+            Discarded += BatchParser.EndOffset(batch.Span) - Math.Max(EndOffset, RecordBatch.BaseOffset(batch.Span));
         }
 
         EndOffset = BatchParser.EndOffset(batch.Span);

@@ -45,11 +45,14 @@ internal sealed class BatchReader
         lock (_state.Gate)
         {
             var partition = _state.Partitions.GetValueOrDefault(id);
-            var (start, end) = (partition?.StartOffset ?? 0, partition?.EndOffset ?? 0);
+            var (start, end) = (partition?.StartOffset ?? 0, partition?.MessagesEndOffset ?? 0);
             var outcome = _isClosed ? QueueOutcome.Closed
                 : partition is null && _state.DroppedTopics.Contains(id.Topic) ? QueueOutcome.TopicDropped
-                : offset < start || offset > end ? QueueOutcome.OffsetOutOfRange
+                : offset < start || offset > (partition?.NextOffset ?? 0) ? QueueOutcome.OffsetOutOfRange
                 : QueueOutcome.Done;
+
+            // After a jump, a consumer can be beyond the last message. It has then reached the end too.
+            end = outcome == QueueOutcome.Done ? Math.Max(end, offset) : end;
             read = new BatchRead(outcome, 0, offset, start, end);
             if (outcome != QueueOutcome.Done || partition is null || offset == end
                 || (maxBytes < RecordBatch.HeaderBytes && !atLeastOne))
@@ -57,7 +60,7 @@ internal sealed class BatchReader
                 return read;
             }
 
-            var file = partition.Files[partition.FindFile(offset)];
+            var file = partition.Files[partition.Files.FindIndex(partition.FindFile(offset), static one => !one.IsGap)];
             Place? known = offset <= file.BaseOffset ? new Place(file.BaseOffset, 0)
                 : cursor.Offset == offset && string.Equals(cursor.File, file.Name, StringComparison.Ordinal)
                     ? new Place(offset, cursor.PositionBytes)
@@ -109,7 +112,7 @@ internal sealed class BatchReader
 
                 fromOffset = Math.Max(fromOffset, partition.StartOffset);
                 var files = partition.Files.Skip(partition.FindFile(fromOffset));
-                if (files.FirstOrDefault(file => file.MaxTimestamp >= timestamp) is not { } found)
+                if (files.FirstOrDefault(file => !file.IsGap && file.MaxTimestamp >= timestamp) is not { } found)
                 {
                     return -1;
                 }

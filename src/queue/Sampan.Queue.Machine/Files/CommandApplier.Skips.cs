@@ -21,22 +21,23 @@ internal sealed partial class CommandApplier
 
     private bool MayExist(PartitionId id) => id.IsValid && !_state.DroppedTopics.Contains(id.Topic);
 
-    private byte[] Begin(ByteReader reader, long timeTicks)
+    private byte[] Begin(QueueCommandKind kind, ByteReader reader, long timeTicks)
     {
         var unused = ReadPartitions(ref reader).Where(id => MayExist(id) && !_state.Partitions.ContainsKey(id));
         foreach (var id in reader.IsDamaged ? [] : unused)
         {
-            AddGap(new Partition(id), timeTicks, toClock: true);
+            Raise(new Partition(id), timeTicks, setsFloor: kind == QueueCommandKind.BeginWithJump, toClock: true);
         }
 
         return [];
     }
 
-    private byte[] Skip(ByteReader reader, long timeTicks, bool toClock)
+    private byte[] Skip(QueueCommandKind kind, ByteReader reader, long timeTicks)
     {
         var (lastProducer, firstOffset) = (reader.Int64(), reader.Int64());
         var listed = ReadPartitions(ref reader);
-        if (reader.IsDamaged || firstOffset is < 0 or > long.MaxValue / 2)
+        var setsFloor = kind == QueueCommandKind.Jump;
+        if (reader.IsDamaged || firstOffset < 0 || firstOffset > (setsFloor ? 0 : long.MaxValue / 2))
         {
             return [];
         }
@@ -45,7 +46,7 @@ internal sealed partial class CommandApplier
         foreach (var id in listed.Where(MayExist))
         {
             var partition = _state.Partitions.GetValueOrDefault(id) ?? new Partition(id) { EndOffset = firstOffset };
-            AddGap(partition, timeTicks, toClock);
+            Raise(partition, timeTicks, setsFloor, toClock: kind != QueueCommandKind.Skip);
             partition.Producers.AllowGaps(lastProducer);
         }
 
@@ -70,7 +71,7 @@ internal sealed partial class CommandApplier
                 }
             }
 
-            AddGap(partition, timeTicks, toClock: true);
+            Raise(partition, timeTicks, setsFloor: _state.HasFloors, toClock: true);
         }
 
         lock (_state.Gate)
@@ -79,17 +80,28 @@ internal sealed partial class CommandApplier
         }
     }
 
-    // The gap has a file of its own, so the list of files shows which offsets have no message. A batch counts its
-    // offsets in 32 bits, so it covers only the end of a larger gap.
-    private void AddGap(Partition partition, long timeTicks, bool toClock)
+    private void Raise(Partition partition, long timeTicks, bool setsFloor, bool toClock)
     {
-        var size = toClock
-            ? ClockNumbers.Above(partition.EndOffset, timeTicks) - partition.EndOffset
-            : QueueCommands.SkippedOffsets;
-        var covered = (int)Math.Min(size, QueueCommands.SkippedOffsets);
+        var next = partition.NextOffset;
+        var size = toClock ? ClockNumbers.Above(next, timeTicks) - next : QueueCommands.SkippedOffsets;
         CloseOpenFile(partition);
-        Store(partition, RecordBatch.CreateGap(covered), timeTicks, skipped: size - covered);
-        CloseOpenFile(partition);
+        if (!setsFloor)
+        {
+            // Replicas of earlier releases store this batch, and all replicas must have the same files. A batch counts
+            // its offsets in 32 bits, so it covers only the end of a larger gap.
+            var covered = (int)Math.Min(size, QueueCommands.SkippedOffsets);
+            Store(partition, RecordBatch.CreateGap(covered), timeTicks, skipped: size - covered);
+            CloseOpenFile(partition);
+            return;
+        }
+
+        lock (_state.Gate)
+        {
+            (partition.FloorOffset, _state.HasFloors) = (next + size, true);
+            _state.Partitions[partition.Id] = partition;
+        }
+
+        MarkChanged(partition);
     }
 
     private void CloseOpenFile(Partition partition)

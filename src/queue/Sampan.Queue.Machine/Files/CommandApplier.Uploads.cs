@@ -87,7 +87,7 @@ internal sealed partial class CommandApplier
     {
         var (head, parts, timeTicks) = upload;
         var partition = _state.Partitions.GetValueOrDefault(head.Partition) ?? new Partition(head.Partition);
-        var file = parts.PlaceAt(partition.EndOffset, head.Header.Span, timeTicks);
+        var file = parts.PlaceAt(partition.NextOffset, head.Header.Span, timeTicks);
         CloseOpenFile(partition);
         Close(file);
         lock (_state.Gate)

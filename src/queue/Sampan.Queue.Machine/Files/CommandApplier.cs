@@ -44,14 +44,14 @@ internal sealed partial class CommandApplier
             return kind == QueueCommandKind.Move ? Move(reader, command.TimeTicks) : Deliver(reader, command.TimeTicks);
         }
 
-        if (kind is QueueCommandKind.Skip or QueueCommandKind.SkipToClock)
+        if (kind is QueueCommandKind.Skip or QueueCommandKind.SkipToClock or QueueCommandKind.Jump)
         {
-            return Skip(reader, command.TimeTicks, toClock: kind == QueueCommandKind.SkipToClock);
+            return Skip(kind, reader, command.TimeTicks);
         }
 
-        if (kind is QueueCommandKind.Forget or QueueCommandKind.BeginAtClock)
+        if (kind is QueueCommandKind.Forget or QueueCommandKind.BeginAtClock or QueueCommandKind.BeginWithJump)
         {
-            return kind == QueueCommandKind.Forget ? Forget(reader) : Begin(reader, command.TimeTicks);
+            return kind == QueueCommandKind.Forget ? Forget(reader) : Begin(kind, reader, command.TimeTicks);
         }
 
         if (kind is QueueCommandKind.Rewrite or QueueCommandKind.Replace)
@@ -132,7 +132,7 @@ internal sealed partial class CommandApplier
         var outcome = partition.Producers.Check(batch, resumes, out var offset);
         if (outcome == QueueOutcome.Done)
         {
-            offset = partition.EndOffset;
+            offset = partition.NextOffset;
             Store(partition, batch, timeTicks);
             AddProducer(partition, batch, offset, timeTicks);
         }
@@ -152,7 +152,7 @@ internal sealed partial class CommandApplier
 
     private void Store(Partition partition, ReadOnlySpan<byte> batch, long timeTicks, long skipped = 0)
     {
-        var offset = partition.EndOffset + skipped;
+        var offset = partition.NextOffset + skipped;
         var file = partition.OpenFile ?? new PartitionFile(partition.Id, offset, timeTicks);
         var crc = Write(file, batch, offset);
         lock (_state.Gate)

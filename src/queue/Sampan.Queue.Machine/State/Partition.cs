@@ -9,6 +9,9 @@ internal sealed class Partition
     // In the place of the number of files, it announces the fields of a compacted partition.
     private const int CompactedMark = -1;
 
+    // In the same place, it announces the floor. The other mark can follow.
+    private const int FloorMark = -2;
+
     // A checkpoint encodes only the partitions that have changed.
     private byte[]? _encoded;
 
@@ -24,13 +27,22 @@ internal sealed class Partition
     /// <summary>The offset of the first message.</summary>
     public long StartOffset { get; set; }
 
-    /// <summary>The offset that the next message gets.</summary>
+    /// <summary>The offset after the last file, even if that is a gap. Without files, it equals the start.</summary>
     public long EndOffset { get; set; }
+
+    /// <summary>The lowest offset of all messages that follow the last jump; 0 if there was none.</summary>
+    public long FloorOffset { get; set; }
+
+    /// <summary>The offset that the next message gets.</summary>
+    public long NextOffset => Math.Max(EndOffset, FloorOffset);
+
+    /// <summary>The offset after the last message, which is the end that clients see.</summary>
+    public long MessagesEndOffset => Files.FindLast(static file => !file.IsGap)?.EndOffset ?? StartOffset;
 
     /// <summary>
     /// Invariant: the files cover the offsets from the start to the end, except that a file with a gap can begin
-    /// later, and after a compaction any file. Each has an offset at or after the start, and only the last one can be
-    /// open.
+    /// later, and after a compaction or a jump any file. Each has an offset at or after the start. Only the last one
+    /// can be open, and then ends at the next offset.
     /// </summary>
     public List<PartitionFile> Files { get; } = [];
 
@@ -62,11 +74,11 @@ internal sealed class Partition
     public static Partition? Read(ref ByteReader reader)
     {
         var partition = new Partition(reader.Partition()) { StartOffset = reader.Int64(), EndOffset = reader.Int64() };
-        var ahead = reader;
-        var isCompacted = ahead.Int32() == CompactedMark;
+        partition.FloorOffset = TryReadMark(ref reader, FloorMark) ? reader.Int64() : 0;
+        var isCompacted = TryReadMark(ref reader, CompactedMark);
         if (isCompacted)
         {
-            (_, partition.Revision, partition.CleanOffset) = (reader.Int32(), reader.Int64(), reader.Int64());
+            (partition.Revision, partition.CleanOffset) = (reader.Int64(), reader.Int64());
             partition.NewFile = reader.Flag() ? PartitionFile.Read(ref reader, partition.Id, isCompacted) : null;
         }
 
@@ -102,7 +114,7 @@ internal sealed class Partition
         PartitionId id, IEnumerable<PartitionFile> files, IEnumerable<KeyValuePair<PartitionId, long>> sources)
     {
         var copy = new Partition(id) { StartOffset = StartOffset, EndOffset = EndOffset };
-        (copy.Revision, copy.CleanOffset) = (Revision, CleanOffset);
+        (copy.Revision, copy.CleanOffset, copy.FloorOffset) = (Revision, CleanOffset, FloorOffset);
         copy.Files.AddRange(files);
         foreach (var (source, endOffset) in sources)
         {
@@ -131,8 +143,8 @@ internal sealed class Partition
     /// <summary>Returns the offsets and the size. The caller holds <see cref="QueueState.Gate"/>.</summary>
     public PartitionStatus GetStatus()
     {
-        var open = OpenFile;
-        var closedEnd = open?.BaseOffset ?? EndOffset;
+        var (open, end) = (OpenFile, MessagesEndOffset);
+        var closedEnd = open?.BaseOffset ?? end;
         if (_closed.StartOffset != StartOffset || _closed.EndOffset != closedEnd)
         {
             _closed = SumClosedFiles(closedEnd);
@@ -140,7 +152,8 @@ internal sealed class Partition
 
         return _closed with
         {
-            EndOffset = EndOffset,
+            EndOffset = end,
+            JumpOffset = NextOffset > end ? NextOffset : null,
             SizeBytes = _closed.SizeBytes + (open?.LengthBytes ?? 0),
             MaxTimestamp = Math.Max(_closed.MaxTimestamp, open?.MaxTimestamp ?? -1),
         };
@@ -160,13 +173,14 @@ internal sealed class Partition
     }
 
     /// <summary>Returns the trim that these limits require at this time, if any. It deletes whole files only.</summary>
+    /// <remarks>A gap leaves only with the messages after it, so a consumer's position before it stays valid.</remarks>
     public PartitionTrim? PlanRetention(RetentionLimits limits, long nowTicks)
     {
         bool IsOld(long timeTicks) => limits.AgeMilliseconds >= 0
             && (nowTicks - timeTicks) / TimeSpan.TicksPerMillisecond > limits.AgeMilliseconds;
 
         var (offset, restBytes) = (StartOffset, GetStatus().SizeBytes);
-        foreach (var file in Files)
+        foreach (var file in Files.Where(file => !file.IsGap))
         {
             // As in Kafka, a partition keeps at least the bytes of its limit.
             restBytes -= file.LengthBytes;
@@ -189,11 +203,17 @@ internal sealed class Partition
         {
             var listsBytes = AllFiles.Sum(file => file.EncodedBytes) + (Sources.Count * 20) + Producers.EncodedBytes;
             var compactionBytes = Revision == 0 ? 0 : 21 + (AllFiles.Count() * PartitionFile.CompactionBytes);
-            _encoded = new byte[36 + listsBytes + compactionBytes];
+            _encoded = new byte[(FloorOffset > 0 ? 48 : 36) + listsBytes + compactionBytes];
             var writer = new FieldWriter(_encoded);
             writer.Partition(Id);
             writer.Int64(StartOffset);
             writer.Int64(EndOffset);
+            if (FloorOffset > 0)
+            {
+                writer.Int32(FloorMark);
+                writer.Int64(FloorOffset);
+            }
+
             if (Revision > 0)
             {
                 writer.Int32(CompactedMark);
@@ -223,18 +243,24 @@ internal sealed class Partition
         return _encoded;
     }
 
+    private static bool TryReadMark(ref ByteReader reader, int mark)
+    {
+        var ahead = reader;
+        return ahead.Int32() == mark && reader.Int32() == mark;
+    }
+
     private PartitionStatus SumClosedFiles(long endOffset)
     {
         var (sizeBytes, maxTimestamp, next) = (0L, -1L, StartOffset);
         List<(long, long)>? gaps = null;
         long? firstHole = null;
-        foreach (var file in Files)
+        foreach (var file in Files.Where(file => !file.IsGap))
         {
-            var gapEnd = file.IsGap || file.Revision > 0 ? file.EndOffset - file.MessageCount : file.BaseOffset;
+            var gapEnd = file.Revision > 0 ? file.EndOffset - file.MessageCount : file.BaseOffset;
             if (gapEnd > next)
             {
                 (gaps ??= []).Add((next, gapEnd));
-                firstHole ??= file.IsGap ? null : next;
+                firstHole ??= file.Revision > 0 ? next : null;
             }
 
             next = file.EndOffset;
@@ -252,7 +278,8 @@ internal sealed class Partition
             : StartOffset;
         foreach (var file in Files)
         {
-            var follows = file.IsGap || Revision > 0 ? file.BaseOffset >= next : file.BaseOffset == next;
+            var mayBeDistant = file.IsGap || Revision > 0 || FloorOffset > 0;
+            var follows = mayBeDistant ? file.BaseOffset >= next : file.BaseOffset == next;
             if (!file.Validate() || !follows || file.EndOffset <= StartOffset
                 || (file.Index is not null && file != Files[^1]))
             {
@@ -263,6 +290,7 @@ internal sealed class Partition
         }
 
         return Id.IsValid && StartOffset >= 0 && next == EndOffset && Revision >= 0
+            && FloorOffset >= 0 && (OpenFile is null || FloorOffset <= EndOffset)
             && NewFile is null or { Revision: > 0, BaseOffset: >= 0, BatchBytes: 0, LengthBytes: > 0 }
             && AllFiles.All(file => file.Revision <= Revision);
     }

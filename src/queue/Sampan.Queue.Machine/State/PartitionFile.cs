@@ -76,7 +76,10 @@ internal sealed class PartitionFile
     /// <summary>The length that is durable on this store. It is not part of the replicated state.</summary>
     public int SyncedBytes { get; set; }
 
-    /// <summary>Whether the file only has a batch without messages, which stands for skipped offsets.</summary>
+    /// <summary>
+    /// Whether the file only has a batch without messages, which is how earlier releases store a jump. Only commands
+    /// and the upkeep of files see such a file.
+    /// </summary>
     public bool IsGap => BatchBytes == RecordBatch.HeaderBytes;
 
     /// <summary>The size in the encoded state.</summary>

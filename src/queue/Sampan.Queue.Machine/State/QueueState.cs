@@ -21,6 +21,9 @@ internal sealed class QueueState
     // Also allows compacted partitions and uploads.
     private const int FormatWithNewFiles = 3;
 
+    // Also allows partitions with a floor, and makes the flag for a restore set floors instead of storing gaps.
+    private const int FormatWithFloors = 4;
+
     /// <summary>Creates an empty state.</summary>
     public QueueState() => Producers = new ProducerCounts(this);
 
@@ -42,7 +45,10 @@ internal sealed class QueueState
     /// <summary>Whether the partitions are from a backup, and the next command must raise their offsets.</summary>
     public bool IsRestored { get; set; }
 
-    /// <summary>The partitions that have had a batch.</summary>
+    /// <summary>Whether offsets jump without a gap. Invariant: otherwise, no partition has a floor.</summary>
+    public bool HasFloors { get; set; }
+
+    /// <summary>The partitions that have had a batch or a jump.</summary>
     public Dictionary<PartitionId, Partition> Partitions { get; private set; } = [];
 
     /// <summary>The IDs of deleted topics.</summary>
@@ -85,14 +91,15 @@ internal sealed class QueueState
 
         var reader = ByteReader.OfSpan(bytes[4..^4]);
         var format = reader.Int32();
-        if (format is < Format or > FormatWithNewFiles)
+        if (format is < Format or > FormatWithFloors)
         {
             throw new InvalidDataException(
-                $"the state of the queue region has format {format}, and this release reads only formats 1 to 3");
+                $"the state of the queue region has format {format}, and this release reads only formats 1 to 4");
         }
 
         var state = new QueueState { AppliedIndex = reader.UInt64(), NextExpiryTicks = reader.Int64() };
         state.IsRestored = format >= FormatAfterLoss && reader.Flag();
+        state.HasFloors = format >= FormatWithFloors;
         for (var left = reader.Count(); left > 0; left--)
         {
             state.DroppedTopics.Add(reader.Int64());
@@ -100,14 +107,15 @@ internal sealed class QueueState
 
         for (var left = reader.Count(); left > 0; left--)
         {
-            if (Partition.Read(ref reader) is not { } partition || !state.Partitions.TryAdd(partition.Id, partition))
+            if (Partition.Read(ref reader) is not { } partition || !state.Partitions.TryAdd(partition.Id, partition)
+                || (partition.FloorOffset > 0 && !state.HasFloors))
             {
                 return null;
             }
         }
 
         state.Producers.Recount();
-        var hasUploads = format == FormatWithNewFiles && reader.HasMore;
+        var hasUploads = format >= FormatWithNewFiles && reader.HasMore;
         return (!hasUploads || state.Uploads.TryRead(ref reader)) && reader.IsComplete ? state : null;
     }
 
@@ -148,7 +156,8 @@ internal sealed class QueueState
     /// <summary>Encodes the state in parts that later commands do not change.</summary>
     public FrozenState Freeze()
     {
-        var format = HasCompactions || Uploads.LastId > 0 ? FormatWithNewFiles
+        var format = HasFloors ? FormatWithFloors
+            : HasCompactions || Uploads.LastId > 0 ? FormatWithNewFiles
             : IsRestored || Partitions.Values.Any(partition => partition.HasDistantFiles()) ? FormatAfterLoss
             : Format;
         var head = new byte[(format >= FormatAfterLoss ? 33 : 32) + (DroppedTopics.Count * 8)];
@@ -195,6 +204,7 @@ internal sealed class QueueState
         {
             (AppliedIndex, NextExpiryTicks, Uploads) = (other.AppliedIndex, other.NextExpiryTicks, other.Uploads);
             (Partitions, DroppedTopics, IsRestored) = (other.Partitions, other.DroppedTopics, other.IsRestored);
+            HasFloors = other.HasFloors;
             Producers.Recount();
         }
     }

@@ -34,11 +34,12 @@ internal sealed class RestoredQueueRegion(
         using var factory = new QueueMachineFactory(
             files, Path.Combine(dataPath, QueueStore.Folder), options, static _ => { }, static _ => { });
         var folder = factory.FolderOf(region);
-        var state = SavedPartitions.Encode(
+        Partition[] partitions =
         [
             .. topics.Values.SelectMany(one => OffsetSkip.PartitionsOf(one, region)).Select(id => new Partition(id)),
             .. saved.Partitions.Values.Where(IsHere).Select(partition => Restore(partition, folder)),
-        ]);
+        ];
+        var state = SavedPartitions.Encode(partitions, startsRegion: true);
         folder.SyncNames();
         sink.BeginFile(QueueState.FileName);
         sink.Write(state);

@@ -14,7 +14,7 @@ namespace Sampan.Queue.Delays;
 /// Moves and delivers the delayed messages of the regions that this member leads. It keeps nothing that another leader
 /// would need, and commands of a former leader do no harm. It uses no timer before the topic exists.
 /// </summary>
-internal sealed class DelayJob(QueueStore queue, StoreJobs jobs, ILogger logger)
+internal sealed class DelayJob(QueueStore queue, StoreHost host, ILogger logger)
 {
     private const int IntervalMilliseconds = 1000;
 
@@ -39,6 +39,7 @@ internal sealed class DelayJob(QueueStore queue, StoreJobs jobs, ILogger logger)
         {
             var (partition, region) = (new PartitionId(topic.Id, number), new GroupId(topic.Regions[number]));
             var key = new UInt128((ulong)topic.Id, (ulong)number);
+            var jobs = host.Jobs;
             jobs.Begin("move delayed messages", key, ended => RepeatAsync(region, partition, isDue: false, ended));
             jobs.Begin("deliver delayed messages", key, ended => RepeatAsync(region, partition, isDue: true, ended));
         }
@@ -88,19 +89,20 @@ internal sealed class DelayJob(QueueStore queue, StoreJobs jobs, ILogger logger)
         }
 
         // An earlier leader can have chosen a topic or a partition that this member does not know yet.
-        var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
+        var view = await queue.Catalog.ReadTopicsAsync(stopping).ConfigureAwait(false);
         var step = stage.Plan(machine.Group, leaving, new CatalogTargets(view), Now);
         foreach (var target in step.Targets)
         {
-            if (view.FindTopic(target.Topic) is { } topic)
+            if (view.FindTopic(target.Topic) is { } topic
+                && await queue.Skips.PlanBeginAsync(topic, target.Number, stopping).ConfigureAwait(false) is { } jump)
             {
-                await queue.Skips.BeginAsync(topic, target.Number, stopping).ConfigureAwait(false);
+                await ProposeAsync(new GroupId(topic.Regions[target.Number]), jump, stopping).ConfigureAwait(false);
             }
         }
 
         while (step.Plan() is { Count: > 0 } commands)
         {
-            var results = commands.Select(one => queue.ProposeAsync(one.Region, one.Command, stopping).AsTask());
+            var results = commands.Select(one => ProposeAsync(one.Region, one.Command, stopping));
             step.Accept(await Task.WhenAll(results).ConfigureAwait(false));
         }
 
@@ -111,4 +113,8 @@ internal sealed class DelayJob(QueueStore queue, StoreJobs jobs, ILogger logger)
 
         return 0;
     }
+
+    // No other member delivers these messages, so a broken link to the leader of their target must not stop them.
+    private Task<ReadOnlyMemory<byte>> ProposeAsync(GroupId region, byte[] command, CancellationToken stopping) =>
+        queue.ProposeAsync(region, command, new DetourChannel(region, host), stopping).AsTask();
 }

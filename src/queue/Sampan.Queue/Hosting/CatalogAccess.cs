@@ -8,6 +8,7 @@ using Sampan.Queue.Backups;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Catalog.Consumers;
+using Sampan.Queue.Catalog.Queries;
 using Sampan.Sessions;
 
 namespace Sampan.Queue.Hosting;
@@ -24,7 +25,8 @@ internal sealed class CatalogAccess
     private readonly StoreHost _host;
     private readonly TimeProvider _time;
     private readonly RequestRetries _retries;
-    private readonly Lazy<CommandClient<CatalogState>> _client;
+    private readonly DetourChannel _detour;
+    private readonly Lazy<CommandClient<CatalogState>> _client, _detourClient;
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Guards the two objects below, which never change.
@@ -45,6 +47,8 @@ internal sealed class CatalogAccess
             ServesClientsOn = store => View.FindMember(store) is not null,
         };
         _client = new(() => new(commands, new LocalChannel(Id, host), options.RequestTimeout, time));
+        _detour = new DetourChannel(Id, host);
+        _detourClient = new(() => new(commands, _detour, options.RequestTimeout, time));
     }
 
     /// <summary>The group of the catalog.</summary>
@@ -129,6 +133,12 @@ internal sealed class CatalogAccess
         await ReadAsync(static _ => true, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
         return View;
     }
+
+    /// <summary>Returns the topics after a linearizable read, even if only other members reach the leader.</summary>
+    public async ValueTask<CatalogView> ReadTopicsAsync(CancellationToken cancellation) => _detour.IsNeeded
+        ? CatalogView.OfTopics(await _detourClient.Value
+            .ReadAsync(new ListTopics(), ReadConsistency.Linearizable, cancellation).ConfigureAwait(false))
+        : await ReadViewAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>Lists the first 100 partitions of a region in Kafka's notation, such as <c>orders-2</c>.</summary>
     public async Task<string> NamePartitionsAsync(GroupId region, CancellationToken cancellation)

@@ -22,6 +22,9 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
     // One such failure is normal while a leader changes.
     private const int TransientFailuresMax = 3;
 
+    // A batch exists up to seven times while it is rewritten, so this leaves 70% of the memory to all other work.
+    private const int MemoryShare = 24;
+
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(15);
 
     // Guards the failures.
@@ -84,6 +87,8 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
             Expand = Decompression.Expand,
             Compress = Compression.Compress,
             HashKey = (host.NextRandom(), host.NextRandom()),
+            BatchBytesMax = (int)Math.Clamp(
+                queue.Options.MemoryBytes / MemoryShare, ExpandedBytes.SizeBytesMax, RecordBatch.LargeBytesMax),
         };
         var allowed = new Lazy<Task>(() => RequireFeatureAsync(stopping));
         var relevant = new HashSet<PartitionId>();
@@ -93,7 +98,7 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
             {
                 var (id, last) = (status.Partition, FindFailure(status.Partition));
                 var topic = queue.Catalog.View.FindTopic(id.Topic);
-                var (rules, expand) = (RulesOf(topic), Decompression.For(topic?.BatchBytesMax));
+                var (rules, expand) = (RulesOf(topic), Decompression.For(topic?.BatchBytesMax, options.BatchBytesMax));
                 var run = new CompactionRun(machine, id, rules, options with { Expand = expand });
                 if (run.IsDue && queue.Leads(machine.Group))
                 {

@@ -42,22 +42,37 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
         }
     }
 
+    /// <summary>Whether a replica of this member has the format of jumps, so that no member can be older.</summary>
+    public bool HasJumped => queue.Machines.Machines.Any(machine => machine.State.HasFloors);
+
     /// <summary>
     /// Precedes each write. If the partition has had no batch, and clients may know the offsets of an earlier topic
-    /// with this name, it adds a gap. Throws a <see cref="RaftException"/>.
+    /// with this name, its offsets jump. Throws a <see cref="RaftException"/>.
     /// </summary>
     public async ValueTask BeginAsync(Topic topic, int number, CancellationToken cancellation)
     {
-        var (region, partition) = (new GroupId(topic.Regions[number]), new PartitionId(topic.Id, number));
-        var mayHavePredecessor = queue.Catalog.View.WasDeletedInUse(topic.Name)
-            || Math.Abs(topic.Id - RestoredMs) < _recreationTime.TotalMilliseconds;
-        if (mayHavePredecessor && !DelayedTopic.Is(topic.Name)
-            && queue.Machines.Find(region)?.GetStatus(partition).EndOffset is null or 0
-            && await MayUseClockAsync(cancellation).ConfigureAwait(false))
+        if (await PlanBeginAsync(topic, number, cancellation).ConfigureAwait(false) is { } command)
         {
-            var command = QueueCommands.BeginAtClock([.. PartitionsOf(topic, region)]);
-            await queue.ProposeAsync(region, command, cancellation).ConfigureAwait(false);
+            await queue.ProposeAsync(new GroupId(topic.Regions[number]), command, cancellation).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Returns the command of <see cref="BeginAsync"/>, if any. The view may lack the topic.</summary>
+    public async ValueTask<byte[]?> PlanBeginAsync(Topic topic, int number, CancellationToken cancellation)
+    {
+        var (region, view) = (new GroupId(topic.Regions[number]), queue.Catalog.View);
+        var mayHavePredecessor = view.WasDeletedInUse(topic.Name) || view.FindTopic(topic.Name)?.Id < topic.Id
+            || Math.Abs(topic.Id - RestoredMs) < _recreationTime.TotalMilliseconds;
+        if (!mayHavePredecessor || DelayedTopic.Is(topic.Name)
+            || queue.Machines.Find(region)?.GetStatus(new PartitionId(topic.Id, number)).NextOffset > 0)
+        {
+            return null;
+        }
+
+        PartitionId[] partitions = [.. PartitionsOf(topic, region)];
+        return await MayJumpAsync(cancellation).ConfigureAwait(false) ? QueueCommands.BeginWithJump(partitions)
+            : await MayUseClockAsync(cancellation).ConfigureAwait(false) ? QueueCommands.BeginAtClock(partitions)
+            : null;
     }
 
     /// <summary>Throws a <see cref="RaftException"/> if the next topic with this name could not get its gap.</summary>
@@ -102,7 +117,12 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
 
         // After a recovery, the region has no other member, which could run a release without the newer command.
         var now = queue.Time.GetUtcNow();
-        if (queue.IsRecovering || await MayUseClockAsync(cancellation).ConfigureAwait(false))
+        if (queue.IsRecovering || await MayJumpAsync(cancellation).ConfigureAwait(false))
+        {
+            return QueueCommands.Jump(NextProducerId.LowestAt(now), partitions);
+        }
+
+        if (await MayUseClockAsync(cancellation).ConfigureAwait(false))
         {
             return QueueCommands.SkipToClock(NextProducerId.LowestAt(now), partitions);
         }
@@ -116,6 +136,12 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
     public static IEnumerable<PartitionId> PartitionsOf(Topic topic, GroupId region) =>
         Enumerable.Range(0, topic.Partitions).Where(number => topic.Regions[number] == region.Value)
             .Select(number => new PartitionId(topic.Id, number));
+
+    // A stored gap does no harm, so the caller does not wait for a member whose release is unknown.
+    private async Task<bool> MayJumpAsync(CancellationToken cancellation) => HasJumped
+        || (queue.Catalog.Status?.Configuration is { } members && await host.Features
+            .FindObstacleAsync(Feature.OffsetJumps, members, queue.Regions.Replicas.State.NameOf, cancellation)
+            .ConfigureAwait(false) is null);
 
     // Only an earlier release or a hold justifies offsets that can repeat. For a member whose release is unknown, such
     // as a removed one that the catalog still lists, the caller tries again.

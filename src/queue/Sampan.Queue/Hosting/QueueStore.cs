@@ -10,6 +10,7 @@ using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Consumers;
 using Sampan.Queue.Machine;
 using Sampan.Regions;
+using Sampan.Sessions;
 
 namespace Sampan.Queue.Hosting;
 
@@ -111,7 +112,7 @@ internal sealed class QueueStore : IPlacedQueue
     /// <summary>What running backups need from this member.</summary>
     public BackupHolds Holds { get; }
 
-    /// <summary>The gaps in offsets.</summary>
+    /// <summary>The jumps of offsets.</summary>
     public OffsetSkip Skips { get; }
 
     /// <summary>The readers that wait.</summary>
@@ -241,8 +242,13 @@ internal sealed class QueueStore : IPlacedQueue
     /// Proposes one of <see cref="QueueCommands"/> and returns its result. It is never retried. If this member has a
     /// replica, the command is queued before the call returns, so commands keep the order of the calls.
     /// </summary>
+    public ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
+        GroupId region, ReadOnlyMemory<byte> command, CancellationToken cancellation) =>
+        ProposeAsync(region, command, new LocalChannel(region, _host), cancellation);
+
+    /// <summary>Proposes one of <see cref="QueueCommands"/> through a channel to the region.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
-        GroupId region, ReadOnlyMemory<byte> command, CancellationToken cancellation)
+        GroupId region, ReadOnlyMemory<byte> command, IGroupChannel channel, CancellationToken cancellation)
     {
         using var write = await Holds.BeginWriteAsync().ConfigureAwait(false);
         if ((Range.ObjectionOfDisk(command.Span, region) ?? ObjectionTo(region)) is { } objection)
@@ -254,8 +260,7 @@ internal sealed class QueueStore : IPlacedQueue
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         try
         {
-            return await new LocalChannel(region, _host).ProposeAsync(command, term: null, either.Token)
-                .ConfigureAwait(false);
+            return await channel.ProposeAsync(command, term: null, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException exception) when (!cancellation.IsCancellationRequested)
         {

@@ -30,6 +30,9 @@ internal sealed record QueueStoreOptions
     /// <summary>The most producers that all partitions of this member remember together.</summary>
     public required long ProducersMax { get; init; }
 
+    /// <summary>The memory that the process may use.</summary>
+    public required long MemoryBytes { get; init; }
+
     /// <summary>How long the first rebalance of a consumer group waits for another consumer.</summary>
     public TimeSpan InitialRebalanceDelay { get; init; }
 

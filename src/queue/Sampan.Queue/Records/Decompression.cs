@@ -19,25 +19,27 @@ internal static class Decompression
     /// <param name="compression">0 none, 1 gzip, 2 Snappy, 3 LZ4, 4 Zstandard.</param>
     /// <param name="bytes">What follows the header of the batch.</param>
     public static ReadOnlyMemory<byte> Expand(int compression, ReadOnlyMemory<byte> bytes) =>
-        Expand(compression, bytes, isLarge: bytes.Length > Machine.RecordBatch.SizeBytesMax);
+        Expand(compression, bytes, LimitOf(bytes.Length));
 
     /// <summary>
     /// Returns the function for a topic with this limit. If it allows large batches, a small one may expand as far,
-    /// because a compaction can have made it from a large one.
+    /// because a compaction can have made it from a large one. No result exceeds the second limit.
     /// </summary>
-    public static Machine.Records.Decompressor For(int? batchBytesMax) =>
-        batchBytesMax > Machine.RecordBatch.SizeBytesMax
-            ? (compression, bytes) => Expand(compression, bytes, isLarge: true)
-            : Expand;
+    public static Machine.Records.Decompressor For(int? batchBytesMax, int expandedBytesMax = int.MaxValue) =>
+        (compression, bytes) => Expand(
+            compression, bytes, Math.Min(expandedBytesMax, LimitOf(Math.Max(batchBytesMax ?? 0, bytes.Length))));
 
-    private static ReadOnlyMemory<byte> Expand(int compression, ReadOnlyMemory<byte> bytes, bool isLarge)
+    private static int LimitOf(int batchBytes) =>
+        batchBytes > Machine.RecordBatch.SizeBytesMax ? Machine.RecordBatch.LargeBytesMax : ExpandedBytes.SizeBytesMax;
+
+    private static ReadOnlyMemory<byte> Expand(int compression, ReadOnlyMemory<byte> bytes, int limitBytes)
     {
         if (compression == 0)
         {
             return bytes;
         }
 
-        var output = new ExpandedBytes(isLarge);
+        var output = new ExpandedBytes(limitBytes);
         try
         {
             if (compression == 2)

@@ -1,10 +1,9 @@
 using System.Numerics;
-using Sampan.Queue.Machine;
 
 namespace Sampan.Queue.Records;
 
 /// <summary>The output of a decompression. It has a limit, because a small batch can expand to gigabytes.</summary>
-internal sealed class ExpandedBytes(bool isLarge)
+internal sealed class ExpandedBytes(int limitBytes)
 {
     /// <summary>The limit for a batch that every topic can have.</summary>
     public const int SizeBytesMax = 16 << 20;
@@ -13,7 +12,7 @@ internal sealed class ExpandedBytes(bool isLarge)
     private int _length;
 
     /// <summary>The limit. More bytes cause an <see cref="InvalidDataException"/>.</summary>
-    public int LimitBytes => isLarge ? RecordBatch.LargeBytesMax : SizeBytesMax;
+    public int LimitBytes => limitBytes;
 
     /// <summary>The bytes so far.</summary>
     public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, _length);

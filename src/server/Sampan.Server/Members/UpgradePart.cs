@@ -72,6 +72,7 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
             || (feature == Feature.SharedKeys && member.Regions.Sharing.IsInUse)
             || (feature == Feature.TopicSettings && member.Queue.Settings.AreExtended)
             || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(member.Queue))
+            || (feature == Feature.OffsetJumps && member.Queue.Skips.HasJumped)
             || ((feature == Feature.ConsumerProtocol || feature == Feature.KafkaListeners)
                 && member.Queue.Catalog.View.Format > 1)
             ? null

@@ -69,7 +69,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
         StoreJob[] ofData =
         [
             .. new QueueJobs(Store, _member.Host, new ExpiryAlarms(_alarms, _member.Logger).ReportAsync).Declare(),
-            new DelayJob(Store, _member.Host.Jobs, _member.Logger).Declare(),
+            new DelayJob(Store, _member.Host, _member.Logger).Declare(),
             _compaction.Declare(),
         ];
         return [.. ofData.Select(job => job with { Needs = CatalogAccess.Id }), .. _kafka?.DeclareJobs(_member.Host)
@@ -170,6 +170,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
         ProducersMax = options.KafkaProducersMax > 0
             ? options.KafkaProducersMax
             : MemoryBudget.OfProcess().TotalBytes / MemoryBytesPerProducer,
+        MemoryBytes = MemoryBudget.OfProcess().TotalBytes,
         InitialRebalanceDelay = options.KafkaRebalanceDelay,
         GroupRetention = options.KafkaGroupRetention,
         RequiresReplicas = options.KafkaRequiresReplicas,

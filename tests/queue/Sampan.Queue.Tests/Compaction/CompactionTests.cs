@@ -105,26 +105,86 @@ public sealed class CompactionTests : IDisposable
         _leader.Send(garbage);
         _leader.Send("a b=2 b=3");
         _leader.Run();
+        _leader.Send("c=4");
         Assert.Equal(1, _leader.Run(afterMs: 5000).Unreadable?.Offset);
         Assert.Equal(garbage[8..], Replica.Read(0, maxBytes: 1).Bytes[8..]);
-        Assert.Equal("2:a 4:b=3", CompactedReplica.Show(Replica.Read(2).Bytes));
+        Assert.Equal("2:a 4:b=3 5:c=4", CompactedReplica.Show(Replica.Read(2).Bytes));
     }
 
-    [Fact]
-    public void Gaps_producers_and_cursors_survive()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Jumps_producers_and_cursors_survive(bool hasGap)
     {
         var retried = new TestBatch(1, Timestamp: 'x') { Producer = (5, 0, 0) };
         _leader.Send("a=1 b=2", "c=3");
         Replica.Append(retried);
         var (cursor, bytes) = (default(ReadCursor), new ArrayBufferWriter<byte>());
         Replica.Machine.ReadBatches(Id, 0, 1, atLeastOne: true, ref cursor, bytes);
-        _leader.TryApply(QueueCommands.SkipToClock(0));
+        _leader.TryApply(hasGap ? QueueCommands.SkipToClock(0) : QueueCommands.Jump(0));
         _leader.Send("b=4");
         Assert.Equal($"0:a=1 2:c=3 3:=x {_leader.Status.EndOffset - 1}:b=4", _leader.Compact());
         Assert.Equal(4, _leader.Status.CountFrom(0));
+        Assert.InRange(_leader.Status.SizeBytes, 0, 1000);
         Assert.Equal(new(QueueOutcome.Duplicate, 3, 0), Replica.Append(retried));
         Replica.Machine.ReadBatches(Id, 2, 1, atLeastOne: true, ref cursor, bytes);
         Assert.Equal("0:a=1 1:b=2 2:c=3", CompactedReplica.Show(bytes.WrittenMemory));
+    }
+
+    [Fact]
+    public void Last_message_before_a_stored_gap_stays()
+    {
+        _leader.Send("a=1 b=2", "a");
+        _leader.TryApply(QueueCommands.SkipToClock(0));
+        _leader.Run();
+        Assert.Equal(("1:b=2 2:a", 3), (_leader.Compact(afterMs: 5000), _leader.Status.EndOffset));
+    }
+
+    [Fact]
+    public void Deleted_key_does_not_return_if_the_next_leader_can_read_its_batch()
+    {
+        var usual = _leader.Options;
+        _leader.Options = usual with
+        {
+            Expand = (kind, bytes) => kind == 0 ? bytes : throw new InvalidDataException("it is too large"),
+        };
+        _leader.Send(CompactedReplica.Batch("a=1", compression: 1));
+        _leader.Send("a b=2");
+        _leader.Run();
+
+        _leader.Options = usual;
+        _leader.Send("b=3");
+        Assert.Equal("0:a=1 1:a 3:b=3", _leader.Compact(afterMs: 5000));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("c=0 c=1")]
+    public void Batch_that_the_memory_does_not_allow_is_not_read_and_the_other_files_are_compacted(string before)
+    {
+        const int Bytes = 900_000;
+        _leader.Options = _leader.Options with { BatchBytesMax = 1000, PartBytes = 10 };
+        _leader.Send("a=1 a=2");
+        Replica.Trim(0, closesFile: true);
+        _leader.Send([.. before.Length > 0 ? [before] : (string[])[], $"b={new string('3', Bytes)} b=4", "a=5 b"]);
+
+        var allocated = GC.GetAllocatedBytesForCurrentThread();
+        var run = _leader.Run();
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, Bytes);
+        Assert.Contains("memory", run.Unreadable?.Reason, StringComparison.Ordinal);
+        Assert.Equal(
+            before.Length > 0 ? "2:c=0 3:c=1 4:b=3 5:b=4 6:a=5 7:b" : "2:b=3 3:b=4 4:a=5 5:b",
+            _leader.Compact(afterMs: 5000));
+    }
+
+    [Fact]
+    public void Batch_that_expands_beyond_the_memory_stays()
+    {
+        _leader.Options = _leader.Options with { Expand = Decompression.For(64 << 20, expandedBytesMax: 1 << 20) };
+        _leader.Send(CompactedReplica.Batch($"a=1 a={new string('2', 1 << 20)}", compression: 1));
+
+        Assert.Contains("more than 1 MiB", _leader.Run().Unreadable?.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

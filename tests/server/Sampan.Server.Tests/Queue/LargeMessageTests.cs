@@ -46,7 +46,7 @@ public sealed class LargeMessageTests : IDisposable
         Assert.InRange(await waiting, 8_500_000, 8_501_000);
         Assert.True(large.TakeAsync(1, default).AsTask().IsCompleted);
 
-        // Version 4 gets no response with only a gap.
+        // No response has only a gap.
         var region = member.Server.Queue.Catalog.View.Topics[0].Regions[0];
         await member.Server.Queue.ProposeAsync(new(region), QueueCommands.Skip(-1, 0), default);
         await socket.ProduceAsync("t", KafkaFrames.Batch(500));

@@ -59,7 +59,7 @@ internal sealed class EpochRequest(QueueStore store)
         // next Fetch is out of range, and the consumer follows its setting auto.offset.reset.
         position.Offset = position.Epoch < LeaderEpochs.FirstOf(topic)
             ? long.MaxValue
-            : machine.GetStatus(position.Id).EndOffset;
+            : machine.GetStatus(position.Id).NextOffset;
     }
 
     private sealed class Position(int number, int epoch) : RequestedPartition(number)

@@ -114,7 +114,7 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
         KafkaCall call, List<Fetched> led, int bytesMax, BatchBuffer buffer, CancellationToken cancellation)
     {
         var ahead = led.FindAll(partition =>
-            partition.Offset > store.Machines.Find(partition.Region)?.GetStatus(partition.Id).EndOffset);
+            partition.Offset > store.Machines.Find(partition.Region)?.GetStatus(partition.Id).NextOffset);
         if (ahead.Count > 0)
         {
             await Partitions.CatchUpAsync(store, ahead, cancellation).ConfigureAwait(false);
@@ -167,14 +167,6 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
             partition.Seen = machine.GetStatus(partition.Id);
             var cursor = call.Cursors.GetValueOrDefault(partition.Id);
             read = machine.ReadBatches(partition.Id, partition.Offset, bytesMax, false, ref cursor, buffer);
-
-            // kafka-python 2.0, which uses this version, fails on a response that has only the batch of a gap.
-            while (call.Version == 4 && read.LengthBytes == RecordBatch.HeaderBytes)
-            {
-                _ = buffer.TakeWritten();
-                read = machine.ReadBatches(partition.Id, read.NextOffset, bytesMax, false, ref cursor, buffer);
-            }
-
             call.Cursors[partition.Id] = cursor;
             partition.Error = Partitions.ErrorOf(read.Outcome);
             (partition.StartOffset, partition.EndOffset) = (read.StartOffset, read.EndOffset);

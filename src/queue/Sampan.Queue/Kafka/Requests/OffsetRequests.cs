@@ -140,10 +140,10 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
         }
     }
 
-    // A new consumer begins after a leading gap, because kafka-python 2.0 cannot read a batch without messages.
-    private static long EarliestOf(PartitionStatus status) => (status.Gaps ?? [])
-        .TakeWhile(gap => gap.StartOffset != status.CompactedFrom)
-        .Aggregate(status.StartOffset, (first, gap) => gap.StartOffset == first ? gap.EndOffset : first);
+    // A partition that began with a jump starts at its first message, so that tools count its messages correctly. Any
+    // other hole stays in range, because some clients give up a committed offset that is below this one.
+    private static long EarliestOf(PartitionStatus status) =>
+        status is { Gaps: [(0, var first), ..], CompactedFrom: not 0 } ? first : status.StartOffset;
 
     // The highest timestamp of a status can be that of a deleted message, which stays in its file.
     private static long FindHighest(QueueMachine machine, PartitionStatus status, ArrayBufferWriter<byte> buffer)
@@ -220,11 +220,18 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
         }
     }
 
+    // For the region, -1 includes a gap after the last message. Consumers before that gap would then be out of range.
+    private PartitionTrim PlanTrim(RequestedPartition partition) =>
+        partition.Offset < 0
+        && store.Machines.Find(partition.Region)?.GetStatus(partition.Id) is { JumpOffset: not null } status
+            ? new(partition.Id, status.EndOffset)
+            : new(partition.Id, partition.Offset);
+
     private async Task TrimAsync(List<RequestedPartition> region, CancellationToken cancellation)
     {
         try
         {
-            var command = QueueCommands.Trim([.. region.Select(one => new PartitionTrim(one.Id, one.Offset))]);
+            var command = QueueCommands.Trim([.. region.Select(PlanTrim)]);
             var results = await store.ProposeAsync(region[0].Region, command, cancellation).ConfigureAwait(false);
             foreach (var (position, partition) in region.Index())
             {

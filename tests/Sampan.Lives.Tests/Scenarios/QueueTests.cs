@@ -1,0 +1,118 @@
+using System.Text;
+using Sampan.Health;
+using Sampan.Lives.Tests.Loads;
+using Sampan.Lives.Tests.Machines;
+using Sampan.Lives.Tests.Members;
+using Sampan.Model;
+using Sampan.Placement.Commands;
+using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Hosting;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
+using Sampan.Queue.Machine.Records;
+using Sampan.Queue.Machine.State;
+
+namespace Sampan.Lives.Tests.Scenarios;
+
+/// <summary>The queue works as usual after a disaster, and while a link is broken.</summary>
+[Collection(Simulator.Shared)]
+[Trait("Level", "Slow")]
+public sealed class QueueTests(Simulator simulator)
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_restored_or_recovered_topic_ends_with_its_last_message(bool isRestored) => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 3).UseAllParts();
+        var (cluster, lifetime) = (admin.Cluster, new Lifetime(world, admin));
+        var quiet = new Messages(world, cluster, "quiet", partitions: 1);
+        cluster.Do("create a topic", quiet.CreateAsync);
+        cluster.Do("write", quiet.WriteAsync);
+        world.Pass(TimeSpan.FromSeconds(1));
+
+        (isRestored ? (Action)lifetime.Restore : lifetime.Recover)();
+
+        cluster.Do("read", quiet.CheckAsync);
+        cluster.Do("write", quiet.WriteAsync);
+        cluster.Do("read", quiet.CheckAsync);
+        Assert.DoesNotContain(PartitionsOf(cluster.Members[0]).SelectMany(one => one.Files), file => file.IsGap);
+    });
+
+    [Fact]
+    public Task A_position_before_a_stored_gap_outlasts_the_deletion_of_all_messages() => simulator.RunAsync(world =>
+    {
+        var cluster = new Administrator(world).Found(members: 1).Cluster;
+        var quiet = new Messages(world, cluster, "quiet", partitions: 1);
+        cluster.Do("create a topic", quiet.CreateAsync);
+        cluster.Do("write", quiet.WriteAsync);
+
+        Assert.Null(cluster.Members[0].Call(async member =>
+        {
+            var region = new GroupId(member.Core.Queue.Catalog.View.FindTopic("quiet")!.Regions[0]);
+            await member.Core.Queue.ProposeAsync(region, QueueCommands.SkipToClock(0), default);
+            await member.KafkaAsync("21 0 #1 'quiet #1 i0 l-1 i5000");
+            await quiet.WriteAsync(member);
+            var earliest = Messages.EnterPartition(await member.KafkaAsync("2 1 i-1 #1 'quiet #1 i0 l-2"));
+            Assert.Equal((-1, 1), (earliest.ReadInt64(), earliest.ReadInt64()));
+        }));
+    });
+
+    [Fact]
+    public Task A_jump_stores_a_gap_while_a_rollback_must_stay_possible() => simulator.RunAsync(world =>
+    {
+        var cluster = new Administrator(world).Found(members: 3).UseAllParts().Cluster;
+        var earlier = string.Join(',', Feature.All.Except([Feature.OffsetJumps]).Select(feature => feature.Name));
+        cluster.Do("hold", member => EtcdKeys.PutAsync(member, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(earlier)));
+
+        Assert.Null(cluster.Members[0].Call(async member => Assert.Equal(
+            QueueCommandKind.SkipToClock,
+            QueueCommands.KindOf(await member.Core.Queue.Skips.PlanAsync(default, isEmpty: false, default)))));
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Delayed_messages_arrive_while_one_link_is_broken(bool cutsCatalog) => simulator.RunAsync(world =>
+    {
+        var cluster = new Administrator(world).Found(members: 3).UseAllParts().Cluster;
+        var (near, far) = (cluster.Members[0], cluster.Members[1]);
+        cluster.Do("create a topic", new Messages(world, cluster, "due", partitions: 4).CreateAsync);
+        cluster.Do("create a topic", new Messages(world, cluster, DelayedTopic.Name, partitions: 1).CreateAsync);
+        var pause = new PauseDecisions(world.Now.AddHours(1));
+        cluster.Do("pause", async member => await member.Placement.ProposeAsync(pause, term: null, default));
+        world.Pass(TimeSpan.FromSeconds(5));
+        var view = near.Running!.Core.Queue.Catalog.View;
+        var (due, source) = (view.FindTopic("due")!, view.FindTopic(DelayedTopic.Name)!.Regions[0]);
+        var number = Array.FindIndex(due.Regions, region => region != source);
+        (Node Leader, GroupId Group)[] leaders =
+            [(near, new(source)), (far, new(due.Regions[number])), (cutsCatalog ? far : near, CatalogAccess.Id)];
+        Array.ForEach(leaders, one => cluster.Lead(one.Leader, one.Group));
+        var now = world.Now.ToUnixTimeMilliseconds();
+        var message = new BatchMessage(0, now, null, new byte[4], 0, default).With("topic", "due"u8.ToArray())
+            .With("partition", Encoding.ASCII.GetBytes($"{number}")).With("delay", "15s"u8.ToArray());
+        world.Repeat("delay a message", () => near.Call(async member => Messages.EnterPartition(await member.KafkaAsync(
+            $"0 3 null h-1 i5000 #1 '{DelayedTopic.Name} #1 i0 *", BatchWriter.Write([message], now)))));
+
+        KeepBusy();
+        world.Break(near.Computer, far.Computer);
+        world.Pass(TimeSpan.FromSeconds(20));
+
+        Assert.All(leaders, one => Assert.True(one.Leader.StatusOf(one.Group)?.IsLeader));
+        var target = far.Running!.Core.Queue.Machines.Find(leaders[1].Group)!;
+        Assert.Equal(1, target.GetStatus(new(due.Id, number)).CountFrom(0));
+
+        // In an idle group, the third member would become the leader.
+        void KeepBusy()
+        {
+            Array.ForEach(leaders[..2], one => world.Observe(
+                one.Leader.Running!.Core.Queue.ProposeAsync(one.Group, QueueCommands.Trim(), default).AsTask()));
+            world.Observe(leaders[2].Leader.Running!.Core.Queue.Catalog
+                .ProposeAsync(new RemoveMember(Store: 0), term: null, default).AsTask());
+            world.Plan(TimeSpan.FromMilliseconds(200), KeepBusy);
+        }
+    });
+
+    private static IEnumerable<Partition> PartitionsOf(Node member) =>
+        member.Running!.Core.Queue.Machines.Machines.SelectMany(machine => machine.State.Sorted());
+}
