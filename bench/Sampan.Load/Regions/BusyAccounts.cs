@@ -81,11 +81,14 @@ internal sealed class BusyAccounts(RegionRun run, RegionCluster cluster, KeyValu
     private Task<Sample> MeasureAsync(Func<int, Prng, ValueTask> operate) =>
         cluster.MeasureAsync(Callers, operate, run.WaitAsync(run.Duration));
 
-    private ValueTask PayAsync(int caller, Prng random, int payees) => WriteAsync(
-        caller,
+    private ValueTask PayAsync(int caller, Prng random, int payees) => WriteAsync(caller, DrawPayment(random, payees));
+
+    private KeyWrite[] DrawPayment(Prng random, int payees) =>
+    [
         Add(_keys[0][random.NextBelow(Accounts)], -10).IfAtLeast(10),
         Add(_keys[1][random.NextBelow(payees)], 9),
-        Add(_keys[2][random.NextBelow(payees)], 1));
+        Add(_keys[2][random.NextBelow(payees)], 1),
+    ];
 
     private ValueTask TransferAsync(int caller, Prng random, int accounts)
     {
@@ -139,7 +142,7 @@ internal sealed class BusyAccounts(RegionRun run, RegionCluster cluster, KeyValu
         async Task<TimeSpan?> TryPayAsync()
         {
             var start = run.Time.GetTimestamp();
-            Task payment = PayAsync(payments.Count, random, payees: 1).AsTask();
+            Task payment = clients[payments.Count % clients.Length].WriteAsync(DrawPayment(random, payees: 1)).AsTask();
             await payment.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return payment.Exception?.InnerException switch
             {

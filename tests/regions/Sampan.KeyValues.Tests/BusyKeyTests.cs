@@ -152,6 +152,22 @@ public sealed class BusyKeyTests
     }
 
     [Fact]
+    public void Key_has_a_limited_number_of_intents()
+    {
+        var deciding = new TaskCompletionSource();
+        var decisions = 0;
+        Three.Regions.DelayStep = step =>
+            step.Kind == TransactionStepKind.Decide && ++decisions > 0 ? deciding.Task : Task.CompletedTask;
+
+        for (var i = 0; i < 2100; i++)
+        {
+            _ = Three.NewStore().WriteAsync(Put($"a{i}", "1"), Add("z", 1)).AsTask();
+        }
+
+        Assert.Equal(2048, decisions);
+    }
+
+    [Fact]
     public async Task Write_is_divided_again_while_the_next_chunk_moves()
     {
         await Three.Store.WriteAsync(Add("q", 1), Add("z", 1));

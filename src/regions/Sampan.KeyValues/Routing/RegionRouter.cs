@@ -167,20 +167,23 @@ internal sealed class RegionRouter
     }
 
     /// <summary>Throws a <see cref="RaftException"/> if a request has waited too long for a key with intents.</summary>
-    /// <param name="begin">When it began.</param>
-    /// <param name="key">The key.</param>
-    /// <param name="share">The part of its time that it may have used.</param>
-    public void RequireTime(long begin, ReadOnlyMemory<byte> key, double share = 1)
+    public void RequireTime(long begin, ReadOnlyMemory<byte> key)
     {
-        if (_time.GetElapsedTime(begin) >= _requestTimeout * share)
+        if (HasUsed(begin, share: 1))
         {
-            throw new RaftException(
-                RaftErrorCode.TimedOut,
-                RequestOutcome.NotApplied,
-                $"The key \"{KeyText.Of(key.Span)}\" was not free within {_requestTimeout}: too many writes across "
-                + "regions use it, or one of them waits for a region that is unavailable.");
+            throw RefuseBusy(key);
         }
     }
+
+    /// <summary>Whether a request has used this part of its time.</summary>
+    public bool HasUsed(long begin, double share) => _time.GetElapsedTime(begin) >= _requestTimeout * share;
+
+    /// <summary>Returns the failure of a request that has waited too long for a key.</summary>
+    public RaftException RefuseBusy(ReadOnlyMemory<byte> key) => new(
+        RaftErrorCode.TimedOut,
+        RequestOutcome.NotApplied,
+        $"The key \"{KeyText.Of(key.Span)}\" was not free within {_requestTimeout}: too many writes across regions use "
+        + "it, or one of them waits for a region that is unavailable.");
 
     /// <summary>Returns the delay before the attempt that follows one with this delay.</summary>
     public static TimeSpan Next(TimeSpan delay) =>

@@ -30,43 +30,57 @@ internal sealed class CrossRegionWrite(
     // How often older requests were waiting too, and the number of conflicts since then.
     private int _queued;
     private int _conflicts;
+    private bool _isLate;
 
     // The present attempt.
     private UInt128 _id;
 
-    /// <summary>Executes the write. The result is <c>NotHere</c> if a part has keys in several regions.</summary>
+    /// <summary>
+    /// Executes the write. The result is <c>NotHere</c> if a part has keys in several regions, and <c>Queued</c> if the
+    /// write has waited too long for its turn. Exceptions would be too slow for that in an overload.
+    /// </summary>
     public async Task<RegionResult> RunAsync(List<List<int>> positions)
     {
         var busy = coordinator.Turns.FindBusy(_writes.Select(static write => new Bytes(write.Key)));
         while (true)
         {
-            var turn = busy is null ? default : await BeginTurnAsync(busy).ConfigureAwait(false);
-            var widens = false;
+            var (ofKey, ofAll, widens) = (default(WriteTurns.Turn), default(WriteTurns.Turn), false);
             try
             {
+                ofKey = busy is null ? default : await BeginTurnAsync(busy).ConfigureAwait(false);
+                ofAll = _isLate ? default : await BeginTurnAsync(key: null).ConfigureAwait(false);
+                if (_isLate)
+                {
+                    var position = Array.FindIndex(_writes, write => new Bytes(write.Key) == busy);
+                    return new RegionResult { Status = RegionStatus.Queued, Failed = position < 0 ? _home : position };
+                }
+
                 var others = positions.ConvertAll(part => new Part(part, _writes));
-                var last = await AttemptInTurnAsync(others).ConfigureAwait(false);
+                var home = others[positions.FindIndex(part => part.Contains(_home))];
+                others.Remove(home);
+                _id = coordinator.NextId();
+                var last = await AttemptAsync(home, others).ConfigureAwait(false);
                 if (last.Result.Status is not (RegionStatus.Yield or RegionStatus.Queued or RegionStatus.Aborted))
                 {
                     widens = busy is { } key && Array.TrueForAll(_writes, write => CanShare(write, key));
                     return Combine(last, others);
                 }
 
-                var refused = new Bytes(_writes[last.Failed].Key);
-                if (refused == busy)
+                // An abort says that the write was slow, and not that a key is busy.
+                var isAborted = last.Result.Status == RegionStatus.Aborted;
+                var refused = isAborted ? default(Bytes?) : new Bytes(_writes[last.Failed].Key);
+                if (refused is not null && refused == busy)
                 {
-                    coordinator.Turns.Narrow(turn);
+                    coordinator.Turns.Narrow(ofKey);
                 }
 
-                (busy, _homeTicks) = (refused, Math.Max(_homeTicks, last.Result.DeadlineTicks));
+                (busy, _homeTicks) = (refused ?? busy, Math.Max(_homeTicks, last.Result.DeadlineTicks));
                 await PauseAsync(last).ConfigureAwait(false);
             }
             finally
             {
-                if (turn != default)
-                {
-                    coordinator.Turns.End(turn, widens);
-                }
+                coordinator.Turns.End(ofAll, widens: false);
+                coordinator.Turns.End(ofKey, widens);
             }
         }
     }
@@ -78,39 +92,10 @@ internal sealed class CrossRegionWrite(
     private async ValueTask<WriteTurns.Turn> BeginTurnAsync(Bytes? key)
     {
         var waiting = coordinator.Turns.BeginAsync(key, _startTicks);
-        if (waiting.IsCompleted)
-        {
-            return await waiting.ConfigureAwait(false);
-        }
-
+        var hasWaited = !waiting.IsCompleted;
         var turn = await waiting.ConfigureAwait(false);
-        try
-        {
-            coordinator.Router.RequireTime(begin, key?.Memory ?? _writes[_home].Key, WaitingShare);
-            return turn;
-        }
-        catch (RaftException)
-        {
-            coordinator.Turns.End(turn, widens: false);
-            throw;
-        }
-    }
-
-    // Removes the home from the parts.
-    private async ValueTask<Part> AttemptInTurnAsync(List<Part> parts)
-    {
-        var turn = await BeginTurnAsync(key: null).ConfigureAwait(false);
-        try
-        {
-            var home = parts[parts.FindIndex(part => part.Has(_home))];
-            parts.Remove(home);
-            _id = coordinator.NextId();
-            return await AttemptAsync(home, parts).ConfigureAwait(false);
-        }
-        finally
-        {
-            coordinator.Turns.End(turn, widens: false);
-        }
+        _isLate = hasWaited && coordinator.Router.HasUsed(begin, WaitingShare);
+        return turn;
     }
 
     // Returns the part whose result ends the attempt.
@@ -302,8 +287,6 @@ internal sealed class CrossRegionWrite(
 
         // The position in the whole write of the operation that has failed or must wait.
         public int Failed => _positions[Result.Failed];
-
-        public bool Has(int position) => _positions.Contains(position);
 
         public void AddKeys(List<ReadOnlyMemory<byte>> keys, bool hasChecks)
         {

@@ -148,7 +148,9 @@ internal sealed class WriteCoordinator
 
             if (result.Status != RegionStatus.NotHere)
             {
-                return result;
+                return result.Status == RegionStatus.Queued
+                    ? throw Router.RefuseBusy(writes[result.Failed].Key)
+                    : result;
             }
 
             await Router.WaitAsync(writes[0].Key, begin, delay, cancellation).ConfigureAwait(false);

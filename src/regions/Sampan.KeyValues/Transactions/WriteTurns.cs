@@ -56,16 +56,20 @@ internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
     {
         lock (_gate)
         {
-            turn.Line.Width = 1;
+            turn.Line?.Width = 1;
         }
     }
 
     /// <summary>Lets the next writes begin. More of them begin after an operation that can share the key.</summary>
     public void End(Turn turn, bool widens)
     {
+        if (turn.Line is not { } line)
+        {
+            return;
+        }
+
         lock (_gate)
         {
-            var line = turn.Line;
             line.Running -= turn.Period == line.Period ? 1 : 0;
             line.Width = Math.Min(line.Width + (widens ? Growth : 0), WidthMax);
             Admit(line);
@@ -103,8 +107,8 @@ internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
         }
     }
 
-    /// <summary>The permission for one attempt.</summary>
-    internal readonly record struct Turn(Line Line, long Period);
+    /// <summary>The permission for one attempt. The default value is none.</summary>
+    internal readonly record struct Turn(Line? Line, long Period);
 
     /// <summary>The writes that take turns.</summary>
     internal sealed class Line(Bytes? key)

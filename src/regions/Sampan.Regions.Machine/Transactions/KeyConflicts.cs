@@ -13,6 +13,9 @@ namespace Sampan.Regions.Machine.Transactions;
 /// </remarks>
 internal sealed class KeyConflicts(TransactionTable table, KeyReservations reservations, SharedAdditions additions)
 {
+    // Each addition reads all intents of its key. Without a limit, an overload would make each step slower.
+    private const int RowsPerKeyMax = 2048;
+
     /// <summary>The session of the present command. Its next attempt comes in the same session.</summary>
     public ulong Session { get; set; }
 
@@ -84,7 +87,8 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
         }
 
         var first = reservations.FindFirst(state, key);
-        if ((first > 0 && first < step.StartTicks) || (takesIntent && table.IsFull))
+        var isFull = table.IsFull || (state.SharesKeys && table.On(key).Length >= RowsPerKeyMax);
+        if ((first > 0 && first < step.StartTicks) || (takesIntent && isFull))
         {
             return RegionStatus.Queued;
         }
@@ -104,14 +108,14 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
     private RegionStatus JudgeIntents(
         RegionState state, ReadOnlySpan<WriteOperation> operations, int position, long startTicks)
     {
-        var (status, isIndependent) = (RegionStatus.Done, default(bool?));
-        foreach (var row in table.On(operations[position].Key))
+        var (key, status) = (operations[position].Key, RegionStatus.Done);
+        if (table.FindIntent(key)?.Kind == RowKind.Add && additions.IsIndependent(state, operations, position))
         {
-            if (row.Kind == RowKind.Add && (isIndependent ??= additions.IsIndependent(state, operations, position)))
-            {
-                continue;
-            }
+            return status;
+        }
 
+        foreach (var row in table.On(key))
+        {
             if (row.IsChange || row.DelaysExpiry(state.TimeTicks)
                 || (row.Kind == RowKind.Check && operations[position].Kind != OperationKind.Check))
             {
@@ -134,7 +138,7 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
         {
             ref readonly var operation = ref operations[i];
             var id = IdOf(state, operation, startTicks);
-            var mayShare = state.SharesKeys && table.Find(operation.Key, id) is null
+            var mayShare = state.SharesKeys && reservations.Find(operation.Key, id) is null
                 && (Addition.Of(operation) is not null
                     || (operation.Kind == OperationKind.Check && !table.On(operation.Key).IsEmpty));
             if (!mayShare || JudgeIntents(state, operations, i, startTicks) != RegionStatus.Done)

@@ -61,19 +61,30 @@ internal sealed class KeyReservations(TransactionTable table)
             first = row.DeadlineTicks > state.TimeTicks && row.Range?.Contains(key.Span) == true ? 0 : first;
         }
 
-        foreach (var row in table.On(key))
+        foreach (var row in table.ReservationsOf(key))
         {
-            if (row.Kind == RowKind.Add && row.DeadlineTicks <= state.TimeTicks)
-            {
-                // The home of this intent does not answer. Stopping the other additions would help nobody.
-                return null;
-            }
-
-            var counts = row.Kind == RowKind.Reservation && row.DeadlineTicks > state.TimeTicks;
-            first = counts && !(first <= row.StartTicks) ? row.StartTicks : first;
+            first = row.DeadlineTicks > state.TimeTicks && !(first <= row.StartTicks) ? row.StartTicks : first;
         }
 
-        return first;
+        // If the home of an intent does not answer, stopping the other additions would help nobody.
+        return first is not null && table.FindIntent(key) is { Kind: RowKind.Add } oldest
+            && oldest.DeadlineTicks <= state.TimeTicks
+                ? null
+                : first;
+    }
+
+    /// <summary>Finds the reservation of a request, even if it has expired.</summary>
+    public TransactionRow? Find(Key key, UInt128 id)
+    {
+        foreach (var row in table.ReservationsOf(key))
+        {
+            if (row.Id == id)
+            {
+                return row;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Reserves a key, or a range up to an end, unless an older request has done so.</summary>
@@ -85,7 +96,7 @@ internal sealed class KeyReservations(TransactionTable table)
         }
 
         var ticks = ShortestTicks;
-        if (table.Find(key, id) is { } replaced)
+        if (Find(key, id) is { } replaced)
         {
             table.Remove(replaced);
             var factor = replaced.DeadlineTicks <= state.TimeTicks ? 2 : 1;
@@ -98,7 +109,7 @@ internal sealed class KeyReservations(TransactionTable table)
     /// <summary>Ends the reservation of a request, if it has one.</summary>
     public void End(Key key, UInt128 id, long startTicks)
     {
-        if (table.Find(key, id) is { Kind: RowKind.Reservation } row && row.StartTicks == startTicks)
+        if (Find(key, id) is { } row && row.StartTicks == startTicks)
         {
             table.Remove(row);
         }

@@ -133,14 +133,8 @@ internal sealed class RegionTransactions(
     }
 
     // A key has either one intent that replaces its value, or any number that all check it or all add to it.
-    private void AssertNoConflict(ReadOnlyMemory<byte> key, RowKind kind)
-    {
-        foreach (var row in table.On(key))
-        {
-            Invariant.Holds(
-                row.Kind == RowKind.Reservation || (row.Kind == kind && kind is RowKind.Check or RowKind.Add));
-        }
-    }
+    private void AssertNoConflict(ReadOnlyMemory<byte> key, RowKind kind) => Invariant.Holds(
+        table.FindIntent(key) is not { } other || (other.Kind == kind && kind is RowKind.Check or RowKind.Add));
 
     private RegionResult? FindAbort(RegionState state, TransactionStep step)
     {

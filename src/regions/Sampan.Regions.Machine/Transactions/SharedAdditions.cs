@@ -103,18 +103,7 @@ internal sealed class SharedAdditions(RegionKeys keys, PendingChanges pending, T
         return number.GetValueOrDefault();
     }
 
-    private bool HasIntent(ReadOnlyMemory<byte> key)
-    {
-        foreach (var row in table.On(key))
-        {
-            if (row.Kind == RowKind.Add)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    private bool HasIntent(ReadOnlyMemory<byte> key) => table.FindIntent(key) is not null;
 
     private StoredValue Read(ReadOnlyMemory<byte> key) =>
         pending.TryRead(keys.Key(key.Span), out var bytes) ? StoredValue.Decode(bytes) : default;

@@ -65,9 +65,20 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         }
     }
 
-    /// <summary>Returns the intents and the reservations of a key. They are valid until the next change.</summary>
+    /// <summary>Returns the reservations of a key, and then its intents. The next change invalidates them.</summary>
     public ReadOnlySpan<TransactionRow> On(ReadOnlyMemory<byte> key) =>
         CollectionsMarshal.AsSpan(_byKey.GetValueOrDefault(key));
+
+    /// <summary>Returns the oldest intent of a key. All others have the same kind.</summary>
+    public TransactionRow? FindIntent(ReadOnlyMemory<byte> key) =>
+        On(key) is var rows && CountReservations(rows) is var count && count < rows.Length ? rows[count] : null;
+
+    /// <summary>Returns the reservations that begin at a key. The next change invalidates them.</summary>
+    public ReadOnlySpan<TransactionRow> ReservationsOf(ReadOnlyMemory<byte> key)
+    {
+        var rows = On(key);
+        return rows[..CountReservations(rows)];
+    }
 
     /// <summary>Finds the intent of a write for a key, or the reservation with this ID.</summary>
     public TransactionRow? Find(ReadOnlyMemory<byte> key, UInt128 id)
@@ -157,6 +168,17 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         _changed.Clear();
     }
 
+    private static int CountReservations(ReadOnlySpan<TransactionRow> rows)
+    {
+        var count = 0;
+        while (count < rows.Length && rows[count].Kind == RowKind.Reservation)
+        {
+            count++;
+        }
+
+        return count;
+    }
+
     private static void Remove<TKey>(IDictionary<TKey, List<TransactionRow>> lists, TKey key, TransactionRow row)
     {
         var (rows, position) = (lists[key], 0);
@@ -188,7 +210,8 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         }
         else
         {
-            (CollectionsMarshal.GetValueRefOrAddDefault(_byKey, row.Key, out _) ??= new(1)).Add(row);
+            var rows = CollectionsMarshal.GetValueRefOrAddDefault(_byKey, row.Key, out _) ??= new(1);
+            rows.Insert(row.Kind == RowKind.Reservation ? 0 : rows.Count, row);
         }
 
         if (row.Range is not null)
