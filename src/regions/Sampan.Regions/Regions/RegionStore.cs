@@ -128,7 +128,7 @@ internal sealed class RegionStore : IDisposable
         {
             Undo.Load();
         }
-        catch (FileSystemException) when (Database.Damage is not null)
+        catch (Exception failure) when (failure is FileSystemException or RaftException && Database.Damage is not null)
         {
             // The store continues without a recovery point, until it has replaced its database.
         }
