@@ -79,17 +79,13 @@ public sealed class MembershipTests(Simulator simulator)
             admin.Cluster.AwaitNoProblem();
             world.CutOff([last.Computer]);
             world.Pass(TimeSpan.FromSeconds(5));
-            Assert.Null(last.Call(async member =>
+            var (host, alone) = (last.Running!.Core.Host, StoreHost.VotersOn([last.Id]));
+            Assert.Null(last.Call(_ => host.Groups.CreateAsync(region, alone, default).AsTask()));
+            world.Await(() => last.StatusOf(region)?.AppliedIndex == 2);
+            if (isUsed)
             {
-                await member.Core.Host.Groups.CreateAsync(region, StoreHost.VotersOn([last.Id]), default);
-                var group = member.Core.Host.ReplicaOf(region)!;
-                while (group.Status.AppliedIndex < 2)
-                {
-                    await Task.Delay(TimeSpan.FromMilliseconds(10), member.Core.Time);
-                }
-
-                await (isUsed ? group.ProposeAsync(new byte[1], default).AsTask() : Task.CompletedTask);
-            }));
+                Assert.Null(last.Call(_ => host.ReplicaOf(region)!.ProposeAsync(new byte[1], default).AsTask()));
+            }
 
             last.MayFail = true;
             _ = first.Running!.EtcdAsync<MemberRemoveResponse>(new MemberRemoveRequest { ID = last.Id });

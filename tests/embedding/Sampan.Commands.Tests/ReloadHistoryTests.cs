@@ -6,7 +6,7 @@ namespace Sampan.Commands.Tests;
 /// <summary>Purpose: release 0.2 ignores the layout of a snapshot, and gets the same order from the history.</summary>
 public sealed class ReloadHistoryTests
 {
-    private static readonly CommandSet<Seats> _commands = new CommandSet<Seats>().Command<Toggle>("toggle");
+    private static readonly CommandSet<Tickets> _commands = new CommandSet<Tickets>().Command<Toggle>("toggle");
 
     private long _bytesMax = 1_000_000;
 
@@ -36,7 +36,7 @@ public sealed class ReloadHistoryTests
     [Fact]
     public void A_later_version_applies_no_command_of_the_history()
     {
-        var (replica, later) = (StartWithFreeSlot(), new GuardedReplica<Seats>(new()));
+        var (replica, later) = (StartWithFreeSlot(), new GuardedReplica<Tickets>(new()));
         later.Machine.Install(replica.Snapshot());
         Assert.NotEqual(0, HistoryOf(replica).CommandBytes);
         Assert.Equal((replica.Json, 0), (later.Json, later.Reports.Count));
@@ -57,19 +57,19 @@ public sealed class ReloadHistoryTests
         Assert.Equal(NextOrderOf(Install(replica)), NextOrderOf(LoadAsEarlierRelease(replica)));
     }
 
-    private static CommandHistory HistoryOf(GuardedReplica<Seats> replica) =>
+    private static CommandHistory HistoryOf(GuardedReplica<Tickets> replica) =>
         CommandHistory.Decode(SnapshotFiles.Read(replica.Snapshot(), SnapshotFiles.History));
 
-    private static Seats Install(GuardedReplica<Seats> replica)
+    private static Tickets Install(GuardedReplica<Tickets> replica)
     {
-        var other = new GuardedReplica<Seats>(_commands);
+        var other = new GuardedReplica<Tickets>(_commands);
         other.Machine.Install(replica.Snapshot());
         return other.State;
     }
 
-    private static Seats LoadAsEarlierRelease(GuardedReplica<Seats> replica)
+    private static Tickets LoadAsEarlierRelease(GuardedReplica<Tickets> replica)
     {
-        var (history, machine) = (HistoryOf(replica), new CommandStateMachine<Seats>(_commands));
+        var (history, machine) = (HistoryOf(replica), new CommandStateMachine<Tickets>(_commands));
         machine.Install(replica.Snapshot());
         var state = history.CommandBytes == 0 ? machine.State
             : history.Origin.Length == 0 ? new()
@@ -82,29 +82,30 @@ public sealed class ReloadHistoryTests
         return state;
     }
 
-    private static string NextOrderOf(Seats seats)
+    private static string NextOrderOf(Tickets tickets)
     {
-        seats.Taken.UnionWith(Enumerable.Range(100, 12));
-        return string.Join(',', seats.Taken);
+        tickets.Taken.UnionWith(Enumerable.Range(100, 12));
+        return string.Join(',', tickets.Taken);
     }
 
-    private GuardedReplica<Seats> Start() => new(_commands, new() { EarlierBytesMax = () => _bytesMax });
+    private GuardedReplica<Tickets> Start() => new(_commands, new() { EarlierBytesMax = () => _bytesMax });
 
-    private GuardedReplica<Seats> StartWithFreeSlot()
+    private GuardedReplica<Tickets> StartWithFreeSlot()
     {
         var replica = Start();
-        Array.ForEach([1, 2, 3, 1], seat => replica.Run(new Toggle(seat, string.Empty)));
+        Array.ForEach([1, 2, 3, 1], ticket => replica.Run(new Toggle(ticket, string.Empty)));
         replica.Check();
         return replica;
     }
 
-    private sealed class Seats
+    private sealed class Tickets
     {
         public HashSet<int> Taken { get; } = [];
     }
 
-    private sealed record Toggle(int Seat, string Note) : ICommand<Seats, bool>
+    private sealed record Toggle(int Ticket, string Note) : ICommand<Tickets, bool>
     {
-        public bool Apply(Seats state, CommandContext context) => state.Taken.Remove(Seat) || state.Taken.Add(Seat);
+        public bool Apply(Tickets state, CommandContext context) =>
+            state.Taken.Remove(Ticket) || state.Taken.Add(Ticket);
     }
 }

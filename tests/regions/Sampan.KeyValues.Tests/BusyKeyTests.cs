@@ -115,7 +115,7 @@ public sealed class BusyKeyTests
     {
         var (distant, near) = (Three.NewStore(Three.Time, TimeSpan.FromMilliseconds(150)), Three.Store);
         Three.Regions.DelayStep = step => step.Kind == TransactionStepKind.Decide
-            ? Task.Delay(TimeSpan.FromMilliseconds(25), Three.Time)
+            ? DistantRegions.PassAsync(TimeSpan.FromMilliseconds(25), Three.Time)
             : Task.CompletedTask;
         Task? request = null;
         for (var i = 0; i < 400 && request?.IsCompleted != true; i++)
@@ -138,7 +138,7 @@ public sealed class BusyKeyTests
     {
         await Three.Store.WriteAsync(Put("a", "0"), Put("z", "0"));
         Three.Regions.DelayStep = step => step.Kind == TransactionStepKind.Decide
-            ? Task.Delay(TimeSpan.FromMilliseconds(20), Three.Time)
+            ? DistantRegions.PassAsync(TimeSpan.FromMilliseconds(20), Three.Time)
             : Task.CompletedTask;
         var writes = new List<Task>();
         for (var i = 0; i < 1500; i++)

@@ -13,6 +13,7 @@ internal sealed class GuardedGroup : IGuardHost
 
     private readonly StateGuards _guards;
     private readonly TimeProvider _time;
+    private volatile bool _hasEarlierMember;
 
     // Guards the fields below. No other lock is taken while it is held.
     private readonly Lock _gate = new();
@@ -49,8 +50,8 @@ internal sealed class GuardedGroup : IGuardHost
     /// <summary>Whether a member was of release 0.2 when it last answered.</summary>
     public bool HasEarlierMember
     {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
+        get => _hasEarlierMember;
+        set => _hasEarlierMember = value;
     }
 
     /// <summary>Whether the state machine has not been deleted.</summary>

@@ -280,7 +280,7 @@ internal sealed class Partition
         {
             var mayBeDistant = file.IsGap || Revision > 0 || FloorOffset > 0;
             var follows = mayBeDistant ? file.BaseOffset >= next : file.BaseOffset == next;
-            if (!file.Validate() || !follows || file.EndOffset <= StartOffset
+            if (!file.Validate() || !follows || file.EndOffset <= StartOffset || file.Revision > Revision
                 || (file.Index is not null && file != Files[^1]))
             {
                 return false;
@@ -292,6 +292,6 @@ internal sealed class Partition
         return Id.IsValid && StartOffset >= 0 && next == EndOffset && Revision >= 0
             && FloorOffset >= 0 && (OpenFile is null || FloorOffset <= EndOffset)
             && NewFile is null or { Revision: > 0, BaseOffset: >= 0, BatchBytes: 0, LengthBytes: > 0 }
-            && AllFiles.All(file => file.Revision <= Revision);
+            && (NewFile?.Revision ?? 0) <= Revision;
     }
 }

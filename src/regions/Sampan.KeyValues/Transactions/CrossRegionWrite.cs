@@ -37,18 +37,18 @@ internal sealed class CrossRegionWrite(
 
     /// <summary>
     /// Executes the write. The result is <c>NotHere</c> if a part has keys in several regions, and <c>Queued</c> if the
-    /// write has waited too long for its turn. Exceptions would be too slow for that in an overload.
+    /// write has waited too long for a permit. Exceptions would be too slow for that in an overload.
     /// </summary>
     public async Task<RegionResult> RunAsync(List<List<int>> positions)
     {
-        var busy = coordinator.Turns.FindBusy(_writes.Select(static write => new Bytes(write.Key)));
+        var busy = coordinator.Permits.FindBusy(_writes.Select(static write => new Bytes(write.Key)));
         while (true)
         {
-            var (ofKey, ofAll, widens) = (default(WriteTurns.Turn), default(WriteTurns.Turn), false);
+            var (ofKey, ofAll, widens) = (default(WritePermits.Permit), default(WritePermits.Permit), false);
             try
             {
-                ofKey = busy is null ? default : await BeginTurnAsync(busy).ConfigureAwait(false);
-                ofAll = _isLate ? default : await BeginTurnAsync(key: null).ConfigureAwait(false);
+                ofKey = busy is null ? default : await BeginPermitAsync(busy).ConfigureAwait(false);
+                ofAll = _isLate ? default : await BeginPermitAsync(key: null).ConfigureAwait(false);
                 if (_isLate)
                 {
                     var position = Array.FindIndex(_writes, write => new Bytes(write.Key) == busy);
@@ -71,7 +71,7 @@ internal sealed class CrossRegionWrite(
                 var refused = isAborted ? default(Bytes?) : new Bytes(_writes[last.Failed].Key);
                 if (refused is not null && refused == busy)
                 {
-                    coordinator.Turns.Narrow(ofKey);
+                    coordinator.Permits.Narrow(ofKey);
                 }
 
                 (busy, _homeTicks) = (refused ?? busy, Math.Max(_homeTicks, last.Result.DeadlineTicks));
@@ -79,8 +79,8 @@ internal sealed class CrossRegionWrite(
             }
             finally
             {
-                coordinator.Turns.End(ofAll, widens: false);
-                coordinator.Turns.End(ofKey, widens);
+                coordinator.Permits.End(ofAll, widens: false);
+                coordinator.Permits.End(ofKey, widens);
             }
         }
     }
@@ -89,13 +89,13 @@ internal sealed class CrossRegionWrite(
     private bool CanShare(WriteOperation write, Bytes key) => new Bytes(write.Key) != key
         || new Bytes(_writes[_home].Key) == key || write.Kind == OperationKind.Check || Addition.Of(write) is not null;
 
-    private async ValueTask<WriteTurns.Turn> BeginTurnAsync(Bytes? key)
+    private async ValueTask<WritePermits.Permit> BeginPermitAsync(Bytes? key)
     {
-        var waiting = coordinator.Turns.BeginAsync(key, _startTicks);
+        var waiting = coordinator.Permits.BeginAsync(key, _startTicks);
         var hasWaited = !waiting.IsCompleted;
-        var turn = await waiting.ConfigureAwait(false);
+        var permit = await waiting.ConfigureAwait(false);
         _isLate = hasWaited && coordinator.Router.HasUsed(begin, WaitingShare);
-        return turn;
+        return permit;
     }
 
     // Returns the part whose result ends the attempt.

@@ -28,7 +28,7 @@ internal sealed class WriteCoordinator
     {
         (Router, Time, Resolver) = (router, time, new IntentResolver(router, time) { DefersDeletion = true });
         (_directory, _lastId) = (directory, directory.DrawBits() >> 1);
-        Turns = new WriteTurns(directory, time);
+        Permits = new WritePermits(directory, time);
         _delays = new Prng(unchecked((ulong)directory.DrawBits()));
     }
 
@@ -39,7 +39,7 @@ internal sealed class WriteCoordinator
     public TimeProvider Time { get; }
 
     /// <summary>Orders the writes.</summary>
-    public WriteTurns Turns { get; }
+    public WritePermits Permits { get; }
 
     /// <summary>Completes the writes.</summary>
     public IntentResolver Resolver { get; }

@@ -66,7 +66,7 @@ internal sealed class KeyReservations(TransactionTable table)
             first = row.DeadlineTicks > state.TimeTicks && !(first <= row.StartTicks) ? row.StartTicks : first;
         }
 
-        // If the home of an intent does not answer, stopping the other additions would help nobody.
+        // If the home of an intent does not answer, the request cannot succeed, so other additions need not wait.
         return first is not null && table.FindIntent(key) is { Kind: RowKind.Add } oldest
             && oldest.DeadlineTicks <= state.TimeTicks
                 ? null

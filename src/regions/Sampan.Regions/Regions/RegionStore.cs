@@ -128,9 +128,13 @@ internal sealed class RegionStore : IDisposable
         {
             Undo.Load();
         }
-        catch (Exception failure) when (failure is FileSystemException or RaftException && Database.Damage is not null)
+        catch (FileSystemException) when (Database.Damage is not null)
         {
             // The store continues without a recovery point, until it has replaced its database.
+        }
+        catch (RaftException) when (Database.Damage is not null)
+        {
+            // A scan reports damage in this way.
         }
     }
 

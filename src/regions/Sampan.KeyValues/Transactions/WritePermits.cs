@@ -8,7 +8,7 @@ namespace Sampan.Transactions;
 /// others wait here, the oldest first. Otherwise hundreds would poll a busy key, and an overload would let all of them
 /// miss their deadlines. Correctness does not depend on this. Any thread.
 /// </summary>
-internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
+internal sealed class WritePermits(IRegionDirectory directory, TimeProvider time)
 {
     private const int WidthMax = 512;
 
@@ -16,14 +16,14 @@ internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
     private const int Growth = 3;
 
     // An attempt that takes longer may wait for an unavailable region, which the next write does not need.
-    private static readonly TimeSpan _turnMax = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan _permitMax = TimeSpan.FromMilliseconds(500);
 
     // Guards the lines. That of a key exists while a write is in it.
     private readonly Lock _gate = new();
     private readonly Dictionary<Bytes, Line> _byKey = [];
     private readonly Line _all = new(key: null) { Width = WidthMax };
 
-    /// <summary>Returns the first of these keys for which writes take turns; null if there is none.</summary>
+    /// <summary>Returns the first of these keys for which writes need permits; null if there is none.</summary>
     public Bytes? FindBusy(IEnumerable<Bytes> keys)
     {
         lock (_gate)
@@ -32,8 +32,8 @@ internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
         }
     }
 
-    /// <summary>Waits for a turn at a key or, with null, among all writes. The caller must end it.</summary>
-    public ValueTask<Turn> BeginAsync(Bytes? key, long startTicks)
+    /// <summary>Waits for a permit at a key or, with null, among all writes. The caller must end it.</summary>
+    public ValueTask<Permit> BeginAsync(Bytes? key, long startTicks)
     {
         lock (_gate)
         {
@@ -41,36 +41,36 @@ internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
             if (line.Running < line.Width && line.Waiting.Count == 0)
             {
                 line.Running++;
-                return new(new Turn(line, line.Period));
+                return new(new Permit(line, line.Period));
             }
 
             var waiter = new Waiter();
             line.Waiting.Enqueue(waiter, startTicks);
-            line.Timer ??= time.CreateTimer(_ => EndPeriod(line), state: null, _turnMax, _turnMax);
+            line.Timer ??= time.CreateTimer(_ => EndPeriod(line), state: null, _permitMax, _permitMax);
             return new(waiter.Task);
         }
     }
 
-    /// <summary>The key of a turn has refused its write, so only one write at a time tries again.</summary>
-    public void Narrow(Turn turn)
+    /// <summary>The key of a permit has refused its write, so only one write at a time tries again.</summary>
+    public void Narrow(Permit permit)
     {
         lock (_gate)
         {
-            turn.Line?.Width = 1;
+            permit.Line?.Width = 1;
         }
     }
 
     /// <summary>Lets the next writes begin. More of them begin after an operation that can share the key.</summary>
-    public void End(Turn turn, bool widens)
+    public void End(Permit permit, bool widens)
     {
-        if (turn.Line is not { } line)
+        if (permit.Line is not { } line)
         {
             return;
         }
 
         lock (_gate)
         {
-            line.Running -= turn.Period == line.Period ? 1 : 0;
+            line.Running -= permit.Period == line.Period ? 1 : 0;
             line.Width = Math.Min(line.Width + (widens ? Growth : 0), WidthMax);
             Admit(line);
         }
@@ -90,7 +90,7 @@ internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
     {
         for (; line.Running < line.Width && line.Waiting.TryDequeue(out var waiter, out _); line.Running++)
         {
-            waiter.Turn = new Turn(line, line.Period);
+            waiter.Permit = new Permit(line, line.Period);
             directory.Post(waiter);
         }
 
@@ -108,9 +108,9 @@ internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
     }
 
     /// <summary>The permission for one attempt. The default value is none.</summary>
-    internal readonly record struct Turn(Line? Line, long Period);
+    internal readonly record struct Permit(Line? Line, long Period);
 
-    /// <summary>The writes that take turns.</summary>
+    /// <summary>The writes that need permits.</summary>
     internal sealed class Line(Bytes? key)
     {
         /// <summary>Their key; null for all writes.</summary>
@@ -133,12 +133,12 @@ internal sealed class WriteTurns(IRegionDirectory directory, TimeProvider time)
     }
 
     /// <summary>A write that waits.</summary>
-    internal sealed class Waiter : TaskCompletionSource<Turn>, ICompletion
+    internal sealed class Waiter : TaskCompletionSource<Permit>, ICompletion
     {
-        /// <summary>The turn that it has got.</summary>
-        public Turn Turn { get; set; }
+        /// <summary>The permit that it has got.</summary>
+        public Permit Permit { get; set; }
 
         /// <inheritdoc/>
-        public void Complete() => SetResult(Turn);
+        public void Complete() => SetResult(Permit);
     }
 }
