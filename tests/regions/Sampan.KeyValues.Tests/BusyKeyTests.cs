@@ -157,7 +157,11 @@ public sealed class BusyKeyTests
         var deciding = new TaskCompletionSource();
         var decisions = 0;
         Three.Regions.DelayStep = step =>
-            step.Kind == TransactionStepKind.Decide && ++decisions > 0 ? deciding.Task : Task.CompletedTask;
+        {
+            // A write whose home is the busy key takes no intent for it.
+            decisions += step is { Kind: TransactionStepKind.Decide, Home.Span: [(byte)'a', ..] } ? 1 : 0;
+            return step.Kind == TransactionStepKind.Decide ? deciding.Task : Task.CompletedTask;
+        };
 
         for (var i = 0; i < 2100; i++)
         {
