@@ -93,6 +93,9 @@ public sealed class MultiRaftStore : IGroupDirectory
     /// <summary>Whether this process has learned that a recovery excludes the store. Any thread.</summary>
     internal bool IsFenced => _workers.Membership.View.Fenced is not null;
 
+    /// <summary>Why a group that was created here takes no part after a recovery; otherwise null. Any thread.</summary>
+    internal string? FindOvertaken(GroupId group) => _workers.Membership.View.Facts.Overtaken.GetValueOrDefault(group);
+
     /// <summary>The round of the log writer that runs now, or 0; and what lacks space. Any thread.</summary>
     internal (int OpenRound, bool IsLogFull, bool IsOutOfSpace) Disk =>
         (_workers.LogWriter.OpenRound, _workers.LogWriter.MustSaveSpace, _workers.IsOutOfSpace);

@@ -55,6 +55,9 @@ public sealed class BuiltStore : IDisposable
     /// <inheritdoc cref="MultiRaftStore.IsFenced"/>
     internal bool IsFenced => _store.IsFenced;
 
+    /// <inheritdoc cref="MultiRaftStore.FindOvertaken"/>
+    internal string? FindOvertaken(GroupId group) => _store.FindOvertaken(group);
+
     /// <summary>The handshake of the last store that has tried to connect; null if none has.</summary>
     internal Handshake? LastCaller => _store.Inbox.LastCaller;
 

@@ -163,6 +163,7 @@ internal sealed class Node
             End(reason);
         }
         catch (Exception refusal) when (refusal is ServerFailedException or StoreRefusedException || !process.IsAlive
+            || (MayFail && refusal is RaftException { Code: RaftErrorCode.InvalidChange })
             || (MayFailToStart && refusal is FileSystemException or StorageFullException))
         {
             End(refusal.Message);

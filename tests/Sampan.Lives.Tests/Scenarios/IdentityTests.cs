@@ -145,6 +145,31 @@ public sealed class IdentityTests(Simulator simulator)
             world.Repeat("read", () => old[0].Call(admin.Cluster.Loads[0].CheckAsync));
         });
 
+    /// <summary>The member can meet the recovered one before, while or after it creates its first group.</summary>
+    [Fact]
+    public Task A_founder_that_returns_empty_after_a_recovery_exits() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 3);
+        var (survivor, wiped) = (admin.Cluster.Members[0], admin.Cluster.Members[1]);
+        admin.StopAll();
+        admin.Recover(survivor);
+        wiped.MayFail = true;
+        var reasons = new List<string>();
+        while (!reasons.Exists(IsOvertaken) && reasons.Count < 500)
+        {
+            wiped.Computer.Wipe();
+            wiped.Start();
+            wiped.Computer.Process!.PauseThread("group-0", world.UpTo(0.03));
+            world.Await(() => wiped.Exit is not null);
+            reasons.Add(wiped.Exit!);
+        }
+
+        Assert.All(reasons, reason => Assert.Contains("`recover`", reason, StringComparison.Ordinal));
+        Assert.Contains(reasons, IsOvertaken);
+
+        static bool IsOvertaken(string reason) => reason.Contains("it was created here", StringComparison.Ordinal);
+    });
+
     [Theory]
     [InlineData("sampan members 1\n2a https://[::1]:2380 a%20b\n", true)]
     [InlineData("sampan members 2\n2a https://[::1]:2380 a%20b\n", false)]

@@ -200,6 +200,12 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
             _member.Host.Events.FailRemoved(excluded);
         }
 
+        if (_member.Host.Store.FindOvertaken(EtcdGroup.Id) is { } overtaken)
+        {
+            // An empty founder met the recovered cluster while it created this group. It can never serve.
+            _member.Host.Events.FailGroup(EtcdGroup.Id, overtaken);
+        }
+
         await watch.CheckAsync(stopping).ConfigureAwait(false);
     }
 
