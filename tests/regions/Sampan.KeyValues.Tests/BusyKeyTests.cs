@@ -152,6 +152,22 @@ public sealed class BusyKeyTests
     }
 
     [Fact]
+    public void Overload_without_a_busy_key_names_no_key()
+    {
+        Three.Regions.DelayStep = step => step.Kind == TransactionStepKind.Decide
+            ? DistantRegions.PassAsync(TimeSpan.FromMilliseconds(600), Three.Time)
+            : Task.CompletedTask;
+        var writes = Enumerable.Range(0, 5000)
+            .Select(i => Three.Store.WriteAsync(Put($"a{i}", "1"), Put($"z{i}", "1")).AsTask()).ToArray();
+
+        Three.Step(milliseconds: 5000);
+
+        var refusal = Assert.IsType<RaftException>(writes[^1].Exception?.InnerException);
+        Assert.Equal(RequestOutcome.NotApplied, refusal.Outcome);
+        Assert.Contains("this client sends more of them than", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Key_has_a_limited_number_of_intents()
     {
         var deciding = new TaskCompletionSource();

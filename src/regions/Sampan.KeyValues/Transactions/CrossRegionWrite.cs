@@ -37,7 +37,8 @@ internal sealed class CrossRegionWrite(
 
     /// <summary>
     /// Executes the write. The result is <c>NotHere</c> if a part has keys in several regions, and <c>Queued</c> if the
-    /// write has waited too long for a permit. Exceptions would be too slow for that in an overload.
+    /// write has waited too long for a permit; <c>Failed</c> is then the position of its busy key, or -1. Exceptions
+    /// would be too slow for that in an overload.
     /// </summary>
     public async Task<RegionResult> RunAsync(List<List<int>> positions)
     {
@@ -52,7 +53,7 @@ internal sealed class CrossRegionWrite(
                 if (_isLate)
                 {
                     var position = Array.FindIndex(_writes, write => new Bytes(write.Key) == busy);
-                    return new RegionResult { Status = RegionStatus.Queued, Failed = position < 0 ? _home : position };
+                    return new RegionResult { Status = RegionStatus.Queued, Failed = position };
                 }
 
                 var others = positions.ConvertAll(part => new Part(part, _writes));

@@ -148,14 +148,19 @@ internal sealed class WriteCoordinator
 
             if (result.Status != RegionStatus.NotHere)
             {
-                return result.Status == RegionStatus.Queued
-                    ? throw Router.RefuseBusy(writes[result.Failed].Key)
-                    : result;
+                return result.Status != RegionStatus.Queued ? result
+                    : throw (result.Failed < 0 ? RefuseOverload() : Router.RefuseBusy(writes[result.Failed].Key));
             }
 
             await Router.WaitAsync(writes[0].Key, begin, delay, cancellation).ConfigureAwait(false);
         }
     }
+
+    private static RaftException RefuseOverload() => new(
+        RaftErrorCode.TimedOut,
+        RequestOutcome.NotApplied,
+        "The write has waited too long behind other writes across regions: this client sends more of them than the "
+        + "cluster can commit.");
 
     // Keys that a rule keeps together are divided only while they move.
     private async Task<RegionResult> WriteWithoutStepsAsync(
