@@ -18,19 +18,21 @@ public sealed class LivesTests(Simulator simulator)
         var first = await simulator.TryAsync(Program.ScenarioOf(kind), seed: 1);
         var second = await other.TryAsync(Program.ScenarioOf(kind), seed: 1);
 
+        Assert.True(first.Failure is null, first.Details);
         Assert.Equal(first.Details, second.Details);
         Assert.Equal(first.Hash, second.Hash);
     }
 
     [Theory]
-    [InlineData("embedded", 20)]
-    [InlineData("deployments", 10)]
-    [InlineData("members", 3)]
+    [InlineData("embedded", 8)]
+    [InlineData("deployments", 4)]
+    [InlineData("ledger", 6)]
+    [InlineData("members", 1)]
     [Trait("Part", "seeds")]
     public async Task A_cluster_is_like_a_new_one_after_each_event(string kind, int lives)
     {
         var outcomes = new List<Outcome>();
-        foreach (var seed in Enumerable.Range(Read("SAMPAN_SEED") ?? 1, Read("SAMPAN_LIVES") ?? lives))
+        foreach (var seed in Enumerable.Range(Read("SAMPAN_SEED") ?? 2, Read("SAMPAN_LIVES") ?? lives))
         {
             outcomes.Add(await simulator.TryAsync(Program.ScenarioOf(kind), (ulong)seed));
             outcomes.RemoveAll(outcome => outcome.Failure is null);

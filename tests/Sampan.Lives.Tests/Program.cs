@@ -13,6 +13,7 @@ internal static class Program
     public static Action<World> ScenarioOf(string kind) => kind switch
     {
         "members" => Lifetime.Run,
+        "ledger" => Ledger.Run,
         "deployments" => Deployments.Deployer.Run,
         _ => Operator.Run,
     };

@@ -15,13 +15,20 @@ internal sealed class Lifetime(World world, Administrator admin)
 
     private List<Node> Members => Cluster.Members;
 
-    public static void Run(World world)
+    /// <summary>Chooses the defaults and the network.</summary>
+    public static Administrator Prepare(World world)
     {
         var admin = new Administrator(world);
         admin.Cluster.Flags["defaults"] = world.Choose(["0.2", "0.3", "0.3"]);
         world.Network.Profile.LatencyMicroseconds = world.Choose([100, 100, 1000, 10_000]);
         world.Network.Profile.TailPerMille = world.Network.Profile.LatencyMicroseconds > 100 ? 0U : 5U;
         world.Network.Profile.DropPerMille = world.Choose([0U, 0U, 5U]);
+        return admin;
+    }
+
+    public static void Run(World world)
+    {
+        var admin = Prepare(world);
         var lifetime = new Lifetime(world, admin.Found(world.Choose([1, 3])).UseAllParts());
         for (var i = 0; i < Events; i++)
         {
@@ -151,29 +158,8 @@ internal sealed class Lifetime(World world, Administrator admin)
         admin.Rescue();
     }
 
-    private Action[] ListEvents()
-    {
-        var mistakes = new Mistakes(world, admin);
-        var sites = new Sites(world, admin);
-        var disks = new Disks(world, admin);
-        Action[] always = [RestartAll, disks.HangBriefly, Restore, StopForDays, HoldFormats];
-        Action[] ofThree =
-        [
-            .. always, Shrink, Replace, Move, RestartInTurn, CutOff, Recover, sites.LoseSite,
-            disks.SlowOne, disks.HangOne, disks.FillOne, disks.DamageMessages, disks.DamageKeys,
-            mistakes.StartWithWrongClock, mistakes.StartCopies, mistakes.StartOldDisk, mistakes.ChangeToken,
-            .. Cluster.Flags["defaults"] is "0.3" ? [mistakes.StartFencedSite, mistakes.StartWiped] : (Action[])[],
-        ];
-        return Members.Count switch
-        {
-            < 3 => [.. always, .. Enumerable.Repeat<Action>(Grow, 15)],
-            < 5 => [.. ofThree, sites.SwitchSites, .. Enumerable.Repeat<Action>(Grow, 5)],
-            _ => [.. ofThree, Shrink, .. Enumerable.Repeat<Action>(Rescue, 9)],
-        };
-    }
-
-    // Interrupts an event, or the repairs after it.
-    private void PlanFault() => world.Plan(world.UpTo(world.Choose([0.1, 1, 3])), () =>
+    /// <summary>Interrupts an event, or the repairs after it.</summary>
+    public void PlanFault() => world.Plan(world.UpTo(world.Choose([0.1, 1, 3])), () =>
     {
         if (world.Choose(Members) is not { Running: not null, Computer: var computer } victim)
         {
@@ -195,6 +181,27 @@ internal sealed class Lifetime(World world, Administrator admin)
                 break;
         }
     });
+
+    private Action[] ListEvents()
+    {
+        var mistakes = new Mistakes(world, admin);
+        var sites = new Sites(world, admin);
+        var disks = new Disks(world, admin);
+        Action[] always = [RestartAll, disks.HangBriefly, Restore, StopForDays, HoldFormats];
+        Action[] ofThree =
+        [
+            .. always, Shrink, Replace, Move, RestartInTurn, CutOff, Recover, sites.LoseSite,
+            disks.SlowOne, disks.HangOne, disks.FillOne, disks.DamageMessages, disks.DamageKeys,
+            mistakes.StartWithWrongClock, mistakes.StartCopies, mistakes.StartOldDisk, mistakes.ChangeToken,
+            .. Cluster.Flags["defaults"] is "0.3" ? [mistakes.StartFencedSite, mistakes.StartWiped] : (Action[])[],
+        ];
+        return Members.Count switch
+        {
+            < 3 => [.. always, .. Enumerable.Repeat<Action>(Grow, 15)],
+            < 5 => [.. ofThree, sites.SwitchSites, .. Enumerable.Repeat<Action>(Grow, 5)],
+            _ => [.. ofThree, Shrink, .. Enumerable.Repeat<Action>(Rescue, 9)],
+        };
+    }
 
     private void LoseAll() => Lose([.. Members]);
 

@@ -1,3 +1,4 @@
+using Sampan.Lives.Tests.Loads;
 using Sampan.Lives.Tests.Machines;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -8,6 +9,9 @@ namespace Sampan.Lives.Tests.Members;
 /// <summary>Moves a cluster to a second site, as planned or after the loss of the first one.</summary>
 internal sealed class Sites(World world, Administrator admin)
 {
+    /// <summary>Begins more requests before each critical step.</summary>
+    public Action Disturb { get; init; } = () => { };
+
     private Cluster Cluster => admin.Cluster;
 
     public void SwitchSites()
@@ -24,17 +28,22 @@ internal sealed class Sites(World world, Administrator admin)
     {
         var learner = AddLearner();
         world.Pass(world.UpTo(2));
+        Disturb();
         Interrupt(learner, restarts: world.Random.Chance(1, 2));
         Transfer(10);
         if (world.Random.Chance(1, 2))
         {
+            Disturb();
             Cluster.ChangeRegion();
         }
 
+        Disturb();
         Transfer(10);
         world.Pass(world.UpTo(3));
+        Disturb();
         CatchUpInPart(learner);
         world.Pass(world.UpTo(world.Choose([0.0001, 0.01, 2])));
+        Disturb();
         world.Plan(world.UpTo(20), () => (learner.Running is null ? null : learner)?.Restart());
         Recover(learner);
     }
@@ -50,7 +59,7 @@ internal sealed class Sites(World world, Administrator admin)
     public void AwaitCaughtUp(Node learner) => world.Repeat("let the learner catch up", () =>
         learner.Call(async member =>
         {
-            Cluster.Transfers.MarkSafe();
+            Cluster.Loads.FindAll(load => load is Transfers or Payments).ForEach(load => load.MarkSafe());
             var missing = await new ClusterEndpoints(member.Core.Cluster, member.Core.Regions, learner.Id)
                 .CheckLearnerAsync(default);
             RefusedException.Unless(missing.Length == 0, missing);

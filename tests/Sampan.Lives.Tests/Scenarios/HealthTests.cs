@@ -7,6 +7,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
+using Sampan.Server.KeyValues;
 
 namespace Sampan.Lives.Tests.Scenarios;
 
@@ -15,6 +16,26 @@ namespace Sampan.Lives.Tests.Scenarios;
 [Trait("Level", "Slow")]
 public sealed class HealthTests(Simulator simulator)
 {
+    [Fact]
+    public Task A_metric_counts_the_conflicts_of_busy_accounts() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 1);
+        var ledger = new Ledger(world, admin);
+        Assert.Contains("\nsampan_regions_conflicts_total 0\n", ReadMetrics(), StringComparison.Ordinal);
+
+        ledger.RushUntilKeysAreShared();
+
+        Assert.Matches("\nsampan_regions_conflicts_total [1-9]", ReadMetrics());
+
+        string ReadMetrics()
+        {
+            var text = new MetricsText();
+            admin.Cluster.Do("read the metrics", member =>
+                member.Member.Parts.OfType<KeyValuePart>().Single().WriteMetricsAsync(text, default));
+            return text.ToString();
+        }
+    });
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

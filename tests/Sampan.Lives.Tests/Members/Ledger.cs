@@ -1,0 +1,75 @@
+using Sampan.Lives.Tests.Loads;
+using Sampan.Lives.Tests.Machines;
+
+namespace Sampan.Lives.Tests.Members;
+
+/// <summary>A ledger with busy accounts loses its site during a rush of payments, and continues at another.</summary>
+internal sealed class Ledger
+{
+    private readonly World _world;
+    private readonly Administrator _admin;
+    private readonly Payments _payments;
+
+    public Ledger(World world, Administrator admin)
+    {
+        (_world, _admin, _payments) = (world, admin, new Payments(world));
+        Cluster.Loads.RemoveAll(load => load is not (EtcdKeys or Transfers));
+        Cluster.Loads.Add(_payments);
+        Cluster.Do("transfer", Cluster.Transfers.WriteAsync);
+        Cluster.ChangeRegion();
+        Cluster.ChangeRegion();
+    }
+
+    private Cluster Cluster => _admin.Cluster;
+
+    public static void Run(World world)
+    {
+        var admin = Lifetime.Prepare(world).Found(world.Choose([1, 1, 3]));
+        var (ledger, faults) = (new Ledger(world, admin), new Lifetime(world, admin));
+        if (world.Random.Chance(3, 4))
+        {
+            // Otherwise, the regions may begin to share keys while the learner is away.
+            ledger.RushUntilKeysAreShared();
+        }
+
+        do
+        {
+            faults.PlanFault();
+            ledger.KeepRushing(until: world.Now + world.UpTo(2));
+            admin.Cluster.ChangeRegion();
+            new Sites(world, admin) { Disturb = ledger.Rush }.LoseSite();
+            ledger.Check();
+        }
+        while (world.Random.Chance(1, 4));
+    }
+
+    public void RushUntilKeysAreShared() => _world.Repeat("share keys", () =>
+    {
+        Rush();
+        var regions = Cluster.Members.SelectMany(member => member.Running?.Core.Regions.Machines.All ?? []);
+        return regions.Any(region => region.Value.Deadlines.SharesKeys) ? null : "no region shares keys";
+    });
+
+    // Returns while the payments are on their way.
+    private void Rush()
+    {
+        _payments.Rush(Cluster.Members);
+        _world.Pass(_world.UpTo(_world.Choose([0.001, 0.01, 0.1])));
+    }
+
+    private void KeepRushing(DateTimeOffset until)
+    {
+        if (_world.Now < until)
+        {
+            _payments.Rush(Cluster.Members);
+            _world.Plan(_world.UpTo(0.5), () => KeepRushing(until));
+        }
+    }
+
+    private void Check()
+    {
+        Rush();
+        Cluster.AssertServes(Cluster.Members);
+        Cluster.AwaitNoProblem();
+    }
+}
