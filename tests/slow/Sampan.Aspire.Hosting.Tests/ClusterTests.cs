@@ -93,6 +93,7 @@ public sealed class ClusterTests : IDisposable
     }
 
     [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "packages")]
     public async Task Three_members_survive_the_end_of_their_leader_and_keep_their_data()
     {
         await using (var host = await StartAsync())

@@ -12,6 +12,7 @@ namespace Sampan.Kubernetes.Tests.Kms;
 
 /// <summary>Purpose: real API servers with the files of <c>deploy</c> lose no secret, and store none as text.</summary>
 [SupportedOSPlatform("linux")]
+[Trait("Level", "Nightly"), Trait("Part", "chart")]
 public sealed class ApiServerSecretsTests
 {
     private const string Secrets = "/api/v1/namespaces/default/secrets";

@@ -21,10 +21,10 @@ internal sealed record KillCase(bool IsOnline, MoveStep? Interruption, MoveStep 
     ];
 
     /// <summary>
-    /// Each step of each mode with each victim. The next command alternates, so that each step has both. With
-    /// <paramref name="hasBoth"/>, each victim of each step has both.
+    /// Each step of each mode with one victim. With <paramref name="hasAll"/>, each step has each victim, followed by
+    /// the same move and by an abort.
     /// </summary>
-    public static List<KillCase> List(bool hasBoth)
+    public static List<KillCase> List(bool hasAll)
     {
         var cases = new List<KillCase>();
         foreach (var isOnline in new[] { true, false })
@@ -33,11 +33,13 @@ internal sealed record KillCase(bool IsOnline, MoveStep? Interruption, MoveStep 
             foreach (var (interruption, step) in StepsOf(isOnline).Select(step => ((MoveStep?)null, step))
                 .Concat(_abort.Select(step => (last, step))))
             {
-                foreach (var victim in Enum.GetValues<Victim>())
+                var victims = Enum.GetValues<Victim>();
+                foreach (var victim in hasAll ? victims : [victims[cases.Count % victims.Length]])
                 {
-                    var one = new KillCase(isOnline, interruption, step, victim, ((int)step + (int)victim) % 2 == 0);
-                    cases.AddRange(hasBoth && victim != Victim.Writers
-                        ? [one, one with { IsAborted = !one.IsAborted }]
+                    var isAborted = (hasAll ? (int)step : cases.Count / victims.Length) % 2 == 0;
+                    var one = new KillCase(isOnline, interruption, step, victim, isAborted);
+                    cases.AddRange(hasAll && victim != Victim.Writers
+                        ? [one, one with { IsAborted = !isAborted }]
                         : [one]);
                 }
             }

@@ -6,8 +6,8 @@ using Xunit.Abstractions;
 namespace Sampan.Npgsql.Tests.Faults;
 
 /// <summary>
-/// Kills the command, a server or a writer after each step of a move and of an abort. SAMPAN_MOVES adds drawn cases up
-/// to this number, also with kills inside of steps, and SAMPAN_SEED selects them.
+/// Kills the command, a server or a writer after each step of a move and of an abort. SAMPAN_MOVES adds all other
+/// combinations, and then drawn cases up to this number, also with kills inside of steps. SAMPAN_SEED selects them.
 /// </summary>
 [Collection(nameof(KillTests))]
 [Trait("Part", "kills")]
@@ -17,7 +17,7 @@ public sealed class KillTests(Site site, ITestOutputHelper output) : IClassFixtu
     public async Task No_kill_loses_or_repeats_a_write_or_opens_a_shard_twice()
     {
         var (moves, seed) = (Setting("SAMPAN_MOVES", 0), (ulong)Setting("SAMPAN_SEED", 1));
-        await KillRounds.RunAsync(site, KillCase.List(hasBoth: moves > 0), moves, seed, line =>
+        await KillRounds.RunAsync(site, KillCase.List(hasAll: moves > 0), moves, seed, line =>
         {
             output.WriteLine(line);
             return Task.CompletedTask;

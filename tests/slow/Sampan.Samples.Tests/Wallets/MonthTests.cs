@@ -10,6 +10,7 @@ namespace Sampan.Samples.Tests.Wallets;
 /// Purpose: the sample Wallet keeps every balance exact through the events of a month. Two tenants use the same order
 /// numbers, and trade during each event. A day is one round of the test; no clock is moved.
 /// </summary>
+[Trait("Level", "Nightly"), Trait("Part", "kills")]
 public sealed class MonthTests : IAsyncLifetime, IDisposable
 {
     private const int TradesPerDayMax = 6;
