@@ -1,5 +1,6 @@
 using Sampan.Lives.Tests.Loads;
 using Sampan.Lives.Tests.Machines;
+using Sampan.Testing.Workers;
 
 namespace Sampan.Lives.Tests.Members;
 
@@ -37,7 +38,7 @@ internal sealed class Ledger
             faults.PlanFault();
             ledger.KeepRushing(until: world.Now + world.UpTo(2));
             admin.Cluster.ChangeRegion();
-            new Sites(world, admin) { Disturb = ledger.Rush }.LoseSite();
+            new Sites(world, admin) { Disturb = ledger.Rush, Pass = ledger.PayWithoutPause }.LoseSite();
             ledger.Check();
         }
         while (world.Random.Chance(1, 4));
@@ -55,6 +56,29 @@ internal sealed class Ledger
     {
         _payments.Rush(Cluster.Members);
         _world.Pass(_world.UpTo(_world.Choose([0.001, 0.01, 0.1])));
+    }
+
+    // A recovery point then has unfinished writes. Slow disks keep the number of payments small.
+    private void PayWithoutPause(TimeSpan duration)
+    {
+        var end = _world.Now + duration + TimeSpan.FromSeconds(0.5);
+        Cluster.Members.ForEach(member => member.Computer.Sync = LatencyRange.Microseconds(2000, 30_000));
+        for (var callers = _world.Choose([2, 4, 6]); callers > 0; callers--)
+        {
+            _world.Observe(PayAsync(_world.Choose(Cluster.Members)));
+        }
+
+        _world.RunUntil(() => _world.Now >= end, TimeSpan.FromMinutes(1));
+
+        async Task PayAsync(Node node)
+        {
+            while (_world.Now < end && node.Running is { } member)
+            {
+                var failure = await Record.ExceptionAsync(() => _payments.WriteAsync(member));
+                Assert.True(failure is null || Node.RefusalOf(failure) is not null, $"{failure}");
+                await Task.Delay(TimeSpan.FromMilliseconds(1), member.Core.Time);
+            }
+        }
     }
 
     private void KeepRushing(DateTimeOffset until)

@@ -12,6 +12,9 @@ internal sealed class Sites(World world, Administrator admin)
     /// <summary>Begins more requests before each critical step.</summary>
     public Action Disturb { get; init; } = () => { };
 
+    /// <summary>Lets time pass while the learner renews its recovery point.</summary>
+    public Action<TimeSpan> Pass { get; init; } = world.Pass;
+
     private Cluster Cluster => admin.Cluster;
 
     public void SwitchSites()
@@ -27,7 +30,7 @@ internal sealed class Sites(World world, Administrator admin)
     public void LoseSite()
     {
         var learner = AddLearner();
-        world.Pass(world.UpTo(2));
+        Pass(world.UpTo(2));
         Disturb();
         Interrupt(learner, restarts: world.Random.Chance(1, 2));
         Transfer(10);
