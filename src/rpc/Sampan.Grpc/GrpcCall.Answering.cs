@@ -57,7 +57,10 @@ public abstract partial class GrpcCall
         $"sampan: the request was not received within {Options.ReceiveTimeout}");
 
     // Counts the current size of the request's body towards the limits.
-    internal void CountBody(long bytes)
+    internal void CountBody(long bytes) => CountBody(ref _body, bytes);
+
+    // The same for the incomplete message of a stream. The caller disposes the lease.
+    internal void CountBody(ref ByteLease? body, long bytes)
     {
         if (bytes < SmallBodyBytes)
         {
@@ -65,14 +68,14 @@ public abstract partial class GrpcCall
         }
 
         var hasCapacity = true;
-        if (_body is null)
+        if (body is null)
         {
-            _body = _dispatcher.Bodies.TryTake(Connection, bytes);
-            hasCapacity = _body is not null;
+            body = _dispatcher.Bodies.TryTake(Connection, bytes);
+            hasCapacity = body is not null;
         }
-        else if (bytes > _body.Bytes)
+        else if (bytes > body.Bytes)
         {
-            hasCapacity = _body.TryGrow(bytes - _body.Bytes);
+            hasCapacity = body.TryGrow(bytes - body.Bytes);
         }
 
         if (!hasCapacity)

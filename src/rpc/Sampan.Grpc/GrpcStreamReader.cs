@@ -13,19 +13,21 @@ public sealed class GrpcStreamReader<T>
 {
     private readonly MessageReader _reader;
     private readonly MessageParser _parser;
+    private readonly GrpcCall _call;
     private readonly CancellationToken _cancellation;
 
-    internal GrpcStreamReader(MessageReader reader, MessageParser parser, CancellationToken cancellation)
+    internal GrpcStreamReader(MessageReader reader, MessageParser parser, GrpcCall call)
     {
         _reader = reader;
         _parser = parser;
-        _cancellation = cancellation;
+        _call = call;
+        _cancellation = call.Cancellation;
     }
 
     /// <summary>Reads the next message. Returns null after the client's last message.</summary>
     /// <exception cref="GrpcException">The message is too large, truncated or cannot be decoded.</exception>
     /// <exception cref="OperationCanceledException">The call was canceled, or its deadline passed.</exception>
-    public ValueTask<T?> ReadAsync() => _reader.ReadAsync<T>(_parser, _cancellation);
+    public ValueTask<T?> ReadAsync() => _reader.ReadAsync<T>(_parser, _call, _cancellation);
 
     /// <summary>
     /// Ends the current or the next read, which returns null. Any thread. For a handler that ends while it reads.

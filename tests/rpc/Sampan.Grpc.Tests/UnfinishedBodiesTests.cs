@@ -19,6 +19,19 @@ public sealed class UnfinishedBodiesTests
     };
 
     [Fact]
+    public async Task Incomplete_messages_of_streams_count_too()
+    {
+        await using var server = await ParrotServer.StartEchoAsync(limits: _limits);
+        await using var one = await Http2Connection.OpenAsync(server.Address);
+
+        await BeginAsync(one, 1, "Chat");
+        await BeginAsync(one, 3, "Chat");
+        await BeginAsync(one, 5, "Chat");
+
+        await RefuseOneAsync(one, 1, 3, 5);
+    }
+
+    [Fact]
     public async Task A_connection_and_all_connections_hold_so_many_bytes_and_no_more()
     {
         await using var server = await ParrotServer.StartEchoAsync(limits: _limits);
@@ -71,13 +84,15 @@ public sealed class UnfinishedBodiesTests
         }
     }
 
-    [Fact]
-    public async Task A_request_must_come_in_time()
+    [Theory]
+    [InlineData("Say")]
+    [InlineData("Chat")]
+    public async Task A_request_must_come_in_time(string method)
     {
         var time = new ManualTime();
         await using var server = await ParrotServer.StartEchoAsync(time, limits: _limits);
         await using var connection = await Http2Connection.OpenAsync(server.Address);
-        await BeginAsync(connection, 1);
+        await BeginAsync(connection, 1, method);
         var answer = connection.ReadAnswerAsync(1);
         while (!answer.IsCompleted)
         {
@@ -117,10 +132,10 @@ public sealed class UnfinishedBodiesTests
     }
 
     // Sends all bytes except the last one, in a frame that fits into the initial window.
-    private static async Task BeginAsync(Http2Connection connection, int stream)
+    private static async Task BeginAsync(Http2Connection connection, int stream, string method = "Say")
     {
         var body = Http2Connection.Prefixed(new byte[BodyBytes])[..^1];
-        await connection.SendHeadersAsync(stream, Http2Connection.CallHeaders("Say"));
+        await connection.SendHeadersAsync(stream, Http2Connection.CallHeaders(method));
         await connection.SendDataAsync(stream, body[..15_000], endsStream: false);
         await connection.SendDataAsync(stream, body[15_000..], endsStream: false);
         await connection.PingAsync();

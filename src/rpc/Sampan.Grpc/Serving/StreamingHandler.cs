@@ -35,7 +35,7 @@ internal sealed class StreamingHandler<TRequest, TResponse> : MethodHandler
 
             // One registration for the whole call costs less than a token for each read.
             using var ending = call.Cancellation.UnsafeRegister(_stop, messages);
-            var reader = new GrpcStreamReader<TRequest>(messages, _parser, call.Cancellation);
+            var reader = new GrpcStreamReader<TRequest>(messages, _parser, call);
             await _handler(reader, new GrpcStreamWriter<TResponse>(call), call).ConfigureAwait(false);
             call.Complete();
         }

@@ -37,54 +37,39 @@ internal abstract class MessageReader
     /// Reads the next message. Returns null at the end of the body, or when it was stopped. A cancellation does not
     /// stop a read; the caller must.
     /// </summary>
-    public async ValueTask<T?> ReadAsync<T>(MessageParser parser, CancellationToken cancellation)
+    /// <remarks>A large message that is incomplete has the limits of a unary request, in bytes and in time.</remarks>
+    public async ValueTask<T?> ReadAsync<T>(MessageParser parser, GrpcCall call, CancellationToken cancellation)
         where T : class, IMessage
     {
-        while (true)
+        (ByteLease? Bytes, CancellationTokenSource? Time) limits = default;
+        try
         {
-            cancellation.ThrowIfCancellationRequested();
-            ReadResult result;
-            try
+            while (true)
             {
-                result = await _body.ReadAsync(CancellationToken.None).ConfigureAwait(false);
-            }
-            catch (IOException error) when (error is not BadHttpRequestException)
-            {
-                throw new OperationCanceledException(GrpcCall.DisconnectedText, error, cancellation);
-            }
-
-            var buffer = result.Buffer;
-            if (result.IsCanceled)
-            {
-                _body.AdvanceTo(buffer.Start);
                 cancellation.ThrowIfCancellationRequested();
-                return null;
-            }
-
-            // After an error, the rest of the body is not read.
-            var (consumed, examined) = (buffer.End, buffer.End);
-            try
-            {
-                if (TryTake(ref buffer, out var message))
+                var result = await _body.ReadAsync(limits.Time?.Token ?? default).ConfigureAwait(false);
+                var bytes = result.Buffer.Length;
+                if (TryFinish<T>(result, parser, cancellation, out var message))
                 {
-                    // Bytes after this message are not marked as examined, so that the next read returns them
-                    // immediately.
-                    var decoded = MessageFraming.Decode<T>(parser, message);
-                    (consumed, examined) = (buffer.Start, buffer.Start);
-                    return decoded;
+                    return message;
                 }
 
-                if (result.IsCompleted)
-                {
-                    return IsEnd(buffer) ? null : throw MessageFraming.Truncated();
-                }
-
-                consumed = buffer.Start;
+                call.CountBody(ref limits.Bytes, bytes);
+                limits.Time ??= limits.Bytes is null ? null : call.BeginReceiving();
             }
-            finally
-            {
-                _body.AdvanceTo(consumed, examined);
-            }
+        }
+        catch (OperationCanceledException) when (limits.Time?.IsCancellationRequested == true)
+        {
+            throw call.ReceiveTimedOut();
+        }
+        catch (IOException error) when (error is not BadHttpRequestException)
+        {
+            throw new OperationCanceledException(GrpcCall.DisconnectedText, error, cancellation);
+        }
+        finally
+        {
+            limits.Bytes?.Dispose();
+            limits.Time?.Dispose();
         }
     }
 
@@ -96,4 +81,43 @@ internal abstract class MessageReader
 
     /// <summary>Whether these bytes at the end of the body are not a part of a message.</summary>
     private protected abstract bool IsEnd(in ReadOnlySequence<byte> rest);
+
+    // Returns false if the message needs more bytes.
+    private bool TryFinish<T>(ReadResult result, MessageParser parser, CancellationToken cancellation, out T? decoded)
+        where T : class, IMessage
+    {
+        decoded = null;
+        var buffer = result.Buffer;
+        if (result.IsCanceled)
+        {
+            _body.AdvanceTo(buffer.Start);
+            cancellation.ThrowIfCancellationRequested();
+            return true;
+        }
+
+        // After an error, the rest of the body is not read.
+        var (consumed, examined) = (buffer.End, buffer.End);
+        try
+        {
+            if (TryTake(ref buffer, out var message))
+            {
+                // Bytes after this message are not marked as examined, so that the next read returns them immediately.
+                decoded = MessageFraming.Decode<T>(parser, message);
+                (consumed, examined) = (buffer.Start, buffer.Start);
+                return true;
+            }
+
+            if (result.IsCompleted)
+            {
+                return IsEnd(buffer) ? true : throw MessageFraming.Truncated();
+            }
+
+            consumed = buffer.Start;
+            return false;
+        }
+        finally
+        {
+            _body.AdvanceTo(consumed, examined);
+        }
+    }
 }
