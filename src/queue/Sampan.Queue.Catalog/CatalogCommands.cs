@@ -25,5 +25,6 @@ internal static class CatalogCommands
         .Command<DeleteOffsets>("delete-offsets")
         .Command<DeleteConsumerGroup>("delete-consumer-group")
         .Query<ListTopics>("list-topics")
+        .Query<CopyView>("copy-view")
         .Query<ListConsumerGroups>("list-consumer-groups");
 }

@@ -18,6 +18,7 @@ namespace Sampan.Queue.Catalog;
 [JsonSerializable(typeof(DeleteTopic))]
 [JsonSerializable(typeof(TopicResult))]
 [JsonSerializable(typeof(ListTopics))]
+[JsonSerializable(typeof(CopyView))]
 [JsonSerializable(typeof(Topic[]))]
 [JsonSerializable(typeof(SavedGroup))]
 [JsonSerializable(typeof(SaveMembership))]

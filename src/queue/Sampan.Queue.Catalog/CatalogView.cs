@@ -54,14 +54,6 @@ internal sealed class CatalogView
     public static CatalogView Of(CatalogState state, CatalogView? previous) =>
         previous?.Version == state.Version ? previous : new CatalogView(state);
 
-    /// <summary>Returns a view that has only these topics.</summary>
-    public static CatalogView OfTopics(Topic[] topics)
-    {
-        var state = new CatalogState();
-        Array.ForEach(topics, topic => state.Topics[topic.Name] = topic);
-        return new CatalogView(state);
-    }
-
     /// <summary>Returns the topic with this name, or null.</summary>
     public Topic? FindTopic(string name) => _byName.GetValueOrDefault(name);
 

@@ -21,9 +21,6 @@ internal readonly record struct PartitionStatus(
     /// </summary>
     public IReadOnlyList<(long StartOffset, long EndOffset)>? Gaps { get; init; }
 
-    /// <summary>The start of the first gap that is due to a compaction. Queries do not return it.</summary>
-    public long? CompactedFrom { get; init; }
-
     /// <summary>Counts the stored messages from an offset on: the lag of a consumer that continues there.</summary>
     public long CountFrom(long offset)
     {

@@ -94,24 +94,94 @@ public sealed class QueueTests(Simulator simulator)
         world.Repeat("delay a message", () => near.Call(async member => Messages.EnterPartition(await member.KafkaAsync(
             $"0 3 null h-1 i5000 #1 '{DelayedTopic.Name} #1 i0 *", BatchWriter.Write([message], now)))));
 
-        KeepBusy();
+        KeepBusy(world, leaders[2].Leader, leaders[..2]);
         world.Break(near.Computer, far.Computer);
         world.Pass(TimeSpan.FromSeconds(20));
 
         Assert.All(leaders, one => Assert.True(one.Leader.StatusOf(one.Group)?.IsLeader));
         var target = far.Running!.Core.Queue.Machines.Find(leaders[1].Group)!;
         Assert.Equal(1, target.GetStatus(new(due.Id, number)).CountFrom(0));
+    });
 
-        // In an idle group, the third member would become the leader.
-        void KeepBusy()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10)]
+    public Task A_member_that_misses_a_deletion_stores_nothing_in_the_deleted_topic(int seconds) =>
+        simulator.RunAsync(world =>
         {
-            Array.ForEach(leaders[..2], one => world.Observe(
-                one.Leader.Running!.Core.Queue.ProposeAsync(one.Group, QueueCommands.Trim(), default).AsTask()));
-            world.Observe(leaders[2].Leader.Running!.Core.Queue.Catalog
-                .ProposeAsync(new RemoveMember(Store: 0), term: null, default).AsTask());
-            world.Plan(TimeSpan.FromMilliseconds(200), KeepBusy);
+            var cluster = new Administrator(world).Found(members: 3).UseAllParts().Cluster;
+            var (near, far) = (cluster.Members[0], cluster.Members[1]);
+            var topic = new Messages(world, cluster, "again", partitions: 12);
+            cluster.Do("create a topic", topic.CreateAsync);
+            var pause = new PauseDecisions(world.Now.AddHours(1));
+            cluster.Do("pause", async member => await member.Placement.ProposeAsync(pause, term: null, default));
+            world.Pass(TimeSpan.FromSeconds(5));
+            var regions = far.Running!.Core.Queue.Catalog.View.FindTopic("again")!.Regions.Distinct()
+                .Select(region => (Leader: far, Group: new GroupId(region))).ToArray();
+            Array.ForEach([.. regions, (near, CatalogAccess.Id)], one => cluster.Lead(one.Item1, one.Item2));
+            KeepBusy(world, near, regions);
+            world.Break(near.Computer, far.Computer);
+            world.Pass(TimeSpan.FromSeconds(seconds));
+
+            world.Repeat("delete the topic", () => cluster.Members[2].Call(topic.DeleteAsync));
+            world.Repeat("create it again", () => cluster.Members[2].Call(topic.CreateAsync));
+            for (var i = 0; i < 12; i++)
+            {
+                world.Repeat("write", () => far.Call(topic.WriteAsync));
+            }
+
+            Assert.True(near.StatusOf(CatalogAccess.Id)?.IsLeader);
+            world.Heal();
+            world.Pass(TimeSpan.FromSeconds(10));
+            cluster.Do("read", topic.CheckAsync);
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(30)]
+    public Task A_position_in_a_partition_that_a_backup_lacks_stays_valid(int days) => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 1);
+        var (cluster, node) = (admin.Cluster, admin.Cluster.Members[0]);
+        cluster.Do("create a topic", new Messages(world, cluster, "old", partitions: 1).CreateAsync);
+        var backup = admin.Save();
+        admin.StopAll();
+        world.Skip(TimeSpan.FromDays(days));
+        Assert.True(admin.TryRestore(backup));
+        admin.Start([node]);
+        cluster.Do("add a partition", member => member.Core.Queue.AddPartitionsAsync("old", 2, false, default));
+
+        // The consumer asks before the first message arrives. It must keep its position, or reset it to no later one.
+        cluster.Do("fetch", async member => await FetchAsync(member));
+        var grown = new Messages(world, cluster, "old", partitions: 2);
+        cluster.Do("write", grown.WriteAsync);
+        cluster.Do("write", grown.WriteAsync);
+
+        Assert.Null(node.Call(async member =>
+        {
+            Assert.False((await FetchAsync(member)).IsEmpty);
+            var earliest = Messages.EnterPartition(await member.KafkaAsync("2 1 i-1 #1 'old #1 i1 l-2"));
+            Assert.Equal((-1, 0), (earliest.ReadInt64(), earliest.ReadInt64()));
+        }));
+
+        static async Task<ReadOnlyMemory<byte>> FetchAsync(Clients member)
+        {
+            var response = await member.KafkaAsync("1 4 i-1 i0 i0 i60000 b0 #1 'old #1 i1 l10 i60000");
+            _ = response.ReadInt32();
+            _ = (Messages.EnterPartition(response).ReadInt64(), response.ReadInt64(), response.ReadInt32());
+            return response.ReadBytes();
         }
     });
+
+    // In an idle group, the third member would become the leader.
+    private static void KeepBusy(World world, Node catalog, (Node Leader, GroupId Group)[] regions)
+    {
+        Array.ForEach(regions, one => world.Observe(
+            one.Leader.Running!.Core.Queue.ProposeAsync(one.Group, QueueCommands.Trim(), default).AsTask()));
+        world.Observe(
+            catalog.Running!.Core.Queue.Catalog.ProposeAsync(new RemoveMember(Store: 0), term: null, default).AsTask());
+        world.Plan(TimeSpan.FromMilliseconds(200), () => KeepBusy(world, catalog, regions));
+    }
 
     private static IEnumerable<Partition> PartitionsOf(Node member) =>
         member.Running!.Core.Queue.Machines.Machines.SelectMany(machine => machine.State.Sorted());

@@ -14,6 +14,9 @@ internal sealed record CompactionRules
     /// <summary>How long a tombstone stays after the earlier messages of its key were removed.</summary>
     public long TombstoneRetentionMs { get; init; }
 
+    /// <summary>The Unix time of the last restore. The retention of older tombstones begins again then.</summary>
+    public long RestoredMs { get; init; }
+
     /// <summary>A compaction is due if this share of the bytes in closed files is not compacted yet.</summary>
     public double DirtyRatio { get; init; }
 
@@ -32,7 +35,7 @@ internal sealed record CompactionRules
 
     /// <summary>Whether the retention of a tombstone has ended, which began at this Unix time.</summary>
     public bool HasExpired(long tombstoneMs, DateTimeOffset now) =>
-        tombstoneMs <= now.ToUnixTimeMilliseconds() - TombstoneRetentionMs;
+        Math.Max(tombstoneMs, RestoredMs) <= now.ToUnixTimeMilliseconds() - TombstoneRetentionMs;
 
     /// <summary>Whether the open file must be closed, because only closed files are compacted.</summary>
     public bool MustClose(Partition partition, DateTimeOffset now) => partition.OpenFile is { } open

@@ -253,14 +253,12 @@ internal sealed class Partition
     {
         var (sizeBytes, maxTimestamp, next) = (0L, -1L, StartOffset);
         List<(long, long)>? gaps = null;
-        long? firstHole = null;
         foreach (var file in Files.Where(file => !file.IsGap))
         {
             var gapEnd = file.Revision > 0 ? file.EndOffset - file.MessageCount : file.BaseOffset;
             if (gapEnd > next)
             {
                 (gaps ??= []).Add((next, gapEnd));
-                firstHole ??= file.Revision > 0 ? next : null;
             }
 
             next = file.EndOffset;
@@ -268,7 +266,7 @@ internal sealed class Partition
             maxTimestamp = Math.Max(maxTimestamp, file.MaxTimestamp);
         }
 
-        return new(Id, StartOffset, endOffset, sizeBytes, maxTimestamp) { Gaps = gaps, CompactedFrom = firstHole };
+        return new(Id, StartOffset, endOffset, sizeBytes, maxTimestamp) { Gaps = gaps };
     }
 
     private bool Validate()

@@ -89,7 +89,7 @@ internal sealed class DelayJob(QueueStore queue, StoreHost host, ILogger logger)
         }
 
         // An earlier leader can have chosen a topic or a partition that this member does not know yet.
-        var view = await queue.Catalog.ReadTopicsAsync(stopping).ConfigureAwait(false);
+        var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
         var step = stage.Plan(machine.Group, leaving, new CatalogTargets(view), Now);
         foreach (var target in step.Targets)
         {

@@ -29,9 +29,10 @@ internal sealed class CatalogAccess
     private readonly Lazy<CommandClient<CatalogState>> _client, _detourClient;
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Guards the two objects below, which never change.
+    // Guards the three objects below, which never change. The copy is a later view that another member has sent.
     private readonly Lock _gate = new();
     private CatalogView _view = CatalogView.Empty;
+    private CatalogView? _copy;
     private ConsumerUse _use = ConsumerUse.None;
 
     /// <summary>Creates it for a store that is not open yet.</summary>
@@ -67,8 +68,8 @@ internal sealed class CatalogAccess
     public ChangeSignal Changes { get; } = new();
 
     /// <summary>
-    /// The topics and members in this member's replica. It includes the effect of each proposal and linearizable read
-    /// that has completed on this member.
+    /// The topics and members. It includes the effect of each proposal and linearizable read that has completed on this
+    /// member. If only other members reach the leader, it follows their replicas.
     /// </summary>
     public CatalogView View
     {
@@ -76,7 +77,7 @@ internal sealed class CatalogAccess
         {
             lock (_gate)
             {
-                return _view;
+                return _copy ?? _view;
             }
         }
     }
@@ -130,15 +131,13 @@ internal sealed class CatalogAccess
     /// <summary>Returns <see cref="View"/> after a linearizable read.</summary>
     public async ValueTask<CatalogView> ReadViewAsync(CancellationToken cancellation)
     {
-        await ReadAsync(static _ => true, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+        if (!_detour.IsNeeded || !await TryCopyViewAsync(cancellation).ConfigureAwait(false))
+        {
+            await ReadAsync(static _ => true, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+        }
+
         return View;
     }
-
-    /// <summary>Returns the topics after a linearizable read, even if only other members reach the leader.</summary>
-    public async ValueTask<CatalogView> ReadTopicsAsync(CancellationToken cancellation) => _detour.IsNeeded
-        ? CatalogView.OfTopics(await _detourClient.Value
-            .ReadAsync(new ListTopics(), ReadConsistency.Linearizable, cancellation).ConfigureAwait(false))
-        : await ReadViewAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>Lists the first 100 partitions of a region in Kafka's notation, such as <c>orders-2</c>.</summary>
     public async Task<string> NamePartitionsAsync(GroupId region, CancellationToken cancellation)
@@ -187,8 +186,43 @@ internal sealed class CatalogAccess
         NextChange = () => Changes.Next,
     };
 
+    // Returns false if the other member runs an earlier release.
+    private async Task<bool> TryCopyViewAsync(CancellationToken cancellation)
+    {
+        CatalogState? state;
+        try
+        {
+            state = await _detourClient.Value
+                .ReadAsync(new CopyView(View.Version), ReadConsistency.Linearizable, cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (RaftException failure) when (failure.Code is RaftErrorCode.InvalidRequest or RaftErrorCode.ReadFailed)
+        {
+            return false;
+        }
+
+        if (state is not null)
+        {
+            var copy = CatalogView.Of(state, previous: null);
+            lock (_gate)
+            {
+                _copy = copy.Version > (_copy ?? _view).Version ? copy : _copy;
+            }
+
+            Changes.Raise();
+        }
+
+        return true;
+    }
+
     private async Task RegisterAsync(CancellationToken stopping)
     {
+        if (_registered.Task.IsCompleted && _detour.IsNeeded)
+        {
+            // This member may still lead regions, and must learn that their topics have changed.
+            await TryCopyViewAsync(stopping).ConfigureAwait(false);
+        }
+
         if (!_registered.Task.IsCompleted || !IsRegistered(View))
         {
             await SetAddressAsync(stopping).ConfigureAwait(false);
@@ -287,12 +321,12 @@ internal sealed class CatalogAccess
     // Only the thread that applies commands replaces the view.
     private void Notice(CatalogState state)
     {
-        var previous = View;
+        var previous = _view;
         var view = CatalogView.Of(state, previous);
         var use = Use.After(state.Consumers);
         lock (_gate)
         {
-            (_view, _use) = (view, use);
+            (_view, _use, _copy) = (view, use, _copy?.Version > view.Version ? _copy : null);
         }
 
         if (view != previous)

@@ -40,9 +40,12 @@ internal sealed class CatalogChannel(QueueStore queue, StoreHost host) : IGroupC
         var change = FindTopicChange(command.Span);
         if (change is DeleteTopic deletion)
         {
-            await queue.Skips.RequireGapAsync(deletion, cancellation).ConfigureAwait(false);
+            return await queue.Deletion
+                .RunAsync(deletion, () => _channel.ProposeAsync(command, term, cancellation), cancellation)
+                .ConfigureAwait(false);
         }
-        else if (change is not null
+
+        if (change is not null
             && await queue.Settings.CheckAsync(change, cancellation).ConfigureAwait(false) is { } reason)
         {
             throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, reason);

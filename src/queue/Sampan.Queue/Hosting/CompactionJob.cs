@@ -35,7 +35,7 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
     public static bool IsInUse(QueueStore queue) => queue.Machines.Machines.Any(one => one.State.HasCompactions);
 
     /// <summary>Returns the rules of a topic; null if it is not compacted.</summary>
-    public static CompactionRules? RulesOf(Topic? topic)
+    public CompactionRules? RulesOf(Topic? topic)
     {
         // Each delayed message must be delivered, also if a later one has its key.
         if (topic is null || DelayedTopic.Is(topic.Name)
@@ -49,6 +49,7 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
             LagMsMin = Number("min.compaction.lag.ms"),
             LagMsMax = Number("max.compaction.lag.ms"),
             TombstoneRetentionMs = Number("delete.retention.ms"),
+            RestoredMs = queue.Skips.RestoredMs,
             DirtyRatio = double.Parse(topic.GetSetting("min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
             FileAgeMs = Number("segment.ms"),
             FileBytes = Number("segment.bytes"),

@@ -16,7 +16,8 @@ namespace Sampan.Queue.Hosting;
 /// </summary>
 internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
 {
-    // A topic that is created so soon after a restore may be one that the backup lacks.
+    // A topic that is created so soon after a restore may be one that the backup lacks. So may a new partition of an
+    // older topic.
     private static readonly TimeSpan _recreationTime = TimeSpan.FromDays(7);
 
     // Guards the time of the restore.
@@ -46,8 +47,8 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
     public bool HasJumped => queue.Machines.Machines.Any(machine => machine.State.HasFloors);
 
     /// <summary>
-    /// Precedes each write. If the partition has had no batch, and clients may know the offsets of an earlier topic
-    /// with this name, its offsets jump. Throws a <see cref="RaftException"/>.
+    /// Precedes each write, and each read beyond the end. If the partition has had no batch, and clients may know the
+    /// offsets of an earlier topic with this name, its offsets jump. Throws a <see cref="RaftException"/>.
     /// </summary>
     public async ValueTask BeginAsync(Topic topic, int number, CancellationToken cancellation)
     {
@@ -62,7 +63,7 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
     {
         var (region, view) = (new GroupId(topic.Regions[number]), queue.Catalog.View);
         var mayHavePredecessor = view.WasDeletedInUse(topic.Name) || view.FindTopic(topic.Name)?.Id < topic.Id
-            || Math.Abs(topic.Id - RestoredMs) < _recreationTime.TotalMilliseconds;
+            || topic.Id - RestoredMs < _recreationTime.TotalMilliseconds;
         if (!mayHavePredecessor || DelayedTopic.Is(topic.Name)
             || queue.Machines.Find(region)?.GetStatus(new PartitionId(topic.Id, number)).NextOffset > 0)
         {

@@ -67,6 +67,7 @@ internal sealed class QueueStore : IPlacedQueue
         Settings = new SettingAdmission(this, host);
         Range = new QueueRange(Machines, regions, Disk, IsConnected) { AllowsUploads = () => Settings.AreExtended };
         Skips = new OffsetSkip(this, host);
+        Deletion = new TopicDeletion(this, host);
         Placement = new QueuePlacement(host, regions, this);
     }
 
@@ -114,6 +115,9 @@ internal sealed class QueueStore : IPlacedQueue
 
     /// <summary>The jumps of offsets.</summary>
     public OffsetSkip Skips { get; }
+
+    /// <summary>Deletes topics.</summary>
+    public TopicDeletion Deletion { get; }
 
     /// <summary>The readers that wait.</summary>
     public BatchWaits Waits { get; } = new();

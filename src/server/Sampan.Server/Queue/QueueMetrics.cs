@@ -47,8 +47,8 @@ internal sealed class QueueMetrics(QueueStore queue, StoreKafka? kafka = null)
                 Messages: led[topic.Id].Sum(status => status.CountFrom(0))))
             .OrderByDescending(topic => topic.Bytes).Take(SeriesMax).ToArray();
         var lags = FindLags(groups, view, led).OrderByDescending(one => one.Lag).Take(SeriesMax).ToArray();
-        Add("topic_bytes", "Size of the topic", topics.Select(one => (one.Labels, one.Bytes)));
-        Add("topic_messages", "Messages of the topic", topics.Select(one => (one.Labels, one.Messages)));
+        Add("topic_bytes", "Size of the topic", topics.Select(one => (one.Labels, (double)one.Bytes)));
+        Add("topic_messages", "Messages of the topic", topics.Select(one => (one.Labels, (double)one.Messages)));
         Add("consumer_lag", "Messages after the committed offsets", lags.Select(one => (one.Labels, one.Lag)));
         Add("consumer_offset", "Sum of the committed offsets", lags.Select(one => (one.Labels, one.Offset)));
 
@@ -61,7 +61,7 @@ internal sealed class QueueMetrics(QueueStore queue, StoreKafka? kafka = null)
             }
         }
 
-        void Add(string name, string help, IEnumerable<((string, string)[] Labels, long Value)> samples)
+        void Add(string name, string help, IEnumerable<((string, string)[] Labels, double Value)> samples)
         {
             text.Family($"sampan_queue_{name}", $"{help}, in the partitions that this member leads.", "gauge");
             foreach (var (labels, value) in samples)
@@ -71,7 +71,7 @@ internal sealed class QueueMetrics(QueueStore queue, StoreKafka? kafka = null)
         }
     }
 
-    private static IEnumerable<((string, string)[] Labels, long Lag, long Offset)> FindLags(
+    private static IEnumerable<((string, string)[] Labels, double Lag, double Offset)> FindLags(
         ConsumerGroupSummary[] groups, CatalogView view, ILookup<long, PartitionStatus> led)
     {
         foreach (var (group, read) in groups.SelectMany(group => group.Topics, (group, read) => (group.Name, read)))
@@ -83,11 +83,11 @@ internal sealed class QueueMetrics(QueueStore queue, StoreKafka? kafka = null)
                     .Select(status => (Status: status, Offset: offsets.GetValueOrDefault(status.Partition.Number)))
                     .ToArray();
 
-                // Clients can commit any number, so the sum could otherwise overflow.
+                // Clients can commit any number, and offsets are large after a jump.
                 yield return (
                     [("group", group), ("topic", topic.Name)],
                     partitions.Sum(one => one.Status.CountFrom(one.Offset)),
-                    partitions.Sum(one => Math.Clamp(one.Offset, 0, one.Status.EndOffset)));
+                    partitions.Sum(one => (double)Math.Clamp(one.Offset, 0, one.Status.EndOffset)));
             }
         }
     }

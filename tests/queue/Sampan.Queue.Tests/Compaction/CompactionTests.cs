@@ -54,6 +54,15 @@ public sealed class CompactionTests : IDisposable
     }
 
     [Fact]
+    public void Retention_of_a_tombstone_begins_again_with_a_restore()
+    {
+        var rules = new CompactionRules { TombstoneRetentionMs = 1000, RestoredMs = 9000 };
+
+        Assert.False(rules.HasExpired(tombstoneMs: 1, DateTimeOffset.FromUnixTimeMilliseconds(9999)));
+        Assert.True(rules.HasExpired(tombstoneMs: 1, DateTimeOffset.FromUnixTimeMilliseconds(10_000)));
+    }
+
+    [Fact]
     public void Settings_decide_when_a_compaction_is_due()
     {
         _leader.Rules = new() { FileAgeMs = 100, LagMsMin = 200, DirtyRatio = 0.6, LagMsMax = 1000 };

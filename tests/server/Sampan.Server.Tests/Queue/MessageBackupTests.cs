@@ -132,7 +132,7 @@ public sealed class MessageBackupTests : IDisposable
             // The partitions 0 and 4 have different regions now, and the same one after the restore.
             await SendLargeAsync(first, (0, 'a'), (4, 'b'), (1, 'c'), (1, 'd'));
             var topic = Assert.Single((await first.Server.Queue.Catalog.ReadViewAsync(default)).Topics);
-            await QueueMembers.UntilAsync(() => QueueMembers.StatusOf(first, topic, 1)?.CompactedFrom == 0);
+            await QueueMembers.UntilAsync(() => QueueMembers.StatusOf(first, topic, 1)?.Gaps is [(0, _)]);
             Assert.Empty((await SaveAsync(second, "--messages")).Error);
         }
 

@@ -118,6 +118,7 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
         if (ahead.Count > 0)
         {
             await Partitions.CatchUpAsync(store, ahead, cancellation).ConfigureAwait(false);
+            await BeginAsync(ahead, cancellation).ConfigureAwait(false);
         }
 
         if (call.Cursors.Count > CursorsMax + led.Count)
@@ -148,6 +149,25 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
 
         buffer.ReturnUnused();
         return bytes;
+    }
+
+    // A consumer of an earlier topic with this name keeps its position. A reset would skip the first messages.
+    private async Task BeginAsync(List<Fetched> ahead, CancellationToken cancellation)
+    {
+        foreach (var partition in ahead)
+        {
+            try
+            {
+                if (partition is { Error: KafkaError.None, Topic: { } topic })
+                {
+                    await store.Skips.BeginAsync(topic, partition.Number, cancellation).ConfigureAwait(false);
+                }
+            }
+            catch (RaftException)
+            {
+                partition.Error = KafkaError.NotLeaderOrFollower;
+            }
+        }
     }
 
     // Returns the size of the first batch if it does not fit; otherwise 0.

@@ -140,11 +140,6 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
         }
     }
 
-    // A partition that began with a jump starts at its first message, so that tools count its messages correctly. Any
-    // other hole stays in range, because some clients give up a committed offset that is below this one.
-    private static long EarliestOf(PartitionStatus status) =>
-        status is { Gaps: [(0, var first), ..], CompactedFrom: not 0 } ? first : status.StartOffset;
-
     // The highest timestamp of a status can be that of a deleted message, which stays in its file.
     private static long FindHighest(QueueMachine machine, PartitionStatus status, ArrayBufferWriter<byte> buffer)
     {
@@ -184,7 +179,7 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
         if (search.Wanted is < 0 and not HighestTimestamp)
         {
             search.Offset = search.Wanted == Latest ? status.EndOffset
-                : search.Wanted == Earliest ? EarliestOf(status)
+                : search.Wanted == Earliest ? status.StartOffset
                 : -1;
             return search.Offset < 0 ? KafkaError.InvalidRequest : KafkaError.None;
         }

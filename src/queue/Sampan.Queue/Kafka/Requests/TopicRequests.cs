@@ -107,8 +107,9 @@ internal sealed class TopicRequests(QueueStore store)
             {
                 var command = new DeleteTopic(name, found?.Id ?? 0);
                 call.Audit("delete-topic", command);
-                await store.Skips.RequireGapAsync(command, cancellation).ConfigureAwait(false);
-                return await store.Catalog.ProposeAsync(command, term: null, cancellation).ConfigureAwait(false);
+                return await store.Deletion
+                    .RunAsync(command, () => store.Catalog.ProposeAsync(command, null, cancellation), cancellation)
+                    .ConfigureAwait(false);
             }
         }
     }
