@@ -34,8 +34,9 @@ internal sealed class ExportedKeys(
             if (!mayScan)
             {
                 throw new IOException(
-                    $"The keys cannot be read at one point in time: {reason}. To export them anyway, add "
-                    + "--defaults 0.2.",
+                    $"The keys cannot be read at one point in time: {reason}. " + (failure.Code == RaftErrorCode.Busy
+                        ? "Try again later."
+                        : "To export them anyway, add --defaults 0.2."),
                     failure);
             }
 

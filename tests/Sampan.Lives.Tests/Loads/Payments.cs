@@ -60,7 +60,7 @@ internal sealed class Payments(World world) : Load
     {
         var (host, all) = (member.Core.Host, new List<KeyValue>());
         await host.Find(RegionNumber.ToGroup(RegionNumber.First))!.ExportAsync(
-            host, Array.Empty<byte>(), part => Task.FromResult(all = [.. all, .. KeyExport.Decode(part).Keys]), default);
+            host, default, part => Task.FromResult(all = [.. all, .. KeyExport.Decode(part).Keys]), default);
         var receipts = all.Where(one => $"{one.Key}".StartsWith(Receipts, StringComparison.Ordinal))
             .ToDictionary(one => Parse($"{one.Key}"[Receipts.Length..]), one => $"{one.Value}");
         var amounts = receipts.Values.SelectMany(text => text.Split(' ')).Select(text => text.Split(':'))

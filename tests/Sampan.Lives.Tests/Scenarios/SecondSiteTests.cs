@@ -90,14 +90,55 @@ public sealed class SecondSiteTests(Simulator simulator)
             Assert.DoesNotContain(DataLoss.Totals, (await Administrator.ReadHistoryAsync(member)).Select(DataLoss.Of)));
     });
 
+    [Theory]
+    [InlineData("stall")]
+    [InlineData("merge")]
+    [InlineData("rule")]
+    public Task A_learner_without_a_lag_keeps_all_but_the_last_seconds(string before) => simulator.RunAsync(world =>
+    {
+        var (admin, sites) = Found(world);
+        var (voter, learner) = (admin.Cluster.Members[0], sites.AddLearner());
+        Work(seconds: 3);
+        switch (before)
+        {
+            case "stall":
+                voter.Computer.Hang(TimeSpan.FromSeconds(4));
+                break;
+            case "merge":
+                Change(admin, region: 1, Goal.OfMerge(2));
+                break;
+            default:
+                var rule = new KeyRule("zz-cache/") { Voters = 1, VoterZones = ["east"], Learners = 0 };
+                admin.Cluster.Do("exclude a prefix", member => member.Keys.SetRuleAsync(rule));
+                break;
+        }
+
+        Work(seconds: 25);
+        admin.Cluster.Do("put", async member => await member.Keys.PutAsync("late", "1"));
+        Work(seconds: 4);
+        voter.Kill();
+        admin.Recover(learner);
+
+        Assert.Null(learner.Call(async member => Assert.NotNull(await member.Keys.GetAsync("late"))));
+        admin.Cluster.Transfers.Total = 0;
+        admin.Cluster.AssertServes([learner]);
+
+        void Work(int seconds)
+        {
+            for (var i = 0; i < 4 * seconds; i++)
+            {
+                sites.Transfer(1);
+                world.Pass(TimeSpan.FromSeconds(0.25));
+            }
+        }
+    });
+
     [Fact]
     public Task A_learner_reports_a_point_that_it_cannot_renew() => simulator.RunAsync(world =>
     {
         var (admin, sites) = Found(world);
         var learner = sites.AddLearner();
-        var rule = new KeyRule("account/5") { Voters = 1, VoterZones = ["east"], Learners = 0 };
-        admin.Cluster.Do("exclude the learner", member => member.Keys.SetRuleAsync(rule));
-        world.Await(() => Sites.ListRegions(learner).All(region => region.Group != RegionNumber.ToGroup(2)));
+        learner.Running!.Core.Regions.Undo.IsOn = false;
 
         sites.Transfer(5);
 

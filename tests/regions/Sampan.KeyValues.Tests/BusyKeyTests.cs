@@ -3,6 +3,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Transactions;
+using Sampan.Testing;
 using static Sampan.KeyWrite;
 
 namespace Sampan.KeyValues.Tests;
@@ -104,6 +105,22 @@ public sealed class BusyKeyTests
         Assert.True(reading.IsCompleted && later.IsCompleted);
         Assert.Equal("11", $"{new Bytes((await reading).Found[0].Value)}");
         Assert.Equal("111", $"{(await Three.Store.GetAsync("z"))?.Value}");
+    }
+
+    [Fact]
+    public async Task Scan_that_waits_for_an_unavailable_home_delays_no_other_key()
+    {
+        Begin(Add("z", 1));
+        await Three.Store.WriteAsync(Add("z", 10));
+        Three.Regions.TimeTicks += TimeSpan.TicksPerMinute;
+        await Three.Store.PutAsync("y", "0");
+
+        var reading = ReadAsync(ReadConsistency.Linearizable, RegionFormat.Scan("x"u8, [], 9));
+        var time = new ManualTime();
+        time.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.True(Three.NewStore(time).WriteAsync(Put("b", "1"), Add("y", 1)).AsTask().IsCompletedSuccessfully);
+        Assert.False(reading.IsCompleted);
     }
 
     /// <summary>Each write of the stream begins before the previous one ends.</summary>

@@ -82,8 +82,10 @@ public sealed class PlacementRule
     public bool AllowsLeaderIn(string zone) => IsAnyOr(LeaderZone, zone);
 
     /// <summary>Whether a learner of the cluster gets these keys: they may be in its zone, and it stays.</summary>
-    internal bool IsCopiedTo(KnownStore learner) => learner.IsAvailable
-        && (AllowsVoterIn(learner.Report.Zone) || (Learners > 0 && AllowsLearnerIn(learner.Report.Zone)));
+    internal bool IsCopiedTo(KnownStore learner) => learner.IsAvailable && AllowsCopyIn(learner.Report.Zone);
+
+    /// <summary>Whether a store in this zone may have a voter or a learner.</summary>
+    internal bool AllowsCopyIn(string zone) => AllowsVoterIn(zone) || (Learners > 0 && AllowsLearnerIn(zone));
 
     /// <summary>Returns the rule with the values that it inherits from these rules. Stated values prevail.</summary>
     internal PlacementRule InheritFrom(IReadOnlyCollection<PlacementRule> rules)

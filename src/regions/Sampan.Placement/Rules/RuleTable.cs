@@ -49,6 +49,10 @@ public sealed class RuleTable
         return next < _sections.Count && keys.CanDivideAt(_sections[next].Start) ? _sections[next].Start : null;
     }
 
+    /// <summary>Whether the rules keep all keys of a range out of a zone.</summary>
+    internal bool Excludes(KeyRange keys, string zone) => _sections.Skip(IndexOf(keys.Start.Span))
+        .TakeWhile(section => keys.IsBeforeEnd(section.Start)).All(section => !section.Rule.AllowsCopyIn(zone));
+
     /// <summary>The most voters that a rule wants for some keys of a range.</summary>
     internal int MostVotersOf(KeyBounds keys) => _sections.Skip(IndexOf(keys.Start))
         .TakeWhile((section, position) => position == 0 || keys.CanDivideAt(section.Start))

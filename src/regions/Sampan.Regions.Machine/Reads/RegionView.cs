@@ -143,7 +143,9 @@ internal sealed class RegionView : IAnswer
 
     private RegionResult Delay(ReadOnlyMemory<byte> key, KeyRange read)
     {
-        var isBusy = Intents.Any(intent => intent.NeedsReservation && read.Contains(intent.Key.Span));
+        // If the home of an intent does not answer, the read cannot succeed, so no write needs to wait for it.
+        var met = Intents.Where(intent => read.Contains(intent.Key.Span)).ToList();
+        var isBusy = met.Exists(one => one.NeedsReservation) && met.TrueForAll(one => one.DeadlineTicks > TimeTicks);
         return RegionResult.OfDelay(_region, Report, new(key, LastRow, isBusy ? read : null));
     }
 

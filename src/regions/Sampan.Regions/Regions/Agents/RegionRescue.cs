@@ -72,7 +72,7 @@ internal sealed class RegionRescue(
         var recovered = isRecovery ? ++_version : 0;
         var writes = new RescuedWrites(
             claims, isRecovery, _state, host.Events.OnRemark, decision => ProposeAsync(decision).AsTask());
-        var latest = isRecovery ? Store?.Undo.FindLatest() : null;
+        var latest = isRecovery ? Store?.Points?.FindLatest(_state) : null;
         _point = isRecovery && await MaybeRecordPointAsync(claims, latest).ConfigureAwait(false) ? latest : null;
         await (_point is null ? writes.ListAsync(ReadAsync) : Task.CompletedTask).ConfigureAwait(false);
 
@@ -126,7 +126,9 @@ internal sealed class RegionRescue(
 
         var mayHaveSteps = Store?.Points?.HasSteps != false
             || claims.Exists(claim => Store.Machines.Find(claim.Region) is null);
-        if (!mayHaveSteps || claims.MaxBy(claim => claim.Report.Version) is null
+
+        // After a merge, the emptied region has the same version as the one that has its keys.
+        if (!mayHaveSteps || claims.MaxBy(claim => (claim.Report.Version, claim.Report.Range is not null)) is null
             or { Report.Range: { Start.IsEmpty: true, IsUnbounded: true } })
         {
             return false;

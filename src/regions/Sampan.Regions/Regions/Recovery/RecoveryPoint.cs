@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
@@ -26,7 +27,7 @@ internal sealed class RecoveryPoint
         _byRegion = marks.ToDictionary(mark => mark.Region);
     }
 
-    /// <summary>Invariant: they are in the order of their keys, and have each key once.</summary>
+    /// <summary>Invariant: they are in the order of their keys, and have each key once, or it is excluded.</summary>
     public IReadOnlyList<RegionMark> Marks { get; }
 
     /// <summary>The ID of the backup.</summary>
@@ -36,13 +37,37 @@ internal sealed class RecoveryPoint
     public DateTimeOffset Time { get; }
 
     /// <summary>Returns the point of these marks of a backup; null unless they have each key once.</summary>
-    public static RecoveryPoint? TryCreate(IEnumerable<RegionMark> marks)
+    /// <param name="marks">The marks.</param>
+    /// <param name="isExcluded">Whether the store does without these keys, which a recovery reports as lost.</param>
+    public static RecoveryPoint? TryCreate(IEnumerable<RegionMark> marks, Func<KeyRange, bool>? isExcluded)
     {
         RegionMark[] sorted = [.. marks.OrderBy(mark => mark.Keys.Start.ToArray(), new ByteOrder())];
-        return sorted is [{ Keys.Start.IsEmpty: true }, ..] and [.., { Keys.IsUnbounded: true }]
-            && sorted.Zip(sorted.Skip(1)).All(pair => pair.First.Keys.IsFollowedBy(pair.Second.Keys))
+        return !sorted.Zip(sorted.Skip(1)).Any(pair => pair.First.Keys.Overlaps(pair.Second.Keys))
+            && FindHoles(sorted.Select(mark => mark.Keys)).All(hole => isExcluded?.Invoke(hole) == true)
                 ? new RecoveryPoint(sorted)
                 : null;
+    }
+
+    /// <summary>Returns the keys that are in none of these ranges.</summary>
+    public static IEnumerable<KeyRange> FindHoles(IEnumerable<KeyRange> ranges)
+    {
+        ReadOnlyMemory<byte> next = default;
+        foreach (var range in ranges.OrderBy(range => range.Start.ToArray(), new ByteOrder()))
+        {
+            if (next.Span.SequenceCompareTo(range.Start.Span) < 0)
+            {
+                yield return KeyRange.Between(next, range.Start);
+            }
+
+            if (range.IsUnbounded)
+            {
+                yield break;
+            }
+
+            next = range.IsBeforeEnd(next.Span) ? range.End : next;
+        }
+
+        yield return KeyRange.From(next);
     }
 
     /// <summary>Whether it has all writes of a region in this state. No move lowers a revision.</summary>

@@ -4,7 +4,10 @@ using Sampan.Health;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Placement.Rules;
 using Sampan.Regions.Backups;
+using Sampan.Regions.Machine.Backups;
+using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
 
 namespace Sampan.Regions.Recovery;
@@ -35,9 +38,9 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
     private volatile RecoveryPoint? _point;
     private volatile bool _isWanted, _isUnsupported, _isOld;
 
-    // Only the check uses the first field, and only the requests use the second one.
+    // Only the check uses the first field, and only the requests use the others.
     private long? _behindSince;
-    private TimeSpan _patience = _interval;
+    private TimeSpan _patience = _interval, _lastTaken;
 
     /// <summary>Whether this store has seen a step of a write, so that writes may cross regions.</summary>
     public bool HasSteps => _file?.HasSteps == true || store.Transactions.IsInUse;
@@ -52,6 +55,12 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
         : "could keep parts of writes across regions";
 
     private bool HasDatabase => store.Machines.All.Any(region => region.Value.WrittenIndex > 0);
+
+    private IEnumerable<KeyRange> Ranges =>
+        store.Machines.All.Select(region => region.Value.Report.Range).OfType<KeyRange>();
+
+    /// <summary>Returns the latest point, without keys that the rules of this state keep from this store.</summary>
+    public RecoveryPoint? FindLatest(PlacementState state) => store.Undo.FindLatest(keys => IsExcluded(state, keys));
 
     /// <summary>Declares the job.</summary>
     public StoreJob DeclareJob() => new("keep a recovery point", CheckAsync)
@@ -120,7 +129,7 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
 
     private async Task KeepLatestAsync()
     {
-        var (latest, isFirst) = (store.Undo.FindLatest(), _point is null);
+        var (latest, isFirst) = (FindLatest(store.Replicas.State), _point is null);
         var file = new PointFile(latest?.Time, HasSteps);
         if (latest is not null && latest.Backup != _point?.Backup)
         {
@@ -160,23 +169,13 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
         return isBehind && hasAllKeys && (isNeeded || point is null || _isWanted || age >= _rareInterval);
     }
 
-    // A learner can be excluded by a rule, or still be receiving its regions.
-    private bool HasAllKeys()
-    {
-        var ranges = store.Machines.All.Select(region => region.Value.Report.Range).OfType<KeyRange>();
-        ReadOnlyMemory<byte> next = default;
-        foreach (var range in ranges.OrderBy(range => range.Start.ToArray(), new ByteOrder()))
-        {
-            if (range.Contains(next.Span) && range.IsUnbounded)
-            {
-                return true;
-            }
+    // A learner can still be receiving its regions.
+    private bool HasAllKeys() => RecoveryPoint.FindHoles(Ranges).All(hole => IsExcluded(store.Replicas.State, hole));
 
-            next = range.Contains(next.Span) ? range.End : next;
-        }
-
-        return false;
-    }
+    // A replica that is still here needs a mark, because a recovery would keep its keys without a warning.
+    private bool IsExcluded(PlacementState state, KeyRange keys) => !Ranges.Any(range => range.Overlaps(keys))
+        && state.Stores.GetValueOrDefault(host.Self.Value) is { } self
+        && new RuleTable(state.Rules).Excludes(keys, self.Report.Zone);
 
     private Task<bool> SaveAsync(RecoveryPoint? point, PointFile? file, Action afterward) =>
         host.RunBlockingAsync("recovery-point", () =>
@@ -196,9 +195,11 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
         var answer = answers.GetValueOrDefault(leader);
         _isUnsupported = answer is [];
 
-        // Without an answer, the link may be broken, and the time says nothing about the regions.
+        // A broken link says nothing about the regions, and neither does a single stall. Their holds end by themselves.
         var taken = answer is null ? TimeSpan.Zero : host.Time.GetElapsedTime(begun);
-        await Task.Delay(TimeSpan.FromTicks(Math.Max(_interval.Ticks, PauseFactor * taken.Ticks)), host.Time, stopping)
+        var heldTicks = Math.Min(Math.Min(taken.Ticks, _lastTaken.Ticks), RegionBackups.HoldTicks);
+        _lastTaken = taken;
+        await Task.Delay(TimeSpan.FromTicks(Math.Max(_interval.Ticks, PauseFactor * heldTicks)), host.Time, stopping)
             .ConfigureAwait(false);
 
         // More marks are of no use to a learner that lags.

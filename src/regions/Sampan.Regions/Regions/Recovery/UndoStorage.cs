@@ -104,8 +104,9 @@ internal sealed class UndoStorage(IRegionStorage storage) : IRegionStorage, IMar
     }
 
     /// <summary>Returns the latest point of which all regions have their marks; null if there is none.</summary>
-    public RecoveryPoint? FindLatest() => _marks.Values.SelectMany(marks => marks).GroupBy(mark => mark.Backup)
-        .Select(RecoveryPoint.TryCreate).OfType<RecoveryPoint>()
+    public RecoveryPoint? FindLatest(Func<KeyRange, bool>? isExcluded = null) => _marks.Values
+        .SelectMany(marks => marks).GroupBy(mark => mark.Backup)
+        .Select(marks => RecoveryPoint.TryCreate(marks, isExcluded)).OfType<RecoveryPoint>()
         .MaxBy(point => (point.Time, point.Marks[0].Number, point.Backup));
 
     /// <summary>Deletes the marks before a point, and their values.</summary>
