@@ -7,6 +7,7 @@ using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.State;
 using Sampan.Protocol.Etcd;
+using Sampan.Regions.Recovery;
 
 namespace Sampan.Lives.Tests.Scenarios;
 
@@ -68,6 +69,22 @@ public sealed class SecondSiteTests(Simulator simulator)
         sites.Recover(learner);
 
         admin.Cluster.AssertServes([learner]);
+    });
+
+    [Fact]
+    public Task A_learner_that_has_caught_up_keeps_its_point_without_its_log() => simulator.RunAsync(world =>
+    {
+        var (_, sites) = Found(world);
+        var learner = sites.AddLearner();
+        sites.Transfer(5);
+
+        sites.AwaitCaughtUp(learner);
+
+        // A snapshot can replace the log at any time, and then the power can fail.
+        var point = learner.Running!.Core.Regions.Undo.FindLatest()!;
+        var afterCrashes = Enumerable.Range(0, 20).Select(_ => learner.Computer.Database.Crash(world.Random.Fork()));
+        Assert.All(afterCrashes, disk => Assert.All(
+            point.Marks, mark => Assert.True(disk.TryRead(mark.KeyOf(RegionMark.Marks), out var _))));
     });
 
     [Fact]

@@ -35,8 +35,8 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
 
     // Invariant: the file describes the point, except before the first check.
     private volatile PointFile? _file = stored;
-    private volatile RecoveryPoint? _point;
-    private volatile bool _isWanted, _isUnsupported, _isOld;
+    private volatile RecoveryPoint? _point, _flushed;
+    private volatile bool _isWanted, _isFlushWanted, _isUnsupported, _isOld;
 
     // Only the check uses the first field, and only the requests use the others.
     private long? _behindSince;
@@ -85,22 +85,26 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
         for (var begun = host.Time.GetTimestamp(); HasDatabase;)
         {
             var point = _point;
-            if (point is not null && Array.TrueForAll(reports, region => point.Includes(region.Key, region.Report)))
+            var isRecent = HasAll(point);
+            if (isRecent && HasAll(_flushed))
             {
                 break;
             }
 
-            if (_isUnsupported || host.Time.GetElapsedTime(begun) >= _checkLimit)
+            if ((_isUnsupported && !isRecent) || host.Time.GetElapsedTime(begun) >= _checkLimit)
             {
                 // Voters of an earlier release make no point, and a recovery that uses none discards nothing.
                 return _isUnsupported && (point is null || !HasSteps);
             }
 
-            _isWanted = true;
+            _ = isRecent ? _isFlushWanted = true : _isWanted = true;
             await Task.Delay(_poll / 4, host.Time, cancellation).ConfigureAwait(false);
         }
 
         return true;
+
+        bool HasAll(RecoveryPoint? point) =>
+            point is not null && Array.TrueForAll(reports, region => point.Includes(region.Key, region.Report));
     }
 
     private async Task CheckAsync(CancellationToken stopping)
@@ -134,19 +138,23 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
         if (latest is not null && latest.Backup != _point?.Backup)
         {
             _behindSince = null;
-            await SaveAsync(latest, file, () =>
-            {
-                store.Undo.Trim(latest);
-                if (isFirst)
-                {
-                    // After a crash, a snapshot can replace the log that would repeat a mark.
-                    store.Undo.Flush();
-                }
-            }).ConfigureAwait(false);
+            await SaveAsync(latest, file, () => store.Undo.Trim(latest)).ConfigureAwait(false);
         }
         else if (file != _file)
         {
             await SaveAsync(latest, file, () => store.Undo.IsOn = true).ConfigureAwait(false);
+        }
+
+        // After a crash, a snapshot can have replaced the log that would repeat a mark. An earlier point then counts.
+        if (latest is not null && (isFirst || _isFlushWanted))
+        {
+            _isFlushWanted = false;
+            await host.RunBlockingAsync("recovery-point", () =>
+            {
+                store.Undo.Flush();
+                return true;
+            }).ConfigureAwait(false);
+            _flushed = latest;
         }
     }
 
