@@ -39,11 +39,11 @@ public sealed class StalledProducerTests
         _time.Advance(TimeSpan.FromSeconds(10));
         Assert.False(stalled.Served.IsCompleted);
 
+        // A check that was due can still be on its way, and close the stalled connection at once.
         await other.SendAsync(_request);
-        Assert.True(service.Requests.HasWaiters);
         await Poll.UntilAsync(() =>
         {
-            _time.Advance(TimeSpan.FromSeconds(1));
+            _time.Advance(TimeSpan.FromMilliseconds(100));
             return stalled.Served.IsCompleted;
         });
 
