@@ -31,6 +31,19 @@ public sealed class StalledProducerTests
     }
 
     [Fact]
+    public async Task A_request_waits_while_a_stalled_one_has_all_memory()
+    {
+        var service = Serve(limitBytes: RequestBytes);
+        await new Client(service).SendAsync(_request[..^1]);
+        Assert.False(service.Requests.HasWaiters);
+
+        await new Client(service).SendAsync(_request);
+
+        Assert.True(service.Requests.HasWaiters);
+        Assert.Empty(_handled);
+    }
+
+    [Fact]
     public async Task A_stalled_request_loses_its_memory_only_if_another_one_needs_it()
     {
         var service = Serve(limitBytes: RequestBytes);
