@@ -24,6 +24,7 @@ public sealed class PeerTransport : ITransport, IDisposable
     private readonly TimeProvider _time;
     private readonly GuardedPeerEvents _events;
     private readonly ConcurrentDictionary<StoreId, Peer> _peers = new();
+    private readonly SharedAppends _appends = new();
     private readonly ConcurrentDictionary<PeerStream, bool> _streams = new();
 
     // Streams with messages that wait for a flush. Each is here once.
@@ -173,6 +174,21 @@ public sealed class PeerTransport : ITransport, IDisposable
         {
             stream.Flush();
         }
+
+        _appends.Clear();
+    }
+
+    private bool TrySend(PeerStream stream, Traffic traffic, StoreMessage message, bool mayWait)
+    {
+        var entries = message.Raft is { Kind: MessageKind.Append } append ? _appends.Encode(append.Entries) : null;
+        var isSent = stream.TrySend(traffic, message, mayWait, out var waits, entries);
+        entries?.Release();
+        if (waits)
+        {
+            _waiting.Enqueue(stream);
+        }
+
+        return isSent;
     }
 
     private void Send(StoreId to, StoreMessage message, bool mayWait)
@@ -185,13 +201,8 @@ public sealed class PeerTransport : ITransport, IDisposable
             return;
         }
 
-        if (stream is not null && stream.TrySend(traffic, message, mayWait, out var waits))
+        if (stream is not null && TrySend(stream, traffic, message, mayWait))
         {
-            if (waits)
-            {
-                _waiting.Enqueue(stream);
-            }
-
             return;
         }
 

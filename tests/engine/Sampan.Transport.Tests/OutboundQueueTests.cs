@@ -1,5 +1,7 @@
 using System.Net;
+using Sampan.Base;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Transport.Streams;
 using Sampan.Transport.Wire;
 
@@ -17,6 +19,8 @@ public sealed class OutboundQueueTests
         Listen = new IPEndPoint(IPAddress.Loopback, 0),
         Peers = [],
     });
+
+    private byte[] _taken = [];
 
     [Fact]
     public void Control_messages_that_nobody_takes_leave_room_for_the_answers_to_all_that_may_be_open()
@@ -79,6 +83,62 @@ public sealed class OutboundQueueTests
 
         TryAdd(Traffic.Append, 30, group: 2);
         Assert.Equal([20, 30, 10], TakeAll());
+    }
+
+    [Theory]
+    [InlineData(OutboundQueue.LargeBytes)]
+    [InlineData(FrameFormat.PayloadBytesMax - RaftMessageCodec.EntryHeaderBytes - 10)]
+    [InlineData(4 * (FrameFormat.PayloadBytesMax - RaftMessageCodec.EntryHeaderBytes))]
+    public void Appends_that_share_their_entries_arrive_as_if_each_was_encoded_alone(int bytes)
+    {
+        var (shared, payload) = (new SharedAppends(), new byte[bytes]);
+        new Prng(1).Fill(payload);
+        var entries = Array.ConvertAll([1UL, 2UL, 3UL, 4UL], i => new Entry(EntryKind.Command, 1, i, 0, payload));
+        var (expected, used) = (new List<byte[]>(), new List<EntryFrames?>());
+        foreach (var (to, count) in ((ulong, int)[])[(2, 4), (3, 4), (4, 3)])
+        {
+            var append = StoreMessage.Of(new Message
+            {
+                Kind = MessageKind.Append,
+                Group = new GroupId(1),
+                From = new ReplicaId(1),
+                To = new ReplicaId(to),
+                Term = 1,
+                Entries = entries[..count],
+            });
+            var (head, whole) = (new ByteWriter(), new ByteWriter());
+            StoreMessageCodec.WriteHead(head, append);
+            StoreMessageCodec.Write(whole, append);
+            expected.Add(whole.Written.ToArray());
+            used.Add(shared.Encode(entries[..count]));
+            Assert.True(_queue.TryAdd(Traffic.Append, append.Group, head.Written, used[^1]));
+            used[^1]?.Release();
+        }
+
+        // The queue now holds the frames alone, and other entries must not get their memory.
+        shared.Clear();
+        shared.Encode([.. entries.Reverse()]);
+
+        Assert.Same(used[0], used[1]);
+        Assert.Equal(expected, expected.ConvertAll(_ => TakeMessage()));
+    }
+
+    private byte[] TakeMessage()
+    {
+        var message = new List<byte>();
+        for (var isLast = false; !isLast; _taken = _taken[FrameFormat.LengthOf(_taken)..])
+        {
+            if (_taken.Length == 0)
+            {
+                var buffer = new byte[FrameFormat.FrameBytesMax];
+                _taken = buffer[.._queue.Take(buffer)];
+            }
+
+            message.AddRange(_taken[FrameFormat.HeaderBytes..FrameFormat.LengthOf(_taken)]);
+            isLast = FrameFormat.KindOf(_taken) == FrameKind.Last;
+        }
+
+        return [.. message];
     }
 
     private List<int> TakeAll()

@@ -81,9 +81,10 @@ public sealed class StoreMessageCodecTests
         }
 
         Assert.True(GC.GetAllocatedBytesForCurrentThread() - before < 10_000_000);
-        var whole = parts.Take();
+        var whole = parts.Bytes;
         Assert.Equal(1_100_000, whole.Length);
         Assert.Equal(unchecked((byte)99_999), whole.Span[^1]);
+        parts.Clear();
         Assert.Equal(0, parts.Count);
     }
 

@@ -10,7 +10,8 @@ namespace Sampan.Transport.Streams;
 /// </summary>
 internal sealed class OutboundQueue
 {
-    private const int LargeBytes = 64 * 1024;
+    /// <summary>The size from which an append is large.</summary>
+    public const int LargeBytes = 64 * 1024;
 
     // Large appends have a queue of their own, behind those of the priority classes.
     private const int Large = PriorityClasses.Count;
@@ -24,6 +25,9 @@ internal sealed class OutboundQueue
 
     // The queued appends of each group, and the queue with its last one.
     private readonly Dictionary<GroupId, (long Bytes, int Queue)> _groups = [];
+
+    // Whether a large append is partly taken.
+    private bool _isInLarge;
 
     /// <summary>Creates an empty queue.</summary>
     public OutboundQueue(PeerTransportOptions options) => _options = options;
@@ -47,11 +51,13 @@ internal sealed class OutboundQueue
     }
 
     /// <summary>
-    /// Adds a message. Returns false if the limit of its kind, or of its group, is reached.
+    /// Adds a message, or the head of an append and its entries. Returns false if the limit of its kind, or of its
+    /// group, is reached.
     /// </summary>
-    public bool TryAdd(Traffic traffic, GroupId group, ReadOnlySpan<byte> message)
+    public bool TryAdd(Traffic traffic, GroupId group, ReadOnlySpan<byte> message, EntryFrames? entries = null)
     {
-        var length = FrameFormat.LengthOfAll(message.Length);
+        var ownLength = FrameFormat.LengthOfAll(message.Length);
+        var length = ownLength + (entries?.Length ?? 0);
         // If nothing else is queued, a message may exceed the limit.
         ref var bytes = ref _bytes[(int)traffic];
         if (bytes > 0 && bytes + length > BytesMaxOf(traffic))
@@ -76,9 +82,15 @@ internal sealed class OutboundQueue
 
         bytes += length;
         Bytes += length;
-        var frames = ArrayPool<byte>.Shared.Rent(length);
-        FrameFormat.Cut(message, priority, frames);
-        _queues[queue].Enqueue(new Waiting(traffic, group, frames, length));
+        var frames = ArrayPool<byte>.Shared.Rent(ownLength);
+        FrameFormat.Cut(message, priority, frames, entries is null ? FrameKind.Last : FrameKind.Part);
+        _queues[queue].Enqueue(new Waiting(traffic, group, frames, ownLength, Shared: null));
+        if (entries is not null)
+        {
+            entries.Hold();
+            _queues[queue].Enqueue(new Waiting(traffic, group, entries.Frames, entries.Length, entries));
+        }
+
         return true;
     }
 
@@ -100,6 +112,7 @@ internal sealed class OutboundQueue
 
             frame.CopyTo(into[count..]);
             count += frame.Length;
+            _isInLarge = queue == Large ? FrameFormat.KindOf(frame) == FrameKind.Part : _isInLarge;
             Advance(queue, first, frame.Length);
         }
 
@@ -109,7 +122,7 @@ internal sealed class OutboundQueue
     private int? FindNext()
     {
         // The frames of two messages of one priority class must not be interleaved.
-        var data = _positions[Large] > 0 ? Large : PriorityClasses.Data;
+        var data = _isInLarge ? Large : PriorityClasses.Data;
         foreach (var queue in (ReadOnlySpan<int>)[PriorityClasses.Control, data, Large, PriorityClasses.Snapshot])
         {
             if (_queues[queue].Count > 0)
@@ -145,13 +158,23 @@ internal sealed class OutboundQueue
             }
         }
 
-        if (_positions[queue] == message.Length)
+        if (_positions[queue] < message.Length)
         {
-            _positions[queue] = 0;
-            _queues[queue].Dequeue();
+            return;
+        }
+
+        _positions[queue] = 0;
+        _queues[queue].Dequeue();
+        if (message.Shared is { } shared)
+        {
+            shared.Release();
+        }
+        else
+        {
             ArrayPool<byte>.Shared.Return(message.Frames);
         }
     }
 
-    private readonly record struct Waiting(Traffic Traffic, GroupId Group, byte[] Frames, int Length);
+    private readonly record struct Waiting(
+        Traffic Traffic, GroupId Group, byte[] Frames, int Length, EntryFrames? Shared);
 }

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Sampan.Transport.Streams;
 
 /// <summary>
-/// Collects the parts of one message in pooled memory, so that only the complete message is allocated. The memory
-/// quadruples when needed, so the cost of adding many small parts is linear. Used by one thread.
+/// Collects the parts of one message in pooled memory. The memory quadruples when needed, so the cost of adding many
+/// small parts is linear. Used by one thread.
 /// </summary>
 internal sealed class PartBuffer
 {
@@ -12,6 +12,9 @@ internal sealed class PartBuffer
 
     /// <summary>The number of bytes.</summary>
     public int Count { get; private set; }
+
+    /// <summary>All bytes, which are valid until the next change.</summary>
+    public ReadOnlyMemory<byte> Bytes => _bytes.AsMemory(0, Count);
 
     /// <summary>Adds a part.</summary>
     public void Add(ReadOnlySpan<byte> part)
@@ -28,13 +31,10 @@ internal sealed class PartBuffer
         Count += part.Length;
     }
 
-    /// <summary>Returns all bytes and clears the buffer.</summary>
-    public ReadOnlyMemory<byte> Take()
+    /// <summary>Clears the buffer.</summary>
+    public void Clear()
     {
-        var whole = GC.AllocateUninitializedArray<byte>(Count);
-        _bytes.AsSpan(0, Count).CopyTo(whole);
         ArrayPool<byte>.Shared.Return(_bytes);
         (_bytes, Count) = ([], 0);
-        return whole;
     }
 }

@@ -183,10 +183,19 @@ internal sealed class PeerStream : IDisposable
 
     /// <summary>
     /// Sends a message. Returns false if the queue is full or the stream is closed. If <paramref name="mayWait"/> is
-    /// set, <paramref name="waits"/> is whether <see cref="Flush"/> must follow.
+    /// set, <paramref name="waits"/> is whether <see cref="Flush"/> must follow. The entries of an append can be
+    /// encoded already.
     /// </summary>
-    public bool TrySend(Traffic traffic, StoreMessage message, bool mayWait, out bool waits) =>
-        _writer.TrySend(traffic, message.Group, message, _encode, mayWait, out waits);
+    public bool TrySend(
+        Traffic traffic, StoreMessage message, bool mayWait, out bool waits, EntryFrames? entries = null) =>
+        _writer.TrySend(
+            traffic,
+            message.Group,
+            message,
+            entries is null ? _encode : StoreMessageCodec.WriteHead,
+            mayWait,
+            out waits,
+            entries);
 
     /// <summary>Sends the messages that wait.</summary>
     public void Flush() => _writer.Flush();
@@ -221,7 +230,9 @@ internal sealed class PeerStream : IDisposable
             parts.Add(_reader.Payload.Span);
             if (_reader.Kind == FrameKind.Last)
             {
-                return Decode(parts.Take());
+                var message = Decode(parts.Bytes);
+                parts.Clear();
+                return message;
             }
         }
 

@@ -43,10 +43,16 @@ internal sealed class StreamWriter
     /// <summary>
     /// Encodes and sends a message. Returns false if the queue is full or the stream is closed. If it
     /// <paramref name="mayWait"/> and little is queued, it is sent with the next message or <see cref="Flush"/>;
-    /// <paramref name="waits"/> is whether this call requires one.
+    /// <paramref name="waits"/> is whether this call requires one. <paramref name="entries"/> follow the encoded part.
     /// </summary>
     public bool TrySend<T>(
-        Traffic traffic, GroupId group, T content, Action<ByteWriter, T> encode, bool mayWait, out bool waits)
+        Traffic traffic,
+        GroupId group,
+        T content,
+        Action<ByteWriter, T> encode,
+        bool mayWait,
+        out bool waits,
+        EntryFrames? entries = null)
     {
         waits = false;
         lock (_gate)
@@ -58,7 +64,7 @@ internal sealed class StreamWriter
 
             _message.Clear();
             encode(_message, content);
-            if (!_queue.TryAdd(traffic, group, _message.Written))
+            if (!_queue.TryAdd(traffic, group, _message.Written, entries))
             {
                 return false;
             }

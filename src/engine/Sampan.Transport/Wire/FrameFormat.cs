@@ -33,15 +33,15 @@ internal static class FrameFormat
     /// <summary>Returns the length of all frames of a message.</summary>
     public static int LengthOfAll(int messageBytes) => messageBytes + (CountOf(messageBytes) * HeaderBytes);
 
-    /// <summary>Writes the frames of a message, one after the other.</summary>
-    public static void Cut(ReadOnlySpan<byte> message, byte priority, Span<byte> into)
+    /// <summary>Writes the frames of a message, or of its beginning, one after the other.</summary>
+    public static void Cut(ReadOnlySpan<byte> message, byte priority, Span<byte> into, FrameKind last = FrameKind.Last)
     {
         for (var left = CountOf(message.Length); left > 0; left--)
         {
             var part = message[..Math.Min(PayloadBytesMax, message.Length)];
             var frame = into[..(HeaderBytes + part.Length)];
             part.CopyTo(frame[HeaderBytes..]);
-            Seal(frame, left == 1 ? FrameKind.Last : FrameKind.Part, priority);
+            Seal(frame, left == 1 ? last : FrameKind.Part, priority);
             message = message[part.Length..];
             into = into[frame.Length..];
         }
@@ -50,6 +50,9 @@ internal static class FrameFormat
     /// <summary>Returns the length of a frame from its header.</summary>
     public static int LengthOf(ReadOnlySpan<byte> header) =>
         HeaderBytes + BinaryPrimitives.ReadInt32LittleEndian(header[4..]);
+
+    /// <summary>Returns the kind of a frame from its header.</summary>
+    public static FrameKind KindOf(ReadOnlySpan<byte> header) => (FrameKind)header[8];
 
     /// <summary>Returns why a header is invalid; null if it is valid.</summary>
     public static string? Check(ReadOnlySpan<byte> header, int payloadBytesMax)

@@ -9,6 +9,9 @@ namespace Sampan.Transport.Wire;
 /// </summary>
 internal static class RaftMessageCodec
 {
+    /// <summary>The size of the fields before a payload: kind, term, index, time and length.</summary>
+    public const int EntryHeaderBytes = 29;
+
     private const byte Reject = 1;
     private const byte IsTransfer = 2;
     private const byte HasSnapshot = 4;
@@ -16,11 +19,30 @@ internal static class RaftMessageCodec
     private const byte IsHibernation = 16;
     private const byte AllFlags = 31;
 
-    // Kind, term, index, time, length.
-    private const int EntryHeaderBytes = 29;
-
     /// <summary>Writes a message.</summary>
     public static void Write(ByteWriter writer, Message message)
+    {
+        WriteHead(writer, message);
+        for (var i = 0; i < message.Entries.Count; i++)
+        {
+            var entry = message.Entries[i];
+            WriteHeader(writer, entry);
+            writer.Raw(entry.Payload.Span);
+        }
+    }
+
+    /// <summary>Writes what precedes the payload of an entry.</summary>
+    public static void WriteHeader(ByteWriter writer, Entry entry)
+    {
+        writer.Byte((byte)entry.Kind);
+        writer.UInt64(entry.Term);
+        writer.UInt64(entry.Index);
+        writer.Int64(entry.TimeTicks);
+        writer.Int32(entry.Payload.Length);
+    }
+
+    /// <summary>Writes what precedes the entries of a message.</summary>
+    public static void WriteHead(ByteWriter writer, Message message)
     {
         writer.Byte((byte)message.Kind);
         writer.Byte((byte)((message.Reject ? Reject : 0)
@@ -57,15 +79,6 @@ internal static class RaftMessageCodec
         }
 
         writer.UInt32((uint)message.Entries.Count);
-        for (var i = 0; i < message.Entries.Count; i++)
-        {
-            var entry = message.Entries[i];
-            writer.Byte((byte)entry.Kind);
-            writer.UInt64(entry.Term);
-            writer.UInt64(entry.Index);
-            writer.Int64(entry.TimeTicks);
-            writer.Bytes(entry.Payload.Span);
-        }
     }
 
     /// <summary>Reads a message.</summary>

@@ -49,6 +49,14 @@ internal static class StoreMessageCodec
         }
     }
 
+    /// <summary>Writes what precedes the entries of an append.</summary>
+    public static void WriteHead(ByteWriter writer, StoreMessage message)
+    {
+        Invariant.Holds(message.Raft is not null);
+        writer.Byte((byte)message.Kind);
+        RaftMessageCodec.WriteHead(writer, message.Raft);
+    }
+
     /// <summary>
     /// Reads a message, which must use all of <paramref name="bytes"/>. Its data is copied to <paramref name="kept"/>;
     /// if this is null, the message keeps slices of the bytes. Returns false for everything that <see cref="Write"/>
