@@ -13,6 +13,13 @@ public interface IStorageView : IDisposable
     /// <summary>Finds the value of a key.</summary>
     bool TryRead(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value);
 
+    /// <summary>The same without waiting for the disk. Returns null if the memory does not have the answer.</summary>
+    bool? TryReadFromMemory(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
+    {
+        value = default;
+        return null;
+    }
+
     /// <summary>Creates a cursor over the keys of a range, which is before the first one.</summary>
     IStorageCursor Scan(in KeyRange range);
 

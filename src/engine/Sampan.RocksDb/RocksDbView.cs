@@ -13,6 +13,10 @@ internal sealed class RocksDbView : IStorageView
     private readonly NativeObject _snapshot;
     private readonly NativeObject _reads;
 
+    // Guards the creation of the options for reads from memory, which most views never need.
+    private readonly Lock _gate = new();
+    private NativeObject? _memoryReads;
+
     /// <summary>Creates a view of the current contents.</summary>
     public RocksDbView(NativeObject database, string folder)
     {
@@ -32,15 +36,7 @@ internal sealed class RocksDbView : IStorageView
         nint error = 0;
         var found = Database.Get(database, options, key, key.Length, ref error);
         Failures.ThrowIfAny(error, "read", folder);
-        value = default;
-        if (found == 0)
-        {
-            return false;
-        }
-
-        value = Copy(Database.ReadValue(found, out var length), length);
-        Database.DestroyValue(found);
-        return true;
+        return TryTake(found, out value);
     }
 
     /// <summary>Copies bytes of RocksDB, which are valid only for a short time.</summary>
@@ -54,6 +50,21 @@ internal sealed class RocksDbView : IStorageView
     /// <inheritdoc/>
     public bool TryRead(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) =>
         TryRead(_address, _reads, _folder, key, out value);
+
+    /// <inheritdoc/>
+    public bool? TryReadFromMemory(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
+    {
+        nint error = 0;
+        var isFound = TryTake(Database.Get(_address, EnsureMemoryReads(), key, key.Length, ref error), out value);
+        if (error == 0)
+        {
+            return isFound;
+        }
+
+        // If the cause is not a missing block, the read from the disk reports it.
+        Database.Free(error);
+        return null;
+    }
 
     /// <inheritdoc/>
     public IStorageCursor Scan(in KeyRange range) => Open(range, isDescending: false);
@@ -72,7 +83,37 @@ internal sealed class RocksDbView : IStorageView
     public void Dispose()
     {
         _reads.Dispose();
+        _memoryReads?.Dispose();
         _snapshot.Dispose();
+    }
+
+    private static bool TryTake(nint found, out ReadOnlyMemory<byte> value)
+    {
+        value = default;
+        if (found == 0)
+        {
+            return false;
+        }
+
+        value = Copy(Database.ReadValue(found, out var length), length);
+        Database.DestroyValue(found);
+        return true;
+    }
+
+    private NativeObject EnsureMemoryReads()
+    {
+        lock (_gate)
+        {
+            if (_memoryReads is null)
+            {
+                ObjectDisposedException.ThrowIf(_reads.IsClosed, this);
+                _memoryReads = new NativeObject(Options.CreateForReads(), Options.DestroyForReads, _snapshot);
+                Options.SetSnapshot(_memoryReads, _snapshot);
+                Options.SetTier(_memoryReads, 1);
+            }
+
+            return _memoryReads;
+        }
     }
 
     private RocksDbCursor Open(in KeyRange range, bool isDescending, bool fillsCache = true)

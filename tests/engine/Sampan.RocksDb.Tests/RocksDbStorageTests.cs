@@ -20,6 +20,25 @@ public sealed class RocksDbStorageTests : IDisposable
         new RegionStorageSuite(storage).Run(name);
     }
 
+    [Fact]
+    [Trait("Level", "Slow")]
+    public void A_read_from_memory_does_not_call_a_key_absent_that_is_on_the_disk()
+    {
+        using var storage = _database.Open();
+        Put(storage, "a"u8, "1"u8);
+        storage.Flush();
+        Put(storage, "b"u8, "2"u8);
+        using var view = storage.Freeze();
+        Put(storage, "b"u8, "3"u8);
+
+        Assert.Null(view.TryReadFromMemory("a"u8, out _));
+        Assert.True(view.TryReadFromMemory("b"u8, out var value));
+        Assert.Equal("2"u8, value.Span);
+        Assert.True(view.TryRead("a"u8, out _));
+        Assert.True(view.TryReadFromMemory("a"u8, out value));
+        Assert.Equal("1"u8, value.Span);
+    }
+
     /// <summary>Otherwise a large database would need the descriptors that clients may use.</summary>
     [Fact]
     [Trait("Level", "Slow")]

@@ -59,6 +59,42 @@ public sealed class RowCacheTests
         }
     }
 
+    [Theory]
+    [InlineData(1UL)]
+    [InlineData(2UL)]
+    public void Reads_agree_with_the_storage_while_batches_of_several_regions_overlap(ulong seed)
+    {
+        var (prng, writing) = (new Prng(seed), new HashSet<int>());
+        using var cached = new CachedStorage(_storage, capacityBytes: 1 << 20, parts: 4);
+        _storage.Interrupt = _ =>
+        {
+            Write();
+            using var view = cached.Freeze();
+            Assert.All(Enumerable.Range(0, 12).Select(KeyOf), key =>
+            {
+                Assert.Equal(TextOf(_storage.Plain.TryRead, key), TextOf(view.TryRead, key));
+                Assert.Equal(TextOf(_storage.Plain.TryRead, key), TextOf(cached.TryRead, key));
+            });
+        };
+        for (var step = 0; step < 200; step++)
+        {
+            Write();
+        }
+
+        // A region has four keys, and writes one batch at a time.
+        void Write()
+        {
+            var (region, batch, value) = (prng.NextBelow(3), new StorageBatch(), new byte[prng.Chance(1, 5) ? 3 : 4]);
+            if (writing.Add(region))
+            {
+                prng.Fill(value);
+                batch.Put(KeyOf((4 * region) + prng.NextBelow(4)), value);
+                cached.Write(batch);
+                writing.Remove(region);
+            }
+        }
+    }
+
     [Fact]
     public void A_key_is_read_from_the_storage_again_only_when_the_size_of_its_value_changes()
     {

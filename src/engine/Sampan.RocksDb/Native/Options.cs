@@ -54,6 +54,10 @@ internal static partial class Options
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_readoptions_set_fill_cache")]
     public static partial void FillCache(NativeObject options, byte isFilled);
 
+    /// <summary>With the tier 1, a read fails if it needs a block that is not in memory.</summary>
+    [LibraryImport(Database.Library, EntryPoint = "rocksdb_readoptions_set_read_tier")]
+    public static partial void SetTier(NativeObject options, int tier);
+
     /// <summary>Ends iterators at a key. Its bytes are not copied.</summary>
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_readoptions_set_iterate_upper_bound")]
     public static partial void SetEnd(NativeObject options, NativeObject key, nint keyLength);

@@ -8,54 +8,72 @@ namespace Sampan.Regions.Storage;
 /// A storage with a <see cref="RowCache"/> for reads of single keys, also in views. Even if RocksDB has all blocks in
 /// memory, such a read takes ten times as long, and RocksDB's own row cache does not allow the deletion of ranges.
 /// </summary>
-internal sealed class CachedStorage(IRegionStorage storage, long capacityBytes) : IRegionStorage, IDisposable
+/// <remarks>
+/// The cache has parts with separate locks, and batches are written at the same time, so regions do not wait for each
+/// other. Batches that overlap in time belong to different regions, and have no key in common.
+/// </remarks>
+internal sealed class CachedStorage : IRegionStorage, IDisposable
 {
-    // Makes the storage get the batches in the order of their numbers. Readers never wait for it.
-    private readonly Lock _writing = new();
+    private const int PartsMax = 16;
 
-    // Guards the rows, and the number of the last batch that the storage has executed.
-    private readonly Lock _gate = new();
-    private readonly RowCache _rows = new(capacityBytes);
+    // A smaller part could not hold the largest row.
+    private const long PartBytesMin = 2 << 20;
+
+    private readonly IRegionStorage _storage;
+    private readonly Part[] _parts;
+
+    // Guards the numbers of batches. Readers never wait for it.
+    private readonly Lock _numbering = new();
+    private readonly List<long> _unfinished = [];
+    private long _begun;
+
+    // The storage has executed all batches up to this one.
     private long _written;
 
-    private long Written
+    /// <summary>An empty cache of this size.</summary>
+    public CachedStorage(IRegionStorage storage, long capacityBytes)
+        : this(storage, capacityBytes, (int)Math.Clamp(capacityBytes / PartBytesMin, 1, PartsMax))
     {
-        get
-        {
-            lock (_gate)
-            {
-                return _written;
-            }
-        }
+    }
+
+    /// <summary>The same with a number of parts.</summary>
+    public CachedStorage(IRegionStorage storage, long capacityBytes, int parts)
+    {
+        _storage = storage;
+        _parts = [.. Enumerable.Range(0, parts).Select(_ => new Part(new RowCache(capacityBytes / parts)))];
     }
 
     /// <inheritdoc/>
     public bool TryRead(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
-        var seen = Written;
-        return TryFind(key, seen, out value) || (storage.TryRead(key, out value) && Keep(key, value, seen));
+        var (seen, part) = (Volatile.Read(ref _written), PartOf(key));
+        return part.TryFind(key, seen, out value) || (_storage.TryRead(key, out value) && part.Keep(key, value, seen));
     }
 
     /// <inheritdoc/>
     public void Write(StorageBatch batch)
     {
-        lock (_writing)
+        var (number, isWritten) = (Begin(), false);
+        try
         {
-            lock (_gate)
+            for (var i = 0; i < batch.Count; i++)
             {
-                _rows.Apply(batch, _written + 1);
+                var change = batch[i];
+                if (change.Kind == StorageChangeKind.DeleteRange)
+                {
+                    Clear(number);
+                    break;
+                }
+
+                PartOf(change.Key.Span).Apply(change, number);
             }
 
-            var isWritten = false;
-            try
-            {
-                storage.Write(batch);
-                isWritten = true;
-            }
-            finally
-            {
-                End(isWritten);
-            }
+            _storage.Write(batch);
+            isWritten = true;
+        }
+        finally
+        {
+            End(number, isWritten);
         }
     }
 
@@ -63,58 +81,116 @@ internal sealed class CachedStorage(IRegionStorage storage, long capacityBytes) 
     public IStorageView Freeze()
     {
         // Read first, so that the view certainly contains this batch.
-        var seen = Written;
-        return new View(this, storage.Freeze(), seen);
+        var seen = Volatile.Read(ref _written);
+        return new View(this, _storage.Freeze(), seen);
     }
 
     /// <inheritdoc/>
-    public long EstimateBytes(in KeyRange range) => storage.EstimateBytes(range);
+    public long EstimateBytes(in KeyRange range) => _storage.EstimateBytes(range);
 
     /// <inheritdoc/>
-    public void Flush() => storage.Flush();
+    public void Flush() => _storage.Flush();
 
     /// <inheritdoc cref="RocksDbStorage.Compact"/>
-    public void Compact(CancellationToken cancellation) => (storage as RocksDbStorage)?.Compact(cancellation);
+    public void Compact(CancellationToken cancellation) => (_storage as RocksDbStorage)?.Compact(cancellation);
 
     /// <inheritdoc/>
-    public void Dispose() => (storage as IDisposable)?.Dispose();
+    public void Dispose() => (_storage as IDisposable)?.Dispose();
 
-    private void End(bool isWritten)
+    private Part PartOf(ReadOnlySpan<byte> key) => _parts[Crc32C.Of(key) % (uint)_parts.Length];
+
+    private long Begin()
     {
-        lock (_gate)
+        lock (_numbering)
         {
-            _written++;
-            if (!isWritten)
+            _unfinished.Add(++_begun);
+            return _begun;
+        }
+    }
+
+    private void End(long number, bool isWritten)
+    {
+        if (!isWritten)
+        {
+            Clear(number);
+        }
+
+        lock (_numbering)
+        {
+            _unfinished.Remove(number);
+            Volatile.Write(ref _written, _unfinished.Count == 0 ? _begun : _unfinished[0] - 1);
+        }
+    }
+
+    private void Clear(long number)
+    {
+        foreach (var part in _parts)
+        {
+            part.Clear(number);
+        }
+    }
+
+    private sealed class Part(RowCache rows)
+    {
+        // Guards the rows.
+        private readonly Lock _gate = new();
+
+        public bool TryFind(ReadOnlySpan<byte> key, long seen, out ReadOnlyMemory<byte> value)
+        {
+            lock (_gate)
             {
-                _rows.Clear(_written);
+                var found = rows.Find(key, seen);
+                value = found;
+                return found is not null;
             }
         }
-    }
 
-    private bool TryFind(ReadOnlySpan<byte> key, long seen, out ReadOnlyMemory<byte> value)
-    {
-        lock (_gate)
+        // Returns true, for the result of a read.
+        public bool Keep(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, long seen)
         {
-            var found = _rows.Find(key, seen);
-            value = found;
-            return found is not null;
+            lock (_gate)
+            {
+                rows.Add(key, value.Span, seen);
+                return true;
+            }
         }
-    }
 
-    // Returns true, for the result of a read.
-    private bool Keep(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, long seen)
-    {
-        lock (_gate)
+        public void Apply(in StorageChange change, long number)
         {
-            _rows.Add(key, value.Span, seen);
-            return true;
+            lock (_gate)
+            {
+                rows.Apply(change, number);
+            }
+        }
+
+        public void Clear(long number)
+        {
+            lock (_gate)
+            {
+                rows.Clear(number);
+            }
         }
     }
 
     private sealed class View(CachedStorage cache, IStorageView view, long seen) : IStorageView
     {
-        public bool TryRead(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) =>
-            cache.TryFind(key, seen, out value) || (view.TryRead(key, out value) && cache.Keep(key, value, seen));
+        public bool TryRead(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
+        {
+            var part = cache.PartOf(key);
+            return part.TryFind(key, seen, out value) || (view.TryRead(key, out value) && part.Keep(key, value, seen));
+        }
+
+        public bool? TryReadFromMemory(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
+        {
+            var part = cache.PartOf(key);
+            if (part.TryFind(key, seen, out value))
+            {
+                return true;
+            }
+
+            var isFound = view.TryReadFromMemory(key, out value);
+            return isFound == true ? part.Keep(key, value, seen) : isFound;
+        }
 
         public IStorageCursor Scan(in KeyRange range) => view.Scan(range);
 

@@ -23,6 +23,9 @@ internal sealed class EmptyView : IStorageView, IStorageCursor
     }
 
     /// <inheritdoc/>
+    public bool? TryReadFromMemory(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) => TryRead(key, out value);
+
+    /// <inheritdoc/>
     public IStorageCursor Scan(in KeyRange range) => this;
 
     /// <inheritdoc/>

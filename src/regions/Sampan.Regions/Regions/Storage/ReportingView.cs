@@ -24,6 +24,10 @@ internal sealed class ReportingView(IStorageView view, RegionDatabase database) 
     }
 
     /// <inheritdoc/>
+    public bool? TryReadFromMemory(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) =>
+        view.TryReadFromMemory(key, out value);
+
+    /// <inheritdoc/>
     public IStorageCursor Scan(in KeyRange range) => new Cursor(view.Scan(range), database);
 
     /// <inheritdoc/>

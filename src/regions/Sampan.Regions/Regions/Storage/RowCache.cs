@@ -78,40 +78,30 @@ internal sealed class RowCache
     }
 
     /// <summary>
-    /// Applies a batch, before any reader can see it in the storage. A new value of the same size replaces the cached
-    /// one. Any other change removes the row.
+    /// Applies a put or deletion of a batch, before any reader can see it in the storage. A new value of the same size
+    /// replaces the cached one. Any other change removes the row.
     /// </summary>
-    public void Apply(StorageBatch batch, long number)
+    public void Apply(in StorageChange change, long number)
     {
-        for (var i = 0; i < batch.Count; i++)
+        var bucket = BucketOf(change.Key.Span, out var tag);
+        bucket[0] = Math.Max(bucket[0], number);
+        if (SlotOf(change.Key.Span, bucket, tag, out var value) is not (> 0 and var slot))
         {
-            var change = batch[i];
-            if (change.Kind == StorageChangeKind.DeleteRange)
-            {
-                Clear(number);
-                return;
-            }
+            return;
+        }
 
-            var bucket = BucketOf(change.Key.Span, out var tag);
-            bucket[0] = number;
-            if (SlotOf(change.Key.Span, bucket, tag, out var value) is not (> 0 and var slot))
-            {
-                continue;
-            }
-
-            if (change.Kind == StorageChangeKind.Put && change.Value.Length == value.Length)
-            {
-                change.Value.Span.CopyTo(value);
-            }
-            else
-            {
-                bucket[slot] = 0;
-            }
+        if (change.Kind == StorageChangeKind.Put && change.Value.Length == value.Length)
+        {
+            change.Value.Span.CopyTo(value);
+        }
+        else
+        {
+            bucket[slot] = 0;
         }
     }
 
     /// <summary>Removes all rows, as if a batch had changed all keys.</summary>
-    public void Clear(long number) => (_first, _clearedBy) = (_end, number);
+    public void Clear(long number) => (_first, _clearedBy) = (_end, Math.Max(_clearedBy, number));
 
     private bool IsCurrent(Span<long> bucket, long seenBatch) => Math.Max(bucket[0], _clearedBy) <= seenBatch;
 
