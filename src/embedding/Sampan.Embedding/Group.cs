@@ -210,16 +210,29 @@ public sealed class Group<TState>
         Func<TState, TResult> read, ReadConsistency consistency, CancellationToken cancellation)
     {
         var reader = new StateReader<TState, TResult>(read) { Copies = true };
-        await _retries.SendAsync(
-            (_channel, Reader: reader, Consistency: consistency),
-            consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,
-            static async (request, limit) =>
+        var attempts = _retries.Begin(
+            consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read, cancellation);
+        try
+        {
+            while (true)
             {
-                await request._channel.Admit(isCommand: false).ReadAsync(request.Reader, request.Consistency, limit)
-                    .ConfigureAwait(false);
-                return true;
-            },
-            cancellation).ConfigureAwait(false);
+                try
+                {
+                    await _channel.Admit(isCommand: false).ReadAsync(reader, consistency, attempts.Token)
+                        .ConfigureAwait(false);
+                    break;
+                }
+                catch (Exception failure) when (Attempts.Judges(failure))
+                {
+                    attempts = await attempts.RetryAsync(failure).ConfigureAwait(false);
+                }
+            }
+        }
+        finally
+        {
+            attempts.End();
+        }
+
         return reader.Result;
     }
 }

@@ -13,10 +13,7 @@ internal sealed class RequestRetries
     private const int WaitingPerDelay = 128;
 
     private static readonly TimeSpan _delay = TimeSpan.FromMilliseconds(20);
-    private static readonly Action<object?> _cancel = state => (state as CancellationTokenSource)?.Cancel();
 
-    private readonly TimeSpan _requestTimeout;
-    private readonly TimeLimits _limits;
     private readonly TimeProvider _time;
 
     // The number of requests that wait before their next attempt.
@@ -25,13 +22,19 @@ internal sealed class RequestRetries
     /// <summary>Requests end after <paramref name="requestTimeout"/>, including all attempts.</summary>
     public RequestRetries(TimeSpan requestTimeout, TimeProvider time)
     {
-        _requestTimeout = requestTimeout;
-        _limits = new TimeLimits(requestTimeout, time);
+        RequestTimeout = requestTimeout;
+        Limits = new TimeLimits(requestTimeout, time);
         _time = time;
     }
 
     /// <summary>The clock.</summary>
     public TimeProvider Time => _time;
+
+    /// <summary>The longest time for all attempts of a request.</summary>
+    public TimeSpan RequestTimeout { get; }
+
+    /// <summary>The time limits of the open requests.</summary>
+    public TimeLimits Limits { get; }
 
     /// <summary>
     /// Sends a request. Throws the last failure as a <see cref="RaftException"/>, or one with
@@ -47,53 +50,32 @@ internal sealed class RequestRetries
         Func<TRequest, CancellationToken, ValueTask<TResult>> send,
         CancellationToken cancellation)
     {
-        var limit = _limits.Begin();
-        var ended = cancellation.UnsafeRegister(_cancel, limit);
-        var isSent = false;
-        var mayBeApplied = false;
-        RaftException? last = null;
+        var attempts = Begin(kind, cancellation);
         try
         {
             while (true)
             {
                 try
                 {
-                    isSent = true;
-                    return await send(request, limit.Token).ConfigureAwait(false);
+                    return await send(request, attempts.Token).ConfigureAwait(false);
                 }
-                catch (RaftException exception) when (IsWorthRepeating(exception, kind))
+                catch (Exception failure) when (Attempts.Judges(failure))
                 {
-                    isSent = false;
-                    mayBeApplied |= exception.Outcome == RequestOutcome.Unknown && !IsRead(kind);
-                    last = exception;
+                    attempts = await attempts.RetryAsync(failure).ConfigureAwait(false);
                 }
-
-                await WaitAsync(limit.Token).ConfigureAwait(false);
             }
-        }
-        catch (RaftException exception) when (mayBeApplied && exception.Outcome == RequestOutcome.NotApplied)
-        {
-            // An earlier attempt may have been applied.
-            throw new RaftException(exception.Code, RequestOutcome.Unknown, exception.Message, exception);
-        }
-        catch (OperationCanceledException exception) when (!cancellation.IsCancellationRequested)
-        {
-            var isUnknown = mayBeApplied || (isSent && !IsRead(kind));
-            throw new RaftException(
-                RaftErrorCode.TimedOut,
-                isUnknown ? RequestOutcome.Unknown : RequestOutcome.NotApplied,
-                last is null
-                    ? $"no answer within {_requestTimeout}"
-                    : $"no success within {_requestTimeout}: {last.Message}",
-                exception);
         }
         finally
         {
-            // This waits for the callback, if it runs.
-            await ended.DisposeAsync().ConfigureAwait(false);
-            _limits.End(limit);
+            attempts.End();
         }
     }
+
+    /// <summary>
+    /// Begins a request whose caller runs the loop of <see cref="SendAsync"/> itself. That saves the most frequent
+    /// requests two asynchronous calls, which cost as much as the rest of a read.
+    /// </summary>
+    public Attempts Begin(RepeatedRequest kind, CancellationToken cancellation) => new(this, kind, cancellation);
 
     /// <summary>
     /// Waits before the next attempt: 20 ms, and 20 ms more for every 128 waiting requests. Otherwise their repetitions
@@ -110,22 +92,5 @@ internal sealed class RequestRetries
         {
             Interlocked.Decrement(ref _waiting);
         }
-    }
-
-    private static bool IsRead(RepeatedRequest kind) => kind is RepeatedRequest.Read or RepeatedRequest.LocalRead;
-
-    private static bool IsWorthRepeating(RaftException exception, RepeatedRequest kind)
-    {
-        var isHarmless = exception.Outcome == RequestOutcome.NotApplied;
-        return !exception.IsFinal && exception.Code switch
-        {
-            RaftErrorCode.Transferring or RaftErrorCode.ChangeInProgress => isHarmless,
-            RaftErrorCode.Unavailable =>
-                isHarmless && kind is not (RepeatedRequest.LocalRead or RepeatedRequest.InTerm),
-            RaftErrorCode.NoLeader or RaftErrorCode.LeaderChanged or RaftErrorCode.UnknownGroup
-                or RaftErrorCode.TimedOut or RaftErrorCode.ConnectionLost or RaftErrorCode.CoveredBySnapshot =>
-                kind != RepeatedRequest.InTerm && (isHarmless || kind != RepeatedRequest.Once),
-            _ => false,
-        };
     }
 }

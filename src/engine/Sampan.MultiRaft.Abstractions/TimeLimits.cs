@@ -60,8 +60,8 @@ internal sealed class TimeLimits
         return limit;
     }
 
-    /// <summary>Ends a limit. No token of it may be in use, and no callback may cancel it anymore.</summary>
-    public void End(TimeLimit limit)
+    /// <summary>Ends a limit. It is used again, unless a callback may still cancel it.</summary>
+    public void End(TimeLimit limit, bool isInUse = false)
     {
         lock (_gate)
         {
@@ -69,13 +69,9 @@ internal sealed class TimeLimits
             if (limit.IsOpen)
             {
                 Remove(limit);
-                if (_free.Count < KeptMax && limit.TryReset())
+                if (!isInUse && _free.Count < KeptMax && limit.TryReset())
                 {
                     _free.Push(limit);
-                }
-                else
-                {
-                    limit.Dispose();
                 }
             }
         }

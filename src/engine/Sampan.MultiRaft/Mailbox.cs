@@ -103,25 +103,27 @@ internal sealed class Mailbox<T>
         }
     }
 
-    /// <summary>Takes all items.</summary>
-    public void TakeAll(List<T> into) => TakeBatch(into, long.MaxValue);
-
-    /// <summary>
-    /// Takes the oldest items, one at least, as long as their costs stay within <paramref name="costMax"/>.
-    /// </summary>
-    public void TakeBatch(List<T> into, long costMax)
+    /// <summary>Takes the items that a function accepts. It sees all in their order, and must take no lock.</summary>
+    public void TakeSome(List<T> into, Func<T, bool> takes)
     {
-        var taken = 0L;
         lock (_gate)
         {
-            while (_items.TryPeek(out var next) && (into.Count == 0 || taken + next.Cost <= costMax))
+            for (var left = _items.Count; left > 0; left--)
             {
-                into.Add(next.Item);
-                taken += next.Cost;
-                _items.Dequeue();
+                var next = _items.Dequeue();
+                if (takes(next.Item))
+                {
+                    into.Add(next.Item);
+                    _cost -= next.Cost;
+                }
+                else
+                {
+                    _items.Enqueue(next);
+                }
             }
-
-            _cost -= taken;
         }
     }
+
+    /// <summary>Takes all items.</summary>
+    public void TakeAll(List<T> into) => TakeSome(into, static _ => true);
 }

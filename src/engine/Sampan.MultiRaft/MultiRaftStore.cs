@@ -65,7 +65,7 @@ public sealed class MultiRaftStore : IGroupDirectory
             _groupWorkers[i] = MakeGroupWorker(i);
         }
 
-        Compose(threads);
+        Compose();
         KeepElectionTimeout(_workers.Clock.Now);
     }
 
@@ -289,21 +289,17 @@ public sealed class MultiRaftStore : IGroupDirectory
         }
     }
 
-    private void Compose(StoreThreads threads)
+    private void Compose()
     {
-        const string Raft = "raft";
         for (var i = 0; i < _groupWorkers.Length; i++)
         {
-            var thread = threads.IsFused && i == 0 ? Raft : _groupWorkers[i].Name;
-            _mailboxes[i].Bind(_dependencies.Runner.Add(_groupWorkers[i], thread));
+            _mailboxes[i].Bind(_dependencies.Runner.Add(_groupWorkers[i], _groupWorkers[i].Name));
         }
 
         var (logWriter, logReader, snapshots) = (_workers.LogWriter, _workers.LogReader, _workers.SnapshotWorker);
         var identity = _workers.Identity;
-        _workers.ApplyWorkers.Bind(_dependencies.Runner, threads.IsFused ? Raft : null);
-        logWriter.Bind(
-            _dependencies.Runner.Add(logWriter, threads.IsFused ? Raft : logWriter.Name),
-            threads.IsFused ? _mailboxes[0] : null);
+        _workers.ApplyWorkers.Bind(_dependencies.Runner);
+        logWriter.Bind(_dependencies.Runner.Add(logWriter, logWriter.Name));
         logReader.Bind(_dependencies.Runner.Add(logReader, logReader.Name));
         snapshots.Bind(_dependencies.Runner.Add(snapshots, snapshots.Name), _workers.ApplyWorkers);
         identity.Bind(_dependencies.Runner.Add(identity, identity.Name));

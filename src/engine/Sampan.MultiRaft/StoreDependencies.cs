@@ -29,6 +29,9 @@ public sealed record StoreDependencies
     /// <summary>Completes the requests of callers.</summary>
     public required ICompletionQueue Completions { get; init; }
 
+    /// <summary>Runs the reads of views that wait for the disk; null if <see cref="Completions"/> does.</summary>
+    internal ICompletionQueue? DiskReads { get; init; }
+
     /// <summary>The clock.</summary>
     public required TimeProvider Time { get; init; }
 

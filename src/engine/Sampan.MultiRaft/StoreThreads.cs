@@ -1,6 +1,6 @@
 namespace Sampan.MultiRaft;
 
-/// <summary>Which workers of a store share a thread.</summary>
+/// <summary>The numbers of workers of a store.</summary>
 public sealed record StoreThreads
 {
     /// <summary>Number of group workers. Groups are distributed over them by ID.</summary>
@@ -23,14 +23,21 @@ public sealed record StoreThreads
     /// </remarks>
     public int DiskApplyWorkers { get; init; } = 16;
 
-    /// <summary>
-    /// Whether the first group worker, the first apply worker and the log writer share a thread, in this order. On few
-    /// cores, a write then needs few wake-ups.
-    /// </summary>
+    /// <summary>Has no effect. Group workers, apply workers and the log writer have their own threads.</summary>
     public bool IsFused { get; init; } = true;
 
     /// <summary>How long the apply worker runs before it returns to other workers on its thread.</summary>
     public TimeSpan ApplySlice { get; init; } = TimeSpan.FromMicroseconds(100);
+
+    /// <summary>
+    /// Returns the numbers for a machine. Each kind of worker gets a quarter of the processors, because callers,
+    /// connections and the database need the others.
+    /// </summary>
+    internal static StoreThreads For(int processors)
+    {
+        var workers = Math.Clamp(processors / 4, 1, 8);
+        return new StoreThreads { GroupWorkers = workers, ApplyWorkers = workers };
+    }
 
     /// <summary>Throws <see cref="ArgumentException"/> naming the setting, its value and what is allowed.</summary>
     public void Validate()

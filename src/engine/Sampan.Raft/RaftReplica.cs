@@ -93,6 +93,9 @@ public sealed partial class RaftReplica
     private bool IsBusy => _transfer.IsActive || _transfer.IsLeaving || _reads.HasAny || IsRemoved
         || _removals.Deadline != Instant.Never || _follower.NeedSnapshotIndex > 0;
 
+    /// <summary>Whether reads wait for their index.</summary>
+    public bool HasOpenReads => _reads.HasAny;
+
     /// <summary>Whether this replica is removed from the group. Its owner must delete it.</summary>
     public bool IsRemoved => _removals.IsRemoved;
 

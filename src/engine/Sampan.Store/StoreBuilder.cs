@@ -30,15 +30,13 @@ public static class StoreBuilder
         // Before anything is written.
         logOptions.Validate();
         DataParents.Create(parts.Files, parts.DataPath);
-        var directory = StoreDirectory.Open(
-            parts.Files,
-            parts.DataPath,
-            new StoreIdentity
-            {
-                ClusterId = parts.Options.ClusterId,
-                Store = parts.Options.Store,
-                Incarnation = parts.Options.Incarnation,
-            });
+        var identity = new StoreIdentity
+        {
+            ClusterId = parts.Options.ClusterId,
+            Store = parts.Options.Store,
+            Incarnation = parts.Options.Incarnation,
+        };
+        var directory = StoreDirectory.Open(parts.Files, parts.DataPath, identity);
         SegmentedLog? log = null;
         var isBuilt = false;
         try
@@ -69,6 +67,7 @@ public static class StoreBuilder
                 Machines = parts.Machines,
                 Runner = parts.Runner,
                 Completions = parts.Completions,
+                DiskReads = parts.DiskReads,
                 Time = parts.Time,
                 Prng = parts.Prng,
                 Observer = parts.Events,

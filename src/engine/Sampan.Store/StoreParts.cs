@@ -16,7 +16,7 @@ public sealed record StoreParts
     /// </summary>
     public required StoreOptions Options { get; init; }
 
-    /// <summary>Which workers share a thread.</summary>
+    /// <summary>The numbers of workers.</summary>
     public StoreThreads Threads { get; init; } = new();
 
     /// <summary>The file system.</summary>
@@ -45,6 +45,9 @@ public sealed record StoreParts
 
     /// <summary>Completes requests for waiting callers.</summary>
     public required ICompletionQueue Completions { get; init; }
+
+    /// <inheritdoc cref="StoreDependencies.DiskReads"/>
+    internal ICompletionQueue? DiskReads { get; init; }
 
     /// <summary>The clock.</summary>
     public required TimeProvider Time { get; init; }

@@ -83,7 +83,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
         {
             Files = Files,
             Time = new Clock(world, this, process),
-            Processors = world.Choose([2, 8]),
+            Processors = world.Choose([2, 16]),
             NextRandom = world.Random.Fork().Next,
             Fit = options => options with
             {
@@ -104,6 +104,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
                 : 0,
             CreateRunner = (_, _, _) => process.Runner,
             CreateCompletions = () => process.Completions,
+            CreateDiskReads = () => process.Completions,
         };
     }
 

@@ -43,7 +43,8 @@ internal static class ProjectTable
         new("Mvcc", ProjectKind.Pure, ["Base", "Engine"]),
         new("MultiRaft.Abstractions", ProjectKind.Worker, ["Base", "Model"])
         {
-            Friends = ["Commands", "Embedding", "Embedding.Tests", "KeyValues", "MultiRaft", "Queue"],
+            Friends =
+                ["Commands", "Embedding", "Embedding.Tests", "KeyValues", "MultiRaft", "Queue", "Regions.Machine"],
         },
         new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000)
         {

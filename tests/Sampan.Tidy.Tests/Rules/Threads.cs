@@ -28,19 +28,23 @@ internal sealed class Threads : Rule
         ("src/engine/Sampan.Io/WorkerThread.cs", [.. _threads, .. _locks, .. _atomics, "lock", "volatile"]),
         ("src/engine/Sampan.Io/ThreadPark.cs", [.. _locks, .. _atomics]),
         ("src/engine/Sampan.Io/WorkerThreadRunner.cs", ["Lock", "lock"]),
-        (
-            "src/engine/Sampan.Io/ThreadPoolCompletionQueue.cs",
-            [.. _threads, .. _locks, .. _atomics, "lock", "volatile"]),
+        ("src/engine/Sampan.Io/ThreadPoolCompletionQueue.cs", ["ThreadPool"]),
+        ("src/engine/Sampan.Io/DiskReaders.cs", ["Thread", "Monitor", "lock"]),
         ("src/engine/Sampan.MultiRaft/Mailbox.cs", [.. _locks, .. _atomics, "lock", "volatile"]),
         ("src/engine/Sampan.MultiRaft/Groups/GroupMailbox.cs", [.. _locks, .. _atomics, "lock", "volatile"]),
         ("src/engine/Sampan.MultiRaft/Requests/PendingRequest.cs", _atomics),
+        ("src/engine/Sampan.MultiRaft/Requests/JoinedRead.cs", _atomics),
         ("src/engine/Sampan.MultiRaft/Requests/OpenRequests.cs", [.. _locks, "lock"]),
         ("src/engine/Sampan.MultiRaft/Requests/RemoteRequests.cs", [.. _locks, "lock"]),
+        ("src/engine/Sampan.MultiRaft.Abstractions/ViewReader.cs", ["Lock", "lock"]),
+        ("src/engine/Sampan.RocksDb/RocksDbView.cs", ["Lock", "lock"]),
         ("src/engine/Sampan.Storage/", _atomics),
         (
             "src/regions/Sampan.Regions/Regions/Storage/RegionDatabase.cs",
             [.. _locks, .. _atomics, "lock", "volatile"]),
+        ("src/regions/Sampan.Regions/Regions/Storage/CachedStorage.cs", [.. _locks, .. _atomics, "lock"]),
         ("src/engine/Sampan.Transport/", _threads),
+        ("src/engine/Sampan.Transport/Streams/EntryFrames.cs", _atomics),
     ];
 
     /// <inheritdoc/>

@@ -2,41 +2,35 @@ using Sampan.Base;
 
 namespace Sampan.Io.Tests;
 
-/// <summary>Tests that completions keep their order and never run on the thread that adds them.</summary>
+/// <summary>Tests that completions run side by side, and never on the thread that adds them.</summary>
 public sealed class ThreadPoolCompletionQueueTests
 {
+    private readonly ThreadPoolCompletionQueue _queue = new();
+
     [Fact]
-    public void Each_worker_s_completions_are_completed_in_its_order_and_elsewhere()
+    public void Each_completion_runs_once_and_on_the_thread_pool()
     {
         const int Count = 20_000;
-        // With this limit, no completion counts as slow, even on a slow machine.
-        var queue = new ThreadPoolCompletionQueue(TimeSpan.FromHours(1));
-        using var done = new CountdownEvent(2 * Count);
-        var seen = new List<int>[] { [], [] };
-        var inline = 0;
-        void Produce(int worker)
+        using var done = new CountdownEvent(Count);
+        var runs = new int[Count];
+
+        // A separate thread, which does not belong to the thread pool.
+        var worker = new Thread(() =>
         {
-            var own = Environment.CurrentManagedThreadId;
-            for (var i = 0; i < Count; i++)
+            foreach (var number in Enumerable.Range(0, Count))
             {
-                var number = i;
-                queue.Enqueue(new Completion(() =>
+                _queue.Enqueue(new Completion(() =>
                 {
-                    inline += Environment.CurrentManagedThreadId == own ? 1 : 0;
-                    seen[worker].Add(number);
+                    Interlocked.Add(ref runs[number], Thread.CurrentThread.IsThreadPoolThread ? 1 : 100);
                     done.Signal();
                 }));
             }
-        }
-
-        // Separate threads, which do not belong to the thread pool.
-        var threads = new[] { new Thread(() => Produce(0)), new Thread(() => Produce(1)) };
-        Array.ForEach(threads, thread => thread.Start());
+        });
+        worker.Start();
         Assert.True(done.Wait(TimeSpan.FromSeconds(60)));
-        Array.ForEach(threads, thread => thread.Join());
+        worker.Join();
 
-        Assert.Equal(0, inline);
-        Assert.All(seen, numbers => Assert.Equal(Enumerable.Range(0, Count), numbers));
+        Assert.All(runs, count => Assert.Equal(1, count));
     }
 
     /// <summary>
@@ -45,12 +39,11 @@ public sealed class ThreadPoolCompletionQueueTests
     [Fact]
     public void A_completion_that_takes_long_does_not_keep_the_others_waiting()
     {
-        var queue = new ThreadPoolCompletionQueue();
         using var told = new CountdownEvent(100);
         using var ended = new CountdownEvent(3);
         for (var i = 0; i < 3; i++)
         {
-            queue.Enqueue(new Completion(() =>
+            _queue.Enqueue(new Completion(() =>
             {
                 Assert.True(told.Wait(TimeSpan.FromSeconds(60)));
                 ended.Signal();
@@ -59,7 +52,7 @@ public sealed class ThreadPoolCompletionQueueTests
 
         for (var i = 0; i < 100; i++)
         {
-            queue.Enqueue(new Completion(() => told.Signal()));
+            _queue.Enqueue(new Completion(() => told.Signal()));
         }
 
         Assert.True(ended.Wait(TimeSpan.FromSeconds(120)));

@@ -54,11 +54,25 @@ internal sealed class CommandSender
             }
 
             RequestFormat.Place(command, position);
+            var attempts = _retries.Begin(
+                term is null ? RepeatedRequest.Recognized : RepeatedRequest.InTerm, cancellation);
             try
             {
-                return term is not { } only
-                    ? await SendAsync(command, cancellation).ConfigureAwait(false)
-                    : await SendInTermAsync(command, position, only, cancellation).ConfigureAwait(false);
+                while (true)
+                {
+                    try
+                    {
+                        return Check(await _channel.ProposeAsync(command, term, attempts.Token).ConfigureAwait(false));
+                    }
+                    catch (Exception failure) when (Attempts.Judges(failure))
+                    {
+                        attempts = await attempts.RetryAsync(failure).ConfigureAwait(false);
+                    }
+                }
+            }
+            catch (RaftException exception) when (term is { } only && exception.Outcome == RequestOutcome.Unknown)
+            {
+                return await FindResultAsync(position, only, exception, cancellation).ConfigureAwait(false);
             }
             catch (RaftException exception)
                 when (exception is { Code: RaftErrorCode.SessionEnded, Outcome: RequestOutcome.NotApplied })
@@ -67,32 +81,9 @@ internal sealed class CommandSender
             }
             finally
             {
+                attempts.End();
                 session.End(position.Sequence);
             }
-        }
-    }
-
-    private ValueTask<ReadOnlyMemory<byte>> SendAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) =>
-        _retries.SendAsync(
-            (_channel, Command: command),
-            RepeatedRequest.Recognized,
-            static (request, limit) => ProposeAsync(request._channel, request.Command, term: null, limit),
-            cancellation);
-
-    private async ValueTask<ReadOnlyMemory<byte>> SendInTermAsync(
-        ReadOnlyMemory<byte> command, SessionPosition position, ulong term, CancellationToken cancellation)
-    {
-        try
-        {
-            return await _retries.SendAsync(
-                (_channel, Command: command, Term: term),
-                RepeatedRequest.InTerm,
-                static (request, limit) => ProposeAsync(request._channel, request.Command, request.Term, limit),
-                cancellation).ConfigureAwait(false);
-        }
-        catch (RaftException exception) when (exception.Outcome == RequestOutcome.Unknown)
-        {
-            return await FindResultAsync(position, term, exception, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -121,19 +112,14 @@ internal sealed class CommandSender
             : failure;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private static async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
-        IGroupChannel channel, ReadOnlyMemory<byte> command, ulong? term, CancellationToken limit)
-    {
-        var result = await channel.ProposeAsync(command, term, limit).ConfigureAwait(false);
-        return (ResultKind)result.Span[0] is not (ResultKind.UnknownSession or ResultKind.Forgotten)
+    private static ReadOnlyMemory<byte> Check(ReadOnlyMemory<byte> result) =>
+        (ResultKind)result.Span[0] is not (ResultKind.UnknownSession or ResultKind.Forgotten)
             ? result
             : throw new RaftException(
                 RaftErrorCode.SessionEnded,
                 RequestOutcome.NotApplied,
                 "The session of this caller has expired, so the group cannot tell whether an earlier attempt was "
                 + "applied.");
-    }
 
     private Task<OpenSession> Current()
     {

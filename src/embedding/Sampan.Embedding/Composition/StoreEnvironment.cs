@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Io;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Store;
 using Sampan.Transport;
 
@@ -42,4 +43,7 @@ internal sealed record StoreEnvironment
 
     /// <summary>Creates the queue that continues the callers of requests.</summary>
     public Func<ICompletionQueue> CreateCompletions { get; init; } = static () => new ThreadPoolCompletionQueue();
+
+    /// <summary>Creates the queue for reads that wait for the disk.</summary>
+    public Func<ICompletionQueue> CreateDiskReads { get; init; } = static () => new DiskReaders(ViewReader.ReadsAtOnce);
 }

@@ -19,15 +19,14 @@ namespace Sampan.Composition;
 /// </summary>
 internal sealed class StoreHost : IDisposable
 {
-    // With more processors, the workers of a store get their own threads.
-    private const int FusedProcessorsMax = 4;
-
     private readonly HostOptions _options;
     private readonly SampanGroups _declared;
     private readonly StoreEvents _events;
     private readonly StoreEnvironment _environment;
     private readonly TimeProvider _time;
     private readonly ClockComparison? _clocks;
+    private readonly ICompletionQueue _completions;
+    private readonly ICompletionQueue _diskReads;
     private BuiltStore? _store;
 
     /// <summary>Creates a host for these groups. Opens nothing.</summary>
@@ -38,6 +37,8 @@ internal sealed class StoreHost : IDisposable
         _events = events;
         _environment = environment;
         _time = environment.Time;
+        (_completions, _diskReads) = (environment.CreateCompletions(), environment.CreateDiskReads());
+        Views = new ViewReader(_diskReads, _completions);
         Backups = new BackupSender(_time);
         Exclusion = new Exclusion(this, _options, environment.Files);
         Jobs = new StoreJobs(this);
@@ -130,6 +131,9 @@ internal sealed class StoreHost : IDisposable
     /// <inheritdoc cref="StoreEnvironment.FindOpenRound"/>
     public int OpenRound => _environment.FindOpenRound(Store);
 
+    /// <summary>Reads the answers that state machines return as views.</summary>
+    public ViewReader Views { get; }
+
     /// <summary>Reads the states of the groups.</summary>
     public BackupSender Backups { get; }
 
@@ -156,14 +160,15 @@ internal sealed class StoreHost : IDisposable
         _store = StoreBuilder.Build(new StoreParts
         {
             Options = _options.Store with { Peers = [.. (_options.Port?.Peers ?? []).Select(peer => peer.Store)] },
-            Threads = new StoreThreads { IsFused = _environment.Processors <= FusedProcessorsMax },
+            Threads = StoreThreads.For(_environment.Processors),
             Files = new TimedFileSystem(_environment.Files, Disk.Syncs.Add, _time),
             DataPath = _options.DataPath,
             SegmentBytes = _options.SegmentBytes,
             Transport = intercept?.Invoke(transport) ?? transport,
             Machines = new StateMachines(_declared),
             Runner = _environment.CreateRunner(_time, _options.Watch, _events),
-            Completions = _environment.CreateCompletions(),
+            Completions = _completions,
+            DiskReads = _diskReads,
             Time = _time,
             Prng = new Prng(_environment.NextRandom()),
             Events = _events,

@@ -72,9 +72,8 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
                 .ConfigureAwait(false);
         }
 
-        // A view can need the disk, and this is no worker.
         var read = await Admit(isCommand: false).ReadAsync(query, consistency, cancellation).ConfigureAwait(false);
-        return read.View is IAnswer ? read.WithoutView() : read;
+        return read.View is IAnswer ? await host.Views.ReadAsync(read, cancellation).ConfigureAwait(false) : read;
     }
 
     // Returns null if this store has a replica or cannot ask others.

@@ -48,11 +48,10 @@ internal sealed class ApplyWorker : IWorker
     // The queues whose work may wait until the end of the current delay, each once.
     private readonly List<ApplyQueue> _delayed = [];
     private readonly ApplyContext _context = new();
-    private readonly ReadContext _readContext = new();
+    private readonly ReadAnswers _reads;
     private readonly List<Command> _commands = [];
     private readonly List<PendingRequest?> _waiters = [];
     private Instant _delayEnd = Instant.Zero;
-    private Instant _readsEnd;
 
     // The number of applied commands that the state machine returned from the current call.
     private int _taken;
@@ -76,6 +75,7 @@ internal sealed class ApplyWorker : IWorker
         _snapshots = dependencies.Snapshots;
         _snapshotWorker = snapshotWorker;
         _slice = slice;
+        _reads = new ReadAnswers(clock, _completions, isAside: false);
     }
 
     // A worker for one step on another thread.
@@ -84,6 +84,7 @@ internal sealed class ApplyWorker : IWorker
         (Name, _taker, _clock, _stages) = (owner.Name, owner._taker, owner._clock, owner._stages);
         (_completions, _machines, _snapshots) = (owner._completions, owner._machines, owner._snapshots);
         (_snapshotWorker, _isAside) = (owner._snapshotWorker, true);
+        _reads = new ReadAnswers(_clock, _completions, isAside: true);
     }
 
     /// <inheritdoc/>
@@ -106,7 +107,7 @@ internal sealed class ApplyWorker : IWorker
     {
         var now = _clock.Now;
         var end = now.After(_slice);
-        _readsEnd = now.After(_shortStep);
+        _reads.End = now.After(_shortStep);
         TakeMail();
         EndDelay(now);
         while (_scheduled.TryDequeue(out var queue))
@@ -227,7 +228,7 @@ internal sealed class ApplyWorker : IWorker
     {
         if (!queue.Works.TryPeek(out var work))
         {
-            AnswerReads(queue);
+            _reads.Answer(queue);
         }
         else if (Run(work))
         {
@@ -310,7 +311,7 @@ internal sealed class ApplyWorker : IWorker
             queue.WaitingReads.Enqueue(read, read.ReadIndex);
         }
 
-        AnswerReads(queue);
+        _reads.Answer(queue);
         if (_taker.MaybeBegin(work, _isAside) is { } failure)
         {
             Fail(queue, failure);
@@ -509,72 +510,6 @@ internal sealed class ApplyWorker : IWorker
         }
 
         queue.SnapshotRequests.Clear();
-    }
-
-    // Answers at least one read. The others wait for the next step.
-    private void AnswerReads(ApplyQueue queue)
-    {
-        while (queue.WaitingReads.TryPeek(out var read, out var index) && index <= queue.Applied.Index)
-        {
-            if (read.Reader is IFreezingReader && !_isAside && LongSteps.TryDefer(queue))
-            {
-                return;
-            }
-
-            queue.WaitingReads.Dequeue();
-            if (queue.Guarded?.Refusal is { } refusal)
-            {
-                read.Fail(refusal.Code, RequestOutcome.NotApplied, refusal.Reason, _completions);
-                continue;
-            }
-
-            _readContext.Begin(queue.Applied, queue.TimeTicks, queue.Configuration.Configuration);
-            var thrown = MachineCall.Try((queue.Machine, Context: _readContext, Request: read), static given =>
-            {
-                if (given.Request.Reader is { } reader)
-                {
-                    reader.Read(given.Machine, given.Context);
-                }
-                else
-                {
-                    given.Machine.Read(given.Context, given.Request.Payload);
-                }
-            });
-            if (thrown is null && read.Kind == RequestKind.ReadFromLeader && _readContext.View is not null)
-            {
-                thrown = new InvalidOperationException("the answer is a view, which cannot be sent to another store");
-            }
-
-            if (thrown is null)
-            {
-                read.Settle(new ReadResult(queue.Applied, _readContext.Answer, _readContext.View), _completions);
-            }
-            else
-            {
-                FailRead(read, thrown);
-            }
-
-            if (_clock.Now >= _readsEnd)
-            {
-                return;
-            }
-        }
-    }
-
-    /// <summary>A read changes nothing, so only this read fails.</summary>
-    private void FailRead(PendingRequest read, Exception thrown)
-    {
-        if (_readContext.View is { } view)
-        {
-            MachineCall.Try(view, static frozen => frozen.Dispose());
-        }
-
-        read.Fail(
-            RaftErrorCode.ReadFailed,
-            RequestOutcome.NotApplied,
-            $"the state machine failed to answer this read: {thrown.Message}",
-            _completions,
-            thrown);
     }
 
     private static void Report(ApplyQueue queue, int entries, long bytes) => queue.Host.Mailbox.Complete(

@@ -16,15 +16,13 @@ internal sealed class ApplyWorkers
         (_workers, _diskWorkers) = (workers, diskWorkers.Length == 0 ? workers : diskWorkers);
 
     /// <summary>
-    /// Adds them to a runner: the first one to <paramref name="firstThread"/> if given, the others to separate threads,
-    /// which begin only when they are needed if the workers are for the disk.
+    /// Adds them to a runner. The threads of the workers for the disk begin only when they are needed.
     /// </summary>
-    public void Bind(IWorkerRunner runner, string? firstThread)
+    public void Bind(IWorkerRunner runner)
     {
-        for (var i = 0; i < _workers.Length; i++)
+        foreach (var worker in _workers)
         {
-            var thread = i == 0 && firstThread is not null ? firstThread : _workers[i].Name;
-            _workers[i].Bind(runner.Add(_workers[i], thread));
+            worker.Bind(runner.Add(worker, worker.Name));
         }
 
         foreach (var worker in _diskWorkers.Except(_workers))

@@ -56,12 +56,16 @@ internal sealed class GroupMailbox
         }
 
         request.CopyPayload();
-        lock (_gate)
-        {
-            _requests.Add(request);
-        }
+        Put(request);
+    }
 
-        _handle?.Wake();
+    /// <summary>Called for a client: adds a read to the open batch of its group, or refuses it.</summary>
+    public void Join(JoinedRead read, RequestKind kind, GroupId group, GroupLoad load, PendingRequestPool pool)
+    {
+        if (_open.Join(read, kind, group, load, pool) is { } opened)
+        {
+            Put(opened);
+        }
     }
 
     /// <summary>
@@ -267,6 +271,16 @@ internal sealed class GroupMailbox
 
     private void Defer(IWorkerHandle handle, StoreRecord record, string reason) =>
         handle.Deliver(() => Put(record, reason));
+
+    private void Put(PendingRequest request)
+    {
+        lock (_gate)
+        {
+            _requests.Add(request);
+        }
+
+        _handle?.Wake();
+    }
 
     private void Put(StoreRecord record, string reason)
     {

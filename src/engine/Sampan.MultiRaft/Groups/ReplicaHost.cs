@@ -158,7 +158,8 @@ internal sealed partial class ReplicaHost
     public Instant NextDeadline =>
         _failure is null
             ? Instant.Min(
-                Instant.Min(_core.NextDeadline, _notices.Due), Instant.Min(_leaderRequests.Due, _proposals.Due))
+                Instant.Min(Instant.Min(_core.NextDeadline, _notices.Due), _reads.Due),
+                Instant.Min(_leaderRequests.Due, _proposals.Due))
             : Instant.Never;
 
     /// <summary>Entries up to here can be read from the log and may be removed from the cache.</summary>

@@ -10,14 +10,21 @@ namespace Sampan.MultiRaft.Groups;
 /// The reads of a replica. All linearizable reads of a round share one read index; serializable ones need none. Group
 /// worker only.
 /// </summary>
+/// <remarks>
+/// Each index costs messages to all members. So while one is on its way, new reads collect for the next one.
+/// </remarks>
 internal sealed class ReplicaReads
 {
+    // With distant members or a lost message, several indexes are on their way.
+    private static readonly TimeSpan _collectingMax = TimeSpan.FromMilliseconds(2);
+
     private readonly StoreWorkers _store;
     private readonly ReplicaHost _host;
     private readonly RaftReplica _core;
     private readonly ApplyFeed _applies;
     private readonly LocalReads _local;
     private List<PendingRequest> _round = [];
+    private Instant _collectingEnd = Instant.Zero;
 
     /// <summary>For a replica that started with this state.</summary>
     public ReplicaReads(StoreWorkers store, ReplicaHost host, RaftReplica core, ApplyFeed applies, ReplicaState start)
@@ -28,6 +35,9 @@ internal sealed class ReplicaReads
         _applies = applies;
         _local = new LocalReads(host.Group, core, start);
     }
+
+    /// <summary>When the reads of the round ask for their index at the latest.</summary>
+    public Instant Due => _round.Count == 0 ? Instant.Never : _collectingEnd;
 
     /// <summary>Adds a linearizable read to the round.</summary>
     public void Add(PendingRequest request) => _round.Add(request);
@@ -41,17 +51,20 @@ internal sealed class ReplicaReads
             return;
         }
 
+        request.CloseBatch();
         _applies.HandReads([request], _local.LeastIndex);
     }
 
     /// <summary>Requests the read index for the linearizable reads of the round.</summary>
     public void Flush(Instant now)
     {
-        if (_round.Count == 0)
+        if (_round.Count == 0 || (_core.HasOpenReads && now < _collectingEnd))
         {
             return;
         }
 
+        _round.ForEach(static request => request.CloseBatch());
+        _collectingEnd = now.After(_collectingMax);
         var status = _core.ReadIndex(now, out var ticket);
         if (status == ReadStatus.Accepted)
         {

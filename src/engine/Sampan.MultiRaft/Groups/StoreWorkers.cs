@@ -42,6 +42,7 @@ internal sealed class StoreWorkers
                 .. Enumerable.Range(0, threads.DiskApplyWorkers)
                     .Select(number => Make($"apply-disk-{number}", _diskApplyDelay)),
             ]);
+        Views = new ViewReader(dependencies.DiskReads ?? dependencies.Completions, dependencies.Completions);
         Commands = new CommandCheck(dependencies.Machines);
         Identity = new IdentityWorker(options, dependencies, LogWriter, Clock);
     }
@@ -66,6 +67,9 @@ internal sealed class StoreWorkers
 
     /// <summary>Takes, sends and receives snapshots.</summary>
     public SnapshotWorker SnapshotWorker { get; }
+
+    /// <summary>Reads the answers for other stores that state machines return as views.</summary>
+    public ViewReader Views { get; }
 
     /// <summary>Refuses commands that a member does not know.</summary>
     public CommandCheck Commands { get; }

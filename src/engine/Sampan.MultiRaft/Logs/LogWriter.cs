@@ -11,14 +11,12 @@ namespace Sampan.MultiRaft.Logs;
 /// </summary>
 /// <remarks>
 /// Safety relies on this order: 1. Tasks of a group arrive in order of their numbers, because one group worker enqueues
-/// them. 2. A batch takes the start of the queue. 3. <see cref="ILogStorage.Append"/> returns when the batch is
-/// durable, or throws and stops the store. 4. Only then are the messages of the batch's tasks sent and their numbers
-/// reported.
+/// them. 2. A batch keeps this order (<see cref="BatchSelection"/>). 3. <see cref="ILogStorage.Append"/> returns when
+/// the batch is durable, or throws and stops the store. 4. Only then are the messages of the batch's tasks sent and
+/// their numbers reported.
 /// </remarks>
 internal sealed class LogWriter : IWorker
 {
-    private const int PostponedMax = 4;
-
     private readonly ILogStorage _storage;
     private readonly ITransport _transport;
     private readonly MonotonicClock _clock;
@@ -26,12 +24,11 @@ internal sealed class LogWriter : IWorker
     private readonly TimeSpan _idleTick;
 
     private readonly Mailbox<LogItem> _mailbox = new();
+    private readonly BatchSelection _selection = new();
     private readonly List<LogItem> _batch = [];
     private readonly List<PersistTask> _tasks = [];
     private readonly List<StoreRecord> _records = [];
     private readonly List<StoreRecord> _refused = [];
-    private GroupMailbox? _input;
-    private int _postponed;
 
     // Rises before and after each round, so it is odd during a round. Only the writer changes it.
     private volatile int _progress;
@@ -68,15 +65,8 @@ internal sealed class LogWriter : IWorker
     /// <summary>Identifies the round that runs now; 0 if none does. Any thread.</summary>
     public int OpenRound => _progress is var progress && progress % 2 != 0 ? progress : 0;
 
-    /// <summary>
-    /// Sets the worker handle, before the start. <paramref name="input"/> is the mailbox of the group worker if both
-    /// share a thread, otherwise null.
-    /// </summary>
-    public void Bind(IWorkerHandle handle, GroupMailbox? input)
-    {
-        _input = input;
-        _mailbox.Bind(handle);
-    }
+    /// <summary>Sets the worker handle, before the start.</summary>
+    public void Bind(IWorkerHandle handle) => _mailbox.Bind(handle);
 
     /// <summary>Enqueues a write of a replica, and the target stores of its messages.</summary>
     public void Enqueue(ReplicaHost host, PersistTask task, IReadOnlyList<StoreId> targets) =>
@@ -99,14 +89,9 @@ internal sealed class LogWriter : IWorker
 
     private Instant WriteBatch()
     {
-        if (MustWaitForInput())
-        {
-            return Instant.Zero;
-        }
-
         if (_batch.Count == 0)
         {
-            _mailbox.TakeBatch(_batch, _storage.BatchBytesMax);
+            _mailbox.TakeSome(_batch, _selection.Begin(_clock.Now, _storage.BatchBytesMax));
         }
         else if (_clock.Now < _retryAt)
         {
@@ -134,18 +119,6 @@ internal sealed class LogWriter : IWorker
         _batch.Clear();
         _idleAt = _clock.Now.After(_idleTick);
         return _mailbox.IsEmpty ? _idleAt : Instant.Zero;
-    }
-
-    /// <summary>
-    /// Whether the group worker, which cannot run during a sync, should run first. Its waiting mail then joins this
-    /// batch, and no store needs another sync for it. Limited, so that a steady input delays no write for long.
-    /// </summary>
-    private bool MustWaitForInput()
-    {
-        var mustWait = _batch.Count == 0 && _postponed < PostponedMax && _input is { HasMail: true }
-            && !_mailbox.IsEmpty;
-        _postponed = mustWait ? _postponed + 1 : 0;
-        return mustWait;
     }
 
     /// <summary>

@@ -10,4 +10,10 @@ internal sealed class GroupLoad
 
     /// <summary>Bytes of their commands and queries.</summary>
     public long Bytes { get; set; }
+
+    /// <summary>The batch that linearizable reads can join; null if there is none.</summary>
+    public ReadBatch? Reads { get; set; }
+
+    /// <summary>The batch that local reads can join; null if there is none.</summary>
+    public ReadBatch? LocalReads { get; set; }
 }

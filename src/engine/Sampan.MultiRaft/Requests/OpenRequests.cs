@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.MultiRaft.Requests;
@@ -75,16 +76,10 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            if (_closed is not null)
-            {
-                return new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, _closed);
-            }
-
             var bytes = request.Payload.Length;
-            if (!HasCapacity(request.Load, bytes) && !FitsInReserve(request))
+            if (_closed is not null || (!HasCapacity(request.Load, bytes) && !FitsInReserve(request)))
             {
-                return new RaftException(
-                    RaftErrorCode.Busy, RequestOutcome.NotApplied, "too many requests are waiting on this store");
+                return Refusal();
             }
 
             if (request.Kind == RequestKind.Propose)
@@ -93,10 +88,63 @@ internal sealed class OpenRequests
             }
 
             Note(request.Load, 1, bytes);
-            request.Enlist(this, bytes, _newest);
-            _oldest ??= request;
-            _newest = request;
+            Enlist(request, bytes);
             return null;
+        }
+    }
+
+    /// <summary>
+    /// Adds a read to the open batch of its group, or fails it. Each read counts as a request. If the read opens a
+    /// batch, this returns the request of the batch, which the caller must pass to the group worker.
+    /// </summary>
+    public PendingRequest? Join(
+        JoinedRead read, RequestKind kind, GroupId group, GroupLoad load, PendingRequestPool pool)
+    {
+        lock (_gate)
+        {
+            if (_closed is null && HasCapacity(load, read.Query.Length))
+            {
+                Note(load, 1, read.Query.Length);
+                if ((kind == RequestKind.Read ? load.Reads : load.LocalReads) is { } open)
+                {
+                    open.Add(read);
+                    return null;
+                }
+
+                var batch = kind == RequestKind.Read ? load.Reads = new() : load.LocalReads = new();
+                batch.Add(read);
+                var request = pool.Rent();
+                request.Begin(kind, group, batch, load);
+                Enlist(request, bytes: 0);
+                return request;
+            }
+
+            read.Fail(Refusal());
+        }
+
+        read.Deliver(_completions);
+        return null;
+    }
+
+    /// <summary>Lets no more reads join the batch of a request.</summary>
+    public void CloseBatch(PendingRequest request)
+    {
+        lock (_gate)
+        {
+            Invariant.Holds(request.Load is not null);
+            var load = request.Load;
+            load.Reads = load.Reads == request.Batch ? null : load.Reads;
+            load.LocalReads = load.LocalReads == request.Batch ? null : load.LocalReads;
+        }
+    }
+
+    /// <summary>Frees the capacity of the answered reads of a batch that has further reads.</summary>
+    public void RemoveAnswered(PendingRequest request)
+    {
+        lock (_gate)
+        {
+            Invariant.Holds(request.Batch?.Unanswered is not null);
+            Note(request.Load, -request.Batch.Answered.Count, -request.Batch.Answered.Bytes);
         }
     }
 
@@ -105,7 +153,8 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            Note(request.Load, -1, -request.Bytes);
+            var (count, bytes) = request.Batch?.Answered ?? (1, request.Bytes);
+            Note(request.Load, -count, -bytes);
             var (older, newer) = request.Delist();
             _oldest = _oldest == request ? newer : _oldest;
             _newest = _newest == request ? older : _newest;
@@ -152,6 +201,19 @@ internal sealed class OpenRequests
     }
 
     // The caller holds the lock.
+    private RaftException Refusal() => _closed is not null
+        ? new(RaftErrorCode.Stopped, RequestOutcome.NotApplied, _closed)
+        : new(RaftErrorCode.Busy, RequestOutcome.NotApplied, "too many requests are waiting on this store");
+
+    // The caller holds the lock.
+    private void Enlist(PendingRequest request, int bytes)
+    {
+        request.Enlist(this, bytes, _newest);
+        _oldest ??= request;
+        _newest = request;
+    }
+
+    // The caller holds the lock.
     private bool HasCapacity(GroupLoad? load, int bytes)
     {
         var capacity = _options.RequestsMax - _count;
@@ -168,7 +230,7 @@ internal sealed class OpenRequests
             || (request.Kind == RequestKind.ReadFromLeader && request.Group == RemoteRequests.Address));
 
     // The caller holds the lock.
-    private void Note(GroupLoad? load, int requests, int bytes)
+    private void Note(GroupLoad? load, int requests, long bytes)
     {
         _count += requests;
         _bytes += bytes;

@@ -71,6 +71,9 @@ internal sealed class PendingRequest :
     /// <summary>A read that is an object; null if the payload is the query.</summary>
     public IStateReader? Reader { get; private set; }
 
+    /// <summary>The reads for which this request stands; null if it has a caller of its own.</summary>
+    public ReadBatch? Batch { get; private set; }
+
     /// <summary>The last status that a watcher has seen.</summary>
     public GroupStatus? Seen { get; private set; }
 
@@ -136,6 +139,13 @@ internal sealed class PendingRequest :
     {
         Begin(kind, group, ReadOnlyMemory<byte>.Empty);
         Reader = reader;
+    }
+
+    /// <summary>Starts a use for a batch of reads. No caller holds it, because each one awaits its read.</summary>
+    public void Begin(RequestKind kind, GroupId group, ReadBatch batch, GroupLoad load)
+    {
+        Begin(kind, group, ReadOnlyMemory<byte>.Empty);
+        (Batch, Load, _holders, _handle) = (batch, load, 1, NoToken);
     }
 
     /// <summary>Starts a use for a watcher of the status.</summary>
@@ -220,6 +230,34 @@ internal sealed class PendingRequest :
         Release();
     }
 
+    /// <summary>Worker: lets no more reads join, if this is a batch.</summary>
+    public void CloseBatch()
+    {
+        if (Batch is not null)
+        {
+            _open?.CloseBatch(this);
+        }
+    }
+
+    /// <summary>
+    /// Worker: delivers the answered reads of a batch, and releases the request after the last one. Their capacity is
+    /// freed first, because their callers can send the next requests at once.
+    /// </summary>
+    public void DeliverReads(ICompletionQueue completions)
+    {
+        Invariant.Holds(Batch is not null && _open is not null);
+        if (Batch.Unanswered is not null)
+        {
+            _open.RemoveAnswered(this);
+            Batch.Deliver(completions);
+            return;
+        }
+
+        TryLetGo();
+        Batch.Deliver(completions);
+        Release();
+    }
+
     /// <summary>Worker: the request succeeded. Releases the request.</summary>
     public void Settle(ICompletionQueue completions) => Settle(default(ApplyResult), completions);
 
@@ -286,6 +324,14 @@ internal sealed class PendingRequest :
         ICompletionQueue completions,
         Exception? cause = null)
     {
+        if (Batch is not null)
+        {
+            CloseBatch();
+            Batch.Fail(code, message, cause);
+            DeliverReads(completions);
+            return;
+        }
+
         if (TryLetGo())
         {
             // The term that a proposal needs has ended.
@@ -387,6 +433,7 @@ internal sealed class PendingRequest :
             Payload = default;
             Envelope = default;
             Reader = null;
+            Batch = null;
             Seen = null;
             Term = null;
             Change = null;

@@ -6,8 +6,13 @@ namespace Sampan.MultiRaft.Requests;
 internal sealed class PendingRequestPool
 {
     private const int KeptMax = 4096;
+    private const int ReturnsPerCount = 64;
 
     private readonly ConcurrentQueue<PendingRequest> _free = new();
+
+    // Counting the queue is slow, so only every so many requests do it. Races only move the next count.
+    private int _untilCount;
+    private bool _isFull;
 
     /// <summary>Takes an unused request or creates one.</summary>
     public PendingRequest Rent() => _free.TryDequeue(out var request) ? request : new PendingRequest(this);
@@ -15,7 +20,12 @@ internal sealed class PendingRequestPool
     /// <summary>Returns a released request.</summary>
     public void Return(PendingRequest request)
     {
-        if (_free.Count < KeptMax)
+        if (--_untilCount < 0)
+        {
+            (_untilCount, _isFull) = (ReturnsPerCount, _free.Count >= KeptMax);
+        }
+
+        if (!_isFull)
         {
             _free.Enqueue(request);
         }

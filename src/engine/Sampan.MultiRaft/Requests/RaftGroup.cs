@@ -6,7 +6,7 @@ using Sampan.Raft;
 
 namespace Sampan.MultiRaft.Requests;
 
-/// <summary>The public handle of a group. Every call becomes a pending request in its worker's mailbox.</summary>
+/// <summary>The public handle of a group. Each call becomes a pending request, or joins a batch of reads.</summary>
 internal sealed class RaftGroup : IRaftGroup
 {
     private readonly StoreOptions _options;
@@ -57,12 +57,24 @@ internal sealed class RaftGroup : IRaftGroup
     /// <inheritdoc/>
     public ValueTask<ReadResult> ReadAsync(
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation) =>
-        PostRead(KindOf(consistency), query, cancellation);
+        cancellation.IsCancellationRequested
+            ? ValueTask.FromCanceled<ReadResult>(cancellation)
+            : new(Join(new JoinedRead(query.ToArray(), reader: null), consistency, cancellation), token: 0);
 
     /// <inheritdoc/>
-    public ValueTask<ReadResult> ReadFromLeaderAsync(
-        ReadOnlyMemory<byte> query, CancellationToken cancellation) =>
-        PostRead(RequestKind.ReadFromLeader, query, cancellation);
+    public ValueTask<ReadResult> ReadFromLeaderAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation)
+    {
+        if (cancellation.IsCancellationRequested)
+        {
+            return ValueTask.FromCanceled<ReadResult>(cancellation);
+        }
+
+        var request = _pool.Rent();
+        request.Begin(RequestKind.ReadFromLeader, Id, query);
+        var token = request.Token;
+        Post(request, cancellation);
+        return new ValueTask<ReadResult>(request, token);
+    }
 
     /// <inheritdoc/>
     [OverloadResolutionPriority(-1)]
@@ -72,6 +84,12 @@ internal sealed class RaftGroup : IRaftGroup
         if (cancellation.IsCancellationRequested)
         {
             return ValueTask.FromCanceled(cancellation);
+        }
+
+        // A reader that freezes a large state may need another thread, for which other reads must not wait.
+        if (reader is not IFreezingReader)
+        {
+            return new ValueTask(Join(new JoinedRead(query: default, reader), consistency, cancellation), token: 0);
         }
 
         var request = _pool.Rent();
@@ -108,19 +126,11 @@ internal sealed class RaftGroup : IRaftGroup
     private static RequestKind KindOf(ReadConsistency consistency) =>
         consistency == ReadConsistency.Linearizable ? RequestKind.Read : RequestKind.ReadLocal;
 
-    private ValueTask<ReadResult> PostRead(
-        RequestKind kind, ReadOnlyMemory<byte> query, CancellationToken cancellation)
+    private JoinedRead Join(JoinedRead read, ReadConsistency consistency, CancellationToken cancellation)
     {
-        if (cancellation.IsCancellationRequested)
-        {
-            return ValueTask.FromCanceled<ReadResult>(cancellation);
-        }
-
-        var request = _pool.Rent();
-        request.Begin(kind, Id, query);
-        var token = request.Token;
-        Post(request, cancellation);
-        return new ValueTask<ReadResult>(request, token);
+        read.ObserveCancellation(cancellation);
+        _mailbox.Join(read, KindOf(consistency), Id, _load, _pool);
+        return read;
     }
 
     private ValueTask<ApplyResult> PostProposal(

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.MultiRaft.Applying;
 using Sampan.MultiRaft.Groups;
 using Sampan.MultiRaft.Peers;
 
@@ -242,16 +242,20 @@ internal sealed class RemoteRequests
 
     private static ReadResult AnswerOf(ApplyResult applied) => new(applied.Position, applied.Result, View: null);
 
-    private static ReadResult AnswerOf(ReadResult read)
+    private async ValueTask<ReadResult> ReadAsync(
+        IRaftGroup group, ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation)
     {
-        var answer = read;
-        return MachineCall.Try(read, view => answer = view.WithoutView()) is { } thrown
+        var read = await group.ReadAsync(query, consistency, cancellation).ConfigureAwait(false);
+        var answer = _store.Views.ReadAsync(read, cancellation).AsTask();
+        await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return answer.Exception?.InnerException is { } thrown
+            and not (InvariantViolationException or RaftException { Code: RaftErrorCode.Busy })
             ? throw new RaftException(
                 RaftErrorCode.ReadFailed,
                 RequestOutcome.NotApplied,
                 $"the state machine failed to answer this read: {thrown.Message}",
                 thrown)
-            : answer;
+            : await answer.ConfigureAwait(false);
     }
 
     private static byte[] Encode(byte kind, GroupId group, ReadOnlyMemory<byte> payload)
@@ -289,20 +293,18 @@ internal sealed class RemoteRequests
         return message.Span[0] switch
         {
             Command => AnswerOf(await group.ProposeAsync(payload, cancellation).ConfigureAwait(false)),
-            Query => AnswerOf(
-                await group.ReadAsync(payload, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false)),
+            Query => await ReadAsync(group, payload, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false),
             _ => await ReadReplicaAsync(group, payload, cancellation).ConfigureAwait(false),
         };
     }
 
     // The answer begins with the length (4) and the bytes of the configuration.
-    private static async ValueTask<ReadResult> ReadReplicaAsync(
+    private async ValueTask<ReadResult> ReadReplicaAsync(
         IRaftGroup group, ReadOnlyMemory<byte> query, CancellationToken cancellation)
     {
         try
         {
-            var read = AnswerOf(
-                await group.ReadAsync(query, ReadConsistency.Local, cancellation).ConfigureAwait(false));
+            var read = await ReadAsync(group, query, ReadConsistency.Local, cancellation).ConfigureAwait(false);
             var members = ConfigurationCodec.Encode(group.Status.Configuration);
             byte[] answer = [0, 0, 0, 0, .. members, .. read.Answer.Span];
             BinaryPrimitives.WriteInt32LittleEndian(answer, members.Length);

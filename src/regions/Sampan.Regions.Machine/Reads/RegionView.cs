@@ -16,12 +16,13 @@ namespace Sampan.Regions.Machine.Reads;
 /// A region at one point in time, and a query about it. One thread at a time can use it, while more commands are
 /// applied.
 /// </summary>
-internal sealed class RegionView : IAnswer
+internal sealed class RegionView : IDividedAnswer
 {
     private readonly GroupId _region;
     private readonly RegionKeys _keys;
     private readonly IStorageView _view;
     private readonly ReadOnlyMemory<byte> _query;
+    private KeyReads? _reads;
 
     /// <summary>A view that disposes the one of the storage.</summary>
     public RegionView(
@@ -52,6 +53,23 @@ internal sealed class RegionView : IAnswer
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> ReadAnswer() => Answer();
 
+    /// <inheritdoc/>
+    public IReadOnlyList<Action>? PlanReads(int readsMax)
+    {
+        if (RequestFormat.TryReadResultQuery(_query.Span, out _))
+        {
+            return null;
+        }
+
+        var (kind, fields) = RegionFormat.SplitQuery(_query);
+        return kind switch
+        {
+            RegionQueryKind.Get or RegionQueryKind.GetEach => FindReads(kind, new(fields))?.Plan(readsMax) ?? [],
+            RegionQueryKind.Describe => [],
+            _ => null,
+        };
+    }
+
     /// <summary>
     /// Answers the query; this can read from the disk. The answer is a <see cref="RegionResult"/>, or the result of a
     /// command for which the query asks.
@@ -80,8 +98,8 @@ internal sealed class RegionView : IAnswer
 
         var result = kind switch
         {
-            RegionQueryKind.Get => Get(body),
-            RegionQueryKind.GetEach => GetEach(body),
+            RegionQueryKind.Get when FindReads(kind, body) is { } reads => Get(reads),
+            RegionQueryKind.GetEach when FindReads(kind, body) is { } reads => GetEach(reads),
             RegionQueryKind.Scan or RegionQueryKind.ScanBack or RegionQueryKind.ScanKeys or RegionQueryKind.Count =>
                 Scan(body, kind),
             RegionQueryKind.Describe => With(RegionStatus.Done),
@@ -123,14 +141,23 @@ internal sealed class RegionView : IAnswer
             : [];
     }
 
-    private RegionResult Get(ByteReader body)
+    // Returns null if the query is invalid.
+    private KeyReads? FindReads(RegionQueryKind kind, ByteReader body)
     {
-        var key = body.Bytes();
-        if (!body.IsComplete)
+        if (_reads is not null)
         {
-            return With(RegionStatus.Invalid);
+            return _reads;
         }
 
+        var keys = kind == RegionQueryKind.GetEach ? BatchFormat.TryReadKeys(body)
+            : body.Bytes() is var key && body.IsComplete ? [key]
+            : null;
+        return _reads = keys is null ? null : new KeyReads(_view, _keys, keys);
+    }
+
+    private RegionResult Get(KeyReads reads)
+    {
+        var key = reads.Keys[0];
         if (!Report.Serves(key.Span))
         {
             return With(RegionStatus.NotHere);
@@ -138,7 +165,7 @@ internal sealed class RegionView : IAnswer
 
         return HasIntent(key.Span)
             ? Delay(key, KeyRange.Of(key.Span))
-            : new RegionResult { Status = RegionStatus.Done, Revision = Report.Revision, Found = [Read(key.Span)] };
+            : new RegionResult { Status = RegionStatus.Done, Revision = Report.Revision, Found = [Read(reads, 0)] };
     }
 
     private RegionResult Delay(ReadOnlyMemory<byte> key, KeyRange read)
@@ -163,13 +190,9 @@ internal sealed class RegionView : IAnswer
     }
 
     // See BatchFormat.ResultOfGet.
-    private RegionResult GetEach(ByteReader body)
+    private RegionResult GetEach(KeyReads reads)
     {
-        if (BatchFormat.TryReadKeys(body) is not { } keys)
-        {
-            return With(RegionStatus.Invalid);
-        }
-
+        var keys = reads.Keys;
         var (found, servesAll) = (new List<FoundKey>(keys.Length), true);
         for (var bytes = 0; found.Count < keys.Length && bytes < RegionLimits.PageBytes;)
         {
@@ -181,14 +204,14 @@ internal sealed class RegionView : IAnswer
             }
 
             servesAll &= Report.Serves(key);
-            found.Add(Read(key));
+            found.Add(Read(reads, found.Count));
             bytes += found[^1].Value.Length;
         }
 
         return new RegionResult { Status = RegionStatus.Done, Found = found, Region = servesAll ? null : Report };
     }
 
-    private FoundKey Read(ReadOnlySpan<byte> key) => _view.TryRead(_keys.Key(key), out var bytes)
+    private FoundKey Read(KeyReads reads, int position) => reads.Read(position) is { IsEmpty: false } bytes
         && StoredValue.Decode(bytes) is var stored && !stored.HasExpired(TimeTicks)
             ? new FoundKey(default, stored.Revision, stored.Value) { ExpiresTicks = stored.ExpiresTicks }
             : default;

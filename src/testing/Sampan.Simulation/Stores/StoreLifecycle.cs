@@ -26,7 +26,7 @@ internal sealed class StoreLifecycle : IWorkerAlarm
     private const ulong SeedsPerEarlyStart = 16;
 
     private static readonly string[] _threadNames =
-        ["raft", "group-0", "apply-worker", "log-writer", "snapshot-worker"];
+        ["group-0", "apply-worker", "log-writer", "snapshot-worker"];
 
     private readonly SimulationWorld _world;
     private readonly SimulatedStore _owner;
@@ -71,12 +71,12 @@ internal sealed class StoreLifecycle : IWorkerAlarm
         Machines = new SimulatedMachines(owner.Id, world.Part, world.Machine, world.Checkers, saves);
         Events = new StoreEvents(world, owner.Id, _image, Process);
         _options = DrawOptions(world, owner, prng);
-        _threads = new StoreThreads
+        var workers = prng.Chance(1, 4)
+            ? StoreThreads.For(processors: 16)
+            : new() { GroupWorkers = prng.Chance(1, 8) ? 2 : 1, ApplyWorkers = (int)(owner.Id.Value % 2) + 1 };
+        _threads = workers with
         {
-            GroupWorkers = prng.Chance(1, 8) ? 2 : 1,
-            ApplyWorkers = (int)(owner.Id.Value % 2) + 1,
             DiskApplyWorkers = world.Shape.HasDurableMachines || world.Shape.HasQueue ? 2 : 0,
-            IsFused = prng.Chance(1, 2),
         };
         _prng = prng.Fork();
     }

@@ -5,7 +5,7 @@ namespace Sampan.Testing.Workers;
 
 /// <summary>
 /// Completes requests as events. They run later than the local time of the worker that completed them, and never during
-/// its round. The completions of one worker keep their order. A crash cancels those that are later than it.
+/// its round. As on the thread pool, they can overtake each other. A crash cancels those that are later than it.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SimulatedCompletionQueue : ICompletionQueue
@@ -17,8 +17,7 @@ public sealed class SimulatedCompletionQueue : ICompletionQueue
     /// <inheritdoc/>
     public void Enqueue(ICompletion completion)
     {
-        var wanted = _process.Now.After(_process.Latencies.Completion.Draw(_process.Prng));
-        var arrival = _process.Orders.Completions.Next(wanted);
+        var arrival = _process.Now.After(_process.Latencies.Completion.Draw(_process.Prng));
         _process.Timeline.Schedule(arrival, () =>
         {
             if (_process.IsAlive)

@@ -8,7 +8,4 @@ internal sealed class SimulatedOrders
 
     /// <summary>The order of what it sends to other processes.</summary>
     public ArrivalOrder Sends { get; } = new();
-
-    /// <summary>The order of its completions.</summary>
-    public ArrivalOrder Completions { get; } = new();
 }

@@ -19,19 +19,19 @@ internal sealed class StressStore : IStateMachineFactory, IStoreEvents, IWorkerA
     private readonly int _number;
     private readonly int[] _ports;
     private readonly string _path;
-    private readonly bool _isFused;
+    private readonly bool _isSmall;
     private readonly TaskCompletionSource _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<string> _said = new();
     private PeerTransport? _transport;
     private BuiltStore? _store;
     private int _life;
 
-    public StressStore(int number, int[] ports, string path, bool isFused)
+    public StressStore(int number, int[] ports, string path, bool isSmall)
     {
         _number = number;
         _ports = ports;
         _path = Path.Combine(path, $"{number}");
-        _isFused = isFused;
+        _isSmall = isSmall;
     }
 
     /// <summary>Completes only if a worker of any process run throws an exception.</summary>
@@ -59,7 +59,7 @@ internal sealed class StressStore : IStateMachineFactory, IStoreEvents, IWorkerA
         _store = StoreBuilder.Build(new StoreParts
         {
             Options = Options(),
-            Threads = new StoreThreads { IsFused = _isFused, GroupWorkers = _isFused ? 1 : 2 },
+            Threads = StoreThreads.For(processors: _isSmall ? 2 : 16),
             Files = new OsFileSystem(),
             DataPath = _path,
             SegmentBytes = 128 * 1024,
@@ -149,7 +149,7 @@ internal sealed class StressStore : IStateMachineFactory, IStoreEvents, IWorkerA
         Peers = [.. Others().Select(IdOf)],
         ElectionTimeout = TimeSpan.FromMilliseconds(500),
         HeartbeatInterval = TimeSpan.FromMilliseconds(50),
-        LeaseReads = _isFused,
+        LeaseReads = _isSmall,
         AppendBytesMax = 1024,
         InflightMessagesMax = 4,
         CommandBytesMax = 64,

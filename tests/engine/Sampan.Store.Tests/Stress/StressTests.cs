@@ -49,12 +49,12 @@ public sealed class StressTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Clients_see_one_order_whatever_threads_do(bool isFused)
+    public async Task Clients_see_one_order_whatever_threads_do(bool isSmall)
     {
         var setting = Environment.GetEnvironmentVariable("SAMPAN_STRESS");
         var requests = int.TryParse(setting, CultureInfo.InvariantCulture, out var set) ? set : 400;
         var ports = Ports.Take(StoreCount);
-        _stores = [.. Enumerable.Range(0, StoreCount).Select(i => new StressStore(i, ports, _path, isFused))];
+        _stores = [.. Enumerable.Range(0, StoreCount).Select(i => new StressStore(i, ports, _path, isSmall))];
         Array.ForEach(_stores, store => store.Start());
         await WithinPatienceAsync(CreateAsync());
         await WithinPatienceAsync(AllClientsAsync(requests / 2, seed: 1));

@@ -29,8 +29,7 @@ internal sealed class FailingFiles : IFileSystem
     /// <summary>Files whose path begins like this get no further bytes, as on a full disk.</summary>
     public string? FullPath { get; set; }
 
-    // The thread that writes the log has one of these names. The number of processors decides which.
-    private bool Fails => IsBroken || (IsBrokenForWriter && Thread.CurrentThread.Name is "raft" or "log-writer");
+    private bool Fails => IsBroken || (IsBrokenForWriter && Thread.CurrentThread.Name is "log-writer");
 
     public IFile Open(string path, FileOpenMode mode) => IsFull && mode == FileOpenMode.CreateNew
         ? throw new FileSystemException(FileFailure.NoSpace, "open", path, "No space left on device")

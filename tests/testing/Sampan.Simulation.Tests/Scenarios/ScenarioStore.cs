@@ -243,7 +243,7 @@ internal sealed class ScenarioStore : IStateMachineFactory, IStoreEvents, IWorke
             CompactionMarginEntries = (ulong)_prng.NextBelow(20),
             CommandBytesMax = 1024,
         },
-        Threads = new StoreThreads { IsFused = _prng.Chance(1, 2) },
+        Threads = new StoreThreads { GroupWorkers = _prng.Chance(1, 2) ? 1 : 4 },
         Files = Files,
         DataPath = DataPath,
         SegmentBytes = 128 * 1024,

@@ -1,0 +1,120 @@
+using System.Runtime.ExceptionServices;
+using Sampan.Base;
+
+namespace Sampan.MultiRaft.Abstractions;
+
+/// <summary>
+/// Reads the answers that state machines return as views. What needs the disk runs on the threads for disk reads, so
+/// those reads overlap, and neither a worker nor the thread pool waits for them. Any thread.
+/// </summary>
+internal sealed class ViewReader(ICompletionQueue diskReads, ICompletionQueue completions)
+{
+    /// <summary>The number of reads that a store lets its disk serve at the same time.</summary>
+    public const int ReadsAtOnce = 32;
+
+    /// <summary>The number of views that may wait for the disk. Further ones are refused as busy.</summary>
+    public const int WaitingMax = 16 * 1024;
+
+    // Guards the number of waiting views, and the fields of each wave. No other code is called while it is held.
+    private readonly Lock _gate = new();
+    private int _waiting;
+
+    /// <summary>Returns what <see cref="ReadResult.WithoutView"/> returns, and throws what it throws.</summary>
+    public ValueTask<ReadResult> ReadAsync(ReadResult read, CancellationToken cancellation) =>
+        read.View is null ? new(read) : new(ReadViewAsync(read, cancellation).WaitAsync(cancellation));
+
+    // The view is disposed only after its reads, also if the caller no longer waits.
+    private async Task<ReadResult> ReadViewAsync(ReadResult read, CancellationToken cancellation)
+    {
+        if (read.View is not IAnswer answer)
+        {
+            return read.WithoutView();
+        }
+
+        using (answer)
+        {
+            while ((answer as IDividedAnswer)?.PlanReads(ReadsAtOnce) is { } reads)
+            {
+                if (reads.Count == 0)
+                {
+                    return new ReadResult(read.Applied, answer.ReadAnswer(), View: null);
+                }
+
+                await RunAsync(reads, cancellation).ConfigureAwait(false);
+            }
+
+            var whole = default(ReadOnlyMemory<byte>);
+            await RunAsync([() => whole = answer.ReadAnswer()], cancellation).ConfigureAwait(false);
+            return new ReadResult(read.Applied, whole, View: null);
+        }
+    }
+
+    private async Task RunAsync(IReadOnlyList<Action> reads, CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            _waiting = _waiting < WaitingMax ? _waiting + 1 : throw new RaftException(
+                RaftErrorCode.Busy, RequestOutcome.NotApplied, "too many reads are waiting for the disk of this store");
+        }
+
+        var wave = new Wave { Left = reads.Count };
+        foreach (var read in reads)
+        {
+            diskReads.Enqueue(new DiskRead(this, wave, read, cancellation));
+        }
+
+        await wave.Task.ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        wave.Failure?.Throw();
+    }
+
+    private void End(Wave wave, ExceptionDispatchInfo? failure)
+    {
+        lock (_gate)
+        {
+            wave.Failure ??= failure;
+            if (--wave.Left > 0)
+            {
+                return;
+            }
+
+            _waiting--;
+        }
+
+        // The caller's code must not run on a thread for disk reads.
+        completions.Enqueue(wave);
+    }
+
+    // The reads of one view that run at the same time.
+    private sealed class Wave : TaskCompletionSource, ICompletion
+    {
+        public int Left { get; set; }
+
+        public ExceptionDispatchInfo? Failure { get; set; }
+
+        public void Complete() => SetResult();
+    }
+
+    private sealed class DiskRead(ViewReader owner, Wave wave, Action read, CancellationToken cancellation)
+        : ICompletion
+    {
+        public void Complete()
+        {
+            ExceptionDispatchInfo? failure = null;
+            try
+            {
+                if (!cancellation.IsCancellationRequested)
+                {
+                    read();
+                }
+            }
+            catch (Exception exception)
+            {
+                // The caller gets it, as if it had read the view itself.
+                failure = ExceptionDispatchInfo.Capture(exception);
+            }
+
+            owner.End(wave, failure);
+        }
+    }
+}
