@@ -7,21 +7,25 @@ namespace Sampan.Load.Queues;
 
 /// <summary>
 /// Measures small writes beside bulk work. They begin at a fixed rate, because a caller that waits for each write would
-/// send most of them in the quiet moments.
+/// send most of them in the quiet moments. Puts to a separate cluster show what the shared machine costs.
 /// </summary>
-internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnection etcd)
+internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnection etcd, EtcdConnection separate)
 {
-    private const string Topic = "bulk", Loops = "two CPU loops", Producer = "a producer";
-    private const int Partitions = 12, Messages = 150_000, ImportedKeys = 50_000, Replaced = 2;
+    private const string Topic = "bulk", Producer = "a producer";
+    private const int Partitions = 12, Messages = 150_000, ImportedKeys = 50_000, Replaced = 2, SeparatePorts = 10;
 
-    private readonly List<(string Work, double Etcd, double Keys, double Seconds)> _results = [];
+    private readonly List<(string Work, double[][] Puts, double Seconds)> _results = [];
     private int _puts;
 
-    /// <summary>Returns the median times of puts, as multiples of those beside two CPU loops.</summary>
+    /// <summary>Returns the times of puts, as multiples of those of the separate cluster.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
         using var cluster = await RegionCluster.StartWithQueueAsync(run);
         using var etcd = new EtcdConnection(new EtcdClientOptions { Endpoints = [RegionCluster.AddressOf(0)] });
+        using var other = new ServerCluster(Programs.Sampan, offset: SeparatePorts);
+        await other.StartAsync(run.Cancellation);
+        using var separate = new EtcdConnection(
+            new EtcdClientOptions { Endpoints = [ServerCluster.UrlOf(SeparatePorts)] });
         var file = Path.GetTempFileName();
         try
         {
@@ -32,7 +36,7 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
                 return FormattableString.Invariant($"k{number:D9}\t{Convert.ToBase64String(value)}");
             });
             await File.WriteAllLinesAsync(file, lines, run.Cancellation);
-            return await new Neighbors(run, cluster, etcd).MeasureAsync(file);
+            return await new Neighbors(run, cluster, etcd, separate).MeasureAsync(file);
         }
         finally
         {
@@ -44,18 +48,17 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
     {
         await KafkaClients.CreateTopicAsync(Topic, Partitions, run.Cancellation);
         await cluster.Store.PutAsync("a", "1");
-        await etcd.WriteAsync(new EtcdTransaction().Put("a", "1", 0), run.Cancellation);
+        await Task.WhenAll(PutAsync(etcd, "a"), PutAsync(separate, "a"));
         await ProduceAsync();
         var alone = new List<double>();
         for (var round = 0; round < run.Runs; round++)
         {
-            // Members hold large batches back for five seconds after the last write of a key.
+            // Members hold large batches back for some seconds after the last write of a key.
             await Task.Delay(TimeSpan.FromSeconds(6), run.Time, run.Cancellation);
             var begun = run.Time.GetTimestamp();
             await ProduceAsync();
             alone.Add(run.Time.GetElapsedTime(begun).TotalSeconds);
             run.Note($"the producer alone: {Messages / alone[^1]:N0} messages a second");
-            await ProbeAsync(Loops, Task.WhenAll(SpinAsync(), SpinAsync()));
             await ProbeAsync(Producer, ProduceAsync());
             await ProbeAsync("an import", ImportAsync(file));
         }
@@ -64,10 +67,6 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
         cluster.Kill(Replaced);
         await cluster.ReplaceAsync(Replaced);
         await ProbeAsync("the copying of regions", cluster.AwaitRepairAsync(before));
-        var medians = _results.GroupBy(one => one.Work, StringComparer.Ordinal).Select(all => (
-            Work: all.Key,
-            Etcd: RegionRun.Median(all.Select(one => one.Etcd)),
-            Keys: RegionRun.Median(all.Select(one => one.Keys)))).ToArray();
         var shared = _results.Where(one => one.Work is Producer).Select(one => one.Seconds);
         return
         [
@@ -75,50 +74,75 @@ internal sealed class Neighbors(RegionRun run, RegionCluster cluster, EtcdConnec
             {
                 IsMinimum = true,
             },
-            .. medians.Skip(1).SelectMany(one => new Figure[]
+            .. _results.Select(one => one.Work).Distinct(StringComparer.Ordinal).SelectMany(work => new Figure[]
             {
-                new($"Latency of an etcd put beside {one.Work}", one.Etcd / medians[0].Etcd, 4, "x"),
-                new($"Latency of a key-value put beside {one.Work}", one.Keys / medians[0].Keys, 4, "x"),
+                new($"Median of an etcd put beside {work}", Compare(work, kind: 1, 0.5), 1.5, "x"),
+                new($"p99 of an etcd put beside {work}", Compare(work, kind: 1, 0.99), 2, "x"),
+                new($"Median of a key-value put beside {work}", Compare(work, kind: 2, 0.5), 1.5, "x"),
+                new($"p99 of a key-value put beside {work}", Compare(work, kind: 2, 0.99), 2, "x"),
             }),
         ];
     }
 
+    private double Compare(string work, int kind, double part)
+    {
+        return Quantile(kind) / Quantile(0);
+
+        double Quantile(int ofKind)
+        {
+            double[] all =
+            [
+                .. _results.Where(one => string.Equals(one.Work, work, StringComparison.Ordinal))
+                    .SelectMany(one => one.Puts[ofKind]).Order(),
+            ];
+            return all[(int)(part * all.Length)];
+        }
+    }
+
+    private async Task PutAsync(EtcdConnection to, string key) =>
+        await to.WriteAsync(new EtcdTransaction().Put(key, "1", 0), run.Cancellation);
+
     private Task ProduceAsync() => KafkaClients.FillAsync(Topic, Partitions, Messages, run.Cancellation);
 
-    private Task SpinAsync() => RunAsync(
-        "timeout", 124, FormattableString.Invariant($"{run.Duration.TotalSeconds}"), "sh", "-c", "while :; do :; done");
-
-    private Task ImportAsync(string file) =>
-        RunAsync(Programs.Sampan, 0, "kv", "import", file, "--endpoints", RegionCluster.AddressOf(0));
-
-    private async Task RunAsync(string program, int exitCode, params string[] arguments)
+    private async Task ImportAsync(string file)
     {
-        var (code, _, error) = await ChildProcess.RunAsync(new(program, arguments), cancellation: run.Cancellation);
-        if (code != exitCode)
+        string[] arguments = ["kv", "import", file, "--endpoints", RegionCluster.AddressOf(0)];
+        var (code, _, error) = await ChildProcess.RunAsync(
+            new(Programs.Sampan, arguments), cancellation: run.Cancellation);
+        if (code != 0)
         {
-            throw new InvalidOperationException($"{program} has failed: {error}");
+            throw new InvalidOperationException($"The import has failed: {error}");
         }
     }
 
     private async Task ProbeAsync(string name, Task work)
     {
-        var (begun, ofEtcd, ofKeys) = (run.Time.GetTimestamp(), new List<Task<double>>(), new List<Task<double>>());
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(25), run.Time);
+        Func<string, Task>[] kinds =
+        [
+            key => PutAsync(separate, key),
+            key => PutAsync(etcd, key),
+            key => cluster.Store.PutAsync(key, "1").AsTask(),
+        ];
+        var (begun, begunPuts) = (run.Time.GetTimestamp(), Array.ConvertAll(kinds, _ => new List<Task<double>>()));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(16), run.Time);
         do
         {
             var key = FormattableString.Invariant($"a{_puts++}");
-            ofEtcd.Add(TimeAsync(() => etcd.WriteAsync(new EtcdTransaction().Put(key, "1", 0), run.Cancellation)));
-            await timer.WaitForNextTickAsync(run.Cancellation);
-            ofKeys.Add(TimeAsync(() => cluster.Store.PutAsync(key, "1").AsTask()));
+            foreach (var (put, all) in kinds.Zip(begunPuts))
+            {
+                all.Add(TimeAsync(() => put(key)));
+                await timer.WaitForNextTickAsync(run.Cancellation);
+            }
         }
-        while (await timer.WaitForNextTickAsync(run.Cancellation) && !work.IsCompleted);
+        while (!work.IsCompleted);
 
         var seconds = run.Time.GetElapsedTime(begun).TotalSeconds;
         await work;
-        var etcdPut = RegionRun.Median(await Task.WhenAll(ofEtcd));
-        var keyPut = RegionRun.Median(await Task.WhenAll(ofKeys));
-        _results.Add((name, etcdPut, keyPut, seconds));
-        run.Note($"beside {name} ({seconds:F1} s): etcd put {etcdPut:F1} ms, key-value put {keyPut:F1} ms");
+        var puts = await Task.WhenAll(begunPuts.Select(Task.WhenAll));
+        _results.Add((name, puts, seconds));
+        var medians = string.Join(
+            ", ", puts.Select(all => FormattableString.Invariant($"{RegionRun.Median(all):F1} ({all.Max():F0})")));
+        run.Note($"beside {name} ({seconds:F1} s), median (longest) ms of separate, etcd, key-value puts: {medians}");
     }
 
     private async Task<double> TimeAsync(Func<Task> put)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Sampan.TestSupport;
+using Sampan.TestSupport.Processes;
 
 namespace Sampan.Load.Replicas;
 
@@ -67,6 +68,9 @@ internal sealed class NodeCluster : IDisposable
             return _processes.Sum(process => process.TotalProcessorTime.TotalSeconds);
         }
     }
+
+    /// <summary>Sends a signal to all members: <c>STOP</c> or <c>CONT</c>.</summary>
+    public void Signal(string signal) => _processes.ForEach(process => ChildProcess.Signal(signal, process.Id));
 
     /// <summary>Waits for a leader, sends it an order, and returns its answer.</summary>
     public async Task<string> AskLeaderAsync(string order)

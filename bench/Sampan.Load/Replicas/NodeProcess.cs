@@ -28,6 +28,7 @@ internal sealed class NodeProcess
         await using var node = system switch
         {
             "sampan" => await SampanNode.StartAsync(member, ports, path),
+            "typed" => await TypedNode.StartAsync(member, ports, path),
             "keys" => await KeyValueNode.StartAsync(member, ports, path),
             "dotnext" => await DotNextNode.StartAsync(member, ports, path),
             _ => throw new ArgumentException($"unknown system {system}", nameof(system)),

@@ -19,6 +19,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
         only.AcceptOnlyFromAmong("sampan", "dotnext");
         var defaults = new Option<bool>("--defaults") { Description = "Runs members with default runtime settings." };
         var keys = new Option<bool>("--keys") { Description = "Measures the key-value store, with values of 256 B." };
+        var typed = new Option<bool>("--typed") { Description = "Also measures Group<T>, with commands as JSON." };
         var other = new Option<FileInfo>("--other")
         {
             Description = "Compares with this Sampan.Load.dll of another build, instead of DotNext.",
@@ -38,7 +39,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
             "Measures three members of Sampan and of DotNext.Net.Cluster that are embedded in a program, alternately.\n"
             + "The callers are in the leader's process; a pair has 108 bytes.")
         {
-            runs, seconds, clients, only, defaults, keys, other, outside, warmUp,
+            runs, seconds, clients, only, defaults, keys, typed, other, outside, warmUp,
         };
         command.SetAction(async (parsed, _) =>
         {
@@ -53,10 +54,12 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
                 ("sampan", _, _) or (_, "keys", "dotnext") => [own],
                 _ => [own, peer],
             };
+            var typedOnes = all.Where(one => one.System is "sampan" && parsed.GetValue(typed))
+                .Select(one => one with { Name = $"{one.Name}, Group<T>", System = "typed" });
             var callers = (parsed.GetValue(clients) ?? string.Empty).Split(',');
             var replication = new Replication(
                 parsed.GetValue(runs), parsed.GetValue(seconds), callers, parsed.GetValue(warmUp));
-            var results = await replication.RunAsync([.. all, .. FindPeer(parsed.GetValue(outside))]);
+            var results = await replication.RunAsync([.. all, .. typedOnes, .. FindPeer(parsed.GetValue(outside))]);
             var table = ResultTable.Of(results);
             await Console.Out.WriteLineAsync($"{table} {replication._failedRuns} failed runs are not in the table.");
         });
@@ -80,7 +83,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
         return [];
     }
 
-    // Each cluster is warmed up once, and is idle while the other one is measured.
+    // Each cluster is warmed up once, and is suspended while the other one is measured.
     private async Task<List<Measurement>> RunAsync(Contender[] contenders)
     {
         var (clusters, results) = (new List<NodeCluster>(), new List<Measurement>());
@@ -90,16 +93,29 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
             {
                 clusters.Add(new NodeCluster(contender, _time));
                 // Compiles the code, and fills the map.
-                for (var left = contender.System is null ? peerWarmUp : 20; left > 0; left -= 10)
+                for (var left = contender.System is null ? peerWarmUp : 35; left > 0; left -= 5)
                 {
-                    await clusters[^1].AskLeaderAsync("write 256 7");
-                    await clusters[^1].AskLeaderAsync("read 256 3");
+                    await clusters[^1].AskLeaderAsync("write 256 2");
+                    await clusters[^1].AskLeaderAsync("read 256 1");
+
+                    // Under load, the compiler gets only a small share of the processors.
+                    await Task.Delay(TimeSpan.FromSeconds(2), _time);
                 }
+
+                clusters[^1].Signal("STOP");
             }
 
             for (var turn = 0; turn < runs * clusters.Count; turn++)
             {
-                await MeasureAsync(clusters[turn % clusters.Count], results);
+                var cluster = clusters[turn % clusters.Count];
+                cluster.Signal("CONT");
+
+                // The members can elect another leader after the pause, whose code is not compiled yet.
+                await Task.Delay(TimeSpan.FromSeconds(2), _time);
+                await cluster.AskLeaderAsync("write 256 1");
+                await cluster.AskLeaderAsync("read 256 1");
+                await MeasureAsync(cluster, results);
+                cluster.Signal("STOP");
             }
 
             return results;
