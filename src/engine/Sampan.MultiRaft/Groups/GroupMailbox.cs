@@ -13,6 +13,9 @@ namespace Sampan.MultiRaft.Groups;
 /// </summary>
 internal sealed class GroupMailbox
 {
+    // With a slow disk, the followers get proposals before this store has written the earlier ones.
+    private static readonly TimeSpan _collectingMax = TimeSpan.FromMilliseconds(2);
+
     private readonly StoreOptions _options;
     private readonly ICompletionQueue _completions;
     private readonly OpenRequests _open;
@@ -31,6 +34,11 @@ internal sealed class GroupMailbox
     private long _droppedMessages;
     private bool _closed;
     private IWorkerHandle? _handle;
+
+    // See Collect. The collected proposals are those in the list that have not woken the worker.
+    private Instant _collectingEnd = Instant.Zero;
+    private bool _isCollecting;
+    private int _collected;
 
     /// <summary>An empty mailbox.</summary>
     public GroupMailbox(StoreOptions options, ICompletionQueue completions, OpenRequests open)
@@ -203,7 +211,7 @@ internal sealed class GroupMailbox
         into.Clear();
         lock (_gate)
         {
-            (_requests, into.Requests) = (into.Requests, _requests);
+            (_requests, into.Requests, _collected) = (into.Requests, _requests, 0);
             (_messages, into.Messages) = (into.Messages, _messages);
             (_lost, into.Lost) = (into.Lost, _lost);
             (_stopped, into.Stopped) = (into.Stopped, _stopped);
@@ -226,7 +234,22 @@ internal sealed class GroupMailbox
         }
     }
 
-    /// <summary>Whether there is mail.</summary>
+    /// <summary>
+    /// Called by the group worker at the end of a round; returns when its next round must begin at the latest. While
+    /// the log writes, new proposals could not be written anyway. So they do not wake the worker, but form one batch,
+    /// which needs one sync and one message for each follower. The end of the write wakes the worker.
+    /// </summary>
+    public Instant Collect(bool isWriting, bool tookRequests, Instant now)
+    {
+        lock (_gate)
+        {
+            _collectingEnd = tookRequests ? now.After(_collectingMax) : _collectingEnd;
+            _isCollecting = isWriting && now < _collectingEnd;
+            return _isCollecting ? _collectingEnd : _collected > 0 ? now : Instant.Never;
+        }
+    }
+
+    /// <summary>Whether there is mail that must not wait.</summary>
     public bool HasMail
     {
         get
@@ -234,7 +257,7 @@ internal sealed class GroupMailbox
             lock (_gate)
             {
                 return _requests.Count + _messages.Count + _lost.Count + _stopped.Count + _unreachable.Count
-                    + _ready.Count + _durableRecords.Count + _refusedRecords.Count > 0;
+                    + _ready.Count + _durableRecords.Count + _refusedRecords.Count > _collected;
             }
         }
     }
@@ -277,6 +300,11 @@ internal sealed class GroupMailbox
         lock (_gate)
         {
             _requests.Add(request);
+            if (_isCollecting && request.Kind == RequestKind.Propose)
+            {
+                _collected++;
+                return;
+            }
         }
 
         _handle?.Wake();

@@ -121,7 +121,8 @@ internal sealed class GroupWorker : IWorker
         _store.Transport.Flush();
         Share.Caches.Evict(_hosts);
         _roundAt = !endOfRound ? now : isShortOfBudget ? now.After(_scanInterval) : NextWake(now);
-        return endOfRound ? _roundAt : Instant.Zero;
+        var collected = _mailbox.Collect(Share.IsWriting, tookRequests: _mail.Requests.Count > 0, now);
+        return endOfRound ? Instant.Min(_roundAt, collected) : Instant.Zero;
     }
 
     /// <summary>Ends all groups after the workers stopped. Clients get the reason.</summary>

@@ -41,6 +41,9 @@ internal sealed class WorkerShare
     /// </summary>
     public bool IsLogBehind => _undurableBytes > _undurableBytesMax;
 
+    /// <summary>Whether the log has yet to write entries of its replicas.</summary>
+    public bool IsWriting => _undurableBytes > 0;
+
     /// <summary>Adds to the bytes that are not durable; negative to subtract.</summary>
     public void GrowUndurable(long bytes) => _undurableBytes += bytes;
 

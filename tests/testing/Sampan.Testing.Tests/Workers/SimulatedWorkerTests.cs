@@ -294,7 +294,7 @@ public sealed class SimulatedWorkerTests
     }
 
     [Fact]
-    public void Completions_keep_their_order_and_never_run_in_a_round()
+    public void Completions_overtake_each_other_and_never_run_in_a_round()
     {
         _process.Latencies = _process.Latencies with { Completion = LatencyRange.Microseconds(0, 1000) };
         var completed = new List<int>();
@@ -317,7 +317,8 @@ public sealed class SimulatedWorkerTests
         });
         Run(2);
 
-        Assert.Equal(Enumerable.Range(0, 50), completed);
+        Assert.Equal(Enumerable.Range(0, 50), completed.Order());
+        Assert.NotEqual(Enumerable.Range(0, 50), completed);
     }
 
     [Fact]
