@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using DotNext.Net.Cluster.Consensus.Raft;
 using Sampan.Cli.Bench;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
@@ -41,7 +42,8 @@ internal sealed class NodeProcess
             {
                 answer = await process.ObeyAsync(order.Split(' '));
             }
-            catch (RaftException failure)
+            catch (Exception failure)
+                when (failure is RaftException or NotLeaderException or QuorumUnreachableException)
             {
                 await Console.Error.WriteLineAsync($"\"{order}\" failed: {failure.Message}");
                 answer = "failed";
