@@ -7,14 +7,12 @@ namespace Sampan.MultiRaft.Abstractions;
 /// </summary>
 public sealed record StoreHeartbeat
 {
-    /// <summary>
-    /// The number of the group worker that sends it, from 0. It goes to the one with the same number.
-    /// </summary>
+    /// <summary>0, or in an earlier release the number of the group worker that sends it.</summary>
     public required byte Worker { get; init; }
 
     /// <summary>
-    /// How many group workers the sender has. A store with another number ignores the message, because the groups of a
-    /// worker are then distributed over several.
+    /// 1, because a heartbeat speaks for all group workers of its store. An earlier release sends the number of its
+    /// workers. A store ignores the message unless this is 1.
     /// </summary>
     public required byte Workers { get; init; }
 

@@ -222,7 +222,7 @@ public sealed class MultiRaftStore : IGroupDirectory
     private GroupWorker MakeGroupWorker(int number)
     {
         var mailbox = _mailboxes[number];
-        var share = new WorkerShare(number, _groupWorkers.Length, _options, _pool);
+        var share = new WorkerShare(number, _workers.Contacts, _options, _pool);
         var factory = new ReplicaFactory(
             _workers,
             _dependencies.Machines,

@@ -31,6 +31,33 @@ public sealed class HibernationTests
         Assert.InRange(ofStores, 500, 600);
     }
 
+    [Fact]
+    public void Stores_with_different_numbers_of_workers_rest_and_notice_a_worker_that_hangs()
+    {
+        var cluster = new HostCluster(3);
+        foreach (var store in (int[])[2, 3])
+        {
+            cluster.Threads = new StoreThreads { GroupWorkers = store };
+            cluster[store].Stop();
+            cluster[store].Start();
+        }
+
+        cluster.Create(1);
+        if (LeaderOf(cluster) != cluster[3])
+        {
+            cluster.Transfer(LeaderOf(cluster), cluster[3]);
+        }
+
+        Await(cluster, IsResting);
+
+        // The first worker, which sends the heartbeats, continues.
+        cluster[3].Runner.Hold("group-1");
+        cluster[3].Runner.Hold("group-2");
+        cluster.Run(4 * _timeout);
+
+        Assert.NotSame(cluster[3], LeaderOf(cluster));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -17,18 +17,17 @@ internal sealed class StoreContacts
 
     private readonly StoreOptions _options;
     private readonly int _worker;
-    private readonly int _workers;
+    private readonly ContactSummary _summary;
     private readonly SortedDictionary<StoreId, Contact> _contacts = [];
     private readonly List<StoreId> _changed = [];
     private Instant _sendAt = Instant.Zero;
     private Instant _resumedAt = Instant.Zero;
-    private ulong _stoppedLeaders;
 
-    /// <summary>The contacts of one of <paramref name="workers"/> group workers.</summary>
-    public StoreContacts(int worker, int workers, StoreOptions options)
+    /// <summary>The contacts of one group worker, counted from 0.</summary>
+    public StoreContacts(int worker, ContactSummary summary, StoreOptions options)
     {
         _worker = worker;
-        _workers = workers;
+        _summary = summary;
         _options = options;
         // An answer may be two intervals old. With fewer than four in an election timeout, contact would often end.
         IsOn = options.HibernateAfter != Timeout.InfiniteTimeSpan
@@ -41,7 +40,7 @@ internal sealed class StoreContacts
     /// <summary>When the next heartbeats are due, if any store receives them.</summary>
     public Instant NextDue(PeerView view) => IsOn && view.HeartbeatReceivers.Count > 0 ? _sendAt : Instant.Never;
 
-    /// <summary>Sends the heartbeats that are due.</summary>
+    /// <summary>Sends the heartbeats that are due. The first worker does this for all.</summary>
     public void Send(PeerView view, ITransport transport, Instant now)
     {
         if (!IsOn || _sendAt > now)
@@ -50,15 +49,16 @@ internal sealed class StoreContacts
         }
 
         _sendAt = now.After(_options.HeartbeatInterval);
-        foreach (var store in view.HeartbeatReceivers)
+        foreach (var store in _worker == 0 ? view.HeartbeatReceivers : [])
         {
+            var (echo, stoppedLeaders) = _summary.For(store);
             transport.Send(store, StoreMessage.Of(new StoreHeartbeat
             {
-                Worker = (byte)_worker,
-                Workers = (byte)_workers,
+                Worker = 0,
+                Workers = 1,
                 Stamp = now,
-                Echo = _contacts.GetValueOrDefault(store).Stamp,
-                StoppedLeaders = _stoppedLeaders,
+                Echo = echo,
+                StoppedLeaders = stoppedLeaders,
             }));
         }
     }
@@ -84,6 +84,7 @@ internal sealed class StoreContacts
             IsOpen: false);
         var isOpen = LastOf(contact).After(_options.ElectionTimeout) > now;
         _contacts[from.Store] = contact with { IsOpen = isOpen, IsConnected = true };
+        _summary.Note(_worker, from.Store, from.Boot, contact.Stamp);
         return isOpen && !known.IsOpen ? ContactChange.Returned
             : heartbeat.StoppedLeaders > known.StoppedLeaders ? ContactChange.LeaderStopped
             : ContactChange.None;
@@ -163,8 +164,8 @@ internal sealed class StoreContacts
     /// </summary>
     public Instant ArrivedAt(StoreId store) => _contacts.GetValueOrDefault(store).Echo;
 
-    /// <summary>A replica that may lead a hibernating group has stopped, and its store continues.</summary>
-    public void LeaderStopped() => _stoppedLeaders++;
+    /// <inheritdoc cref="ContactSummary.LeaderStopped"/>
+    public void LeaderStopped() => _summary.LeaderStopped();
 
     private static Instant LastOf(in Contact contact) => Instant.Min(contact.ReceivedAt, contact.Echo);
 

@@ -43,6 +43,7 @@ internal sealed class StoreWorkers
                     .Select(number => Make($"apply-disk-{number}", _diskApplyDelay)),
             ]);
         Views = new ViewReader(dependencies.DiskReads ?? dependencies.Completions, dependencies.Completions);
+        Contacts = new ContactSummary(threads.GroupWorkers);
         Commands = new CommandCheck(dependencies.Machines);
         Identity = new IdentityWorker(options, dependencies, LogWriter, Clock);
     }
@@ -70,6 +71,9 @@ internal sealed class StoreWorkers
 
     /// <summary>Reads the answers for other stores that state machines return as views.</summary>
     public ViewReader Views { get; }
+
+    /// <summary>What the group workers know of the other stores.</summary>
+    public ContactSummary Contacts { get; }
 
     /// <summary>Refuses commands that a member does not know.</summary>
     public CommandCheck Commands { get; }

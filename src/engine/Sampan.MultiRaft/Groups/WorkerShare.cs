@@ -10,16 +10,17 @@ internal sealed class WorkerShare
     private long _undurableBytes;
 
     /// <summary>
-    /// Creates the shared state of one of <paramref name="workers"/> group workers, counted from 0. The limits of the
-    /// store are divided among them; the pool belongs to the whole store.
+    /// Creates the shared state of a group worker, counted from 0. The limits of the store are divided among the
+    /// workers; the summary and the pool belong to the whole store.
     /// </summary>
-    public WorkerShare(int worker, int workers, StoreOptions options, PendingRequestPool pool)
+    public WorkerShare(int worker, ContactSummary contacts, StoreOptions options, PendingRequestPool pool)
     {
+        var workers = contacts.Workers;
         _undurableBytesMax = options.LogQueueBytesMax * 2 / workers;
         Caches = new EntryCaches(options.EntryCacheBytesMax / workers);
         ApplyBudget = new ApplyBudget(options.ApplyBytesMax / workers);
         Sequences = new ProposalSequences(worker, workers);
-        Contacts = new StoreContacts(worker, workers, options);
+        Contacts = new StoreContacts(worker, contacts, options);
         Pool = pool;
     }
 

@@ -71,9 +71,10 @@ internal sealed class TransportInbox : ITransportHandler
 
         if (message.Heartbeat is { } heartbeat)
         {
-            if (heartbeat.Workers == _mailboxes.Length)
+            // An earlier release with several workers sends a heartbeat for each, which speaks only for its groups.
+            foreach (var worker in heartbeat.Workers == 1 ? _mailboxes : [])
             {
-                _mailboxes[heartbeat.Worker].Receive(from, message, HeaderBytes);
+                worker.Receive(from, message, HeaderBytes);
             }
 
             return;
