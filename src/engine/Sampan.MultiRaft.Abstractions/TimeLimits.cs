@@ -89,7 +89,9 @@ internal sealed class TimeLimits
     {
         while (TakeExpired() is { } expired)
         {
-            expired.Cancel();
+            // A cancellation runs the code of the caller. With a timer for each, callers do not wait for each other.
+            _ = _time.CreateTimer(
+                static limit => (limit as TimeLimit)?.Cancel(), expired, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
         }
 
         TimeSpan left;

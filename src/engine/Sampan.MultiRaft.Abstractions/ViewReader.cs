@@ -20,11 +20,11 @@ internal sealed class ViewReader(ICompletionQueue diskReads, ICompletionQueue co
     private int _waiting;
 
     /// <summary>Returns what <see cref="ReadResult.WithoutView"/> returns, and throws what it throws.</summary>
-    public ValueTask<ReadResult> ReadAsync(ReadResult read, CancellationToken cancellation) =>
-        read.View is null ? new(read) : new(ReadViewAsync(read, cancellation).WaitAsync(cancellation));
-
-    // The view is disposed only after its reads, also if the caller no longer waits.
-    private async Task<ReadResult> ReadViewAsync(ReadResult read, CancellationToken cancellation)
+    /// <remarks>
+    /// Cancellation skips the reads that have not begun, but the caller waits for the others. So no view keeps the
+    /// database open after the last call has returned, and a page that takes long is not read in vain.
+    /// </remarks>
+    public async ValueTask<ReadResult> ReadAsync(ReadResult read, CancellationToken cancellation)
     {
         if (read.View is not IAnswer answer)
         {
@@ -64,7 +64,6 @@ internal sealed class ViewReader(ICompletionQueue diskReads, ICompletionQueue co
         }
 
         await wave.Task.ConfigureAwait(false);
-        cancellation.ThrowIfCancellationRequested();
         wave.Failure?.Throw();
     }
 
@@ -103,10 +102,8 @@ internal sealed class ViewReader(ICompletionQueue diskReads, ICompletionQueue co
             ExceptionDispatchInfo? failure = null;
             try
             {
-                if (!cancellation.IsCancellationRequested)
-                {
-                    read();
-                }
+                cancellation.ThrowIfCancellationRequested();
+                read();
             }
             catch (Exception exception)
             {

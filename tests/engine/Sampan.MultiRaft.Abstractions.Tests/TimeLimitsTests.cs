@@ -63,6 +63,24 @@ public sealed class TimeLimitsTests
     }
 
     [Fact]
+    public void A_caller_that_blocks_after_its_time_is_up_does_not_stop_the_time_of_others()
+    {
+        var limits = new TimeLimits(_limit, _time);
+        var (first, isEnded) = (limits.Begin(), false);
+        _time.Advance(_second);
+        var second = limits.Begin();
+        using var blocking = first.Token.Register(() =>
+        {
+            _time.Advance(_limit);
+            isEnded = second.IsCancellationRequested;
+        });
+
+        _time.Advance(_limit);
+
+        Assert.True(isEnded);
+    }
+
+    [Fact]
     public void A_reused_limit_allocates_nothing()
     {
         var limits = new TimeLimits(_limit, TimeProvider.System);

@@ -40,18 +40,31 @@ public sealed class ViewReaderTests
     }
 
     [Fact]
-    public void A_canceled_caller_returns_at_once_and_its_view_is_disposed_after_the_queued_reads()
+    public void A_canceled_call_skips_its_reads_and_does_not_return_before_its_view_is_disposed()
     {
         using var cancellation = new CancellationTokenSource();
         var view = new Answer(parts: 100);
         var read = Begin(view, cancellation.Token);
 
         cancellation.Cancel();
-        Assert.Equal((true, false), (read.IsCanceled, view.IsDisposed));
+        Assert.Equal((false, false), (read.IsCompleted, view.IsDisposed));
 
         _disk.Drain();
         _pool.Drain();
-        Assert.Equal((0, true), (view.Reads, view.IsDisposed));
+        Assert.Equal((0, true, true), (view.Reads, view.IsDisposed, read.IsCanceled));
+    }
+
+    [Fact]
+    public void A_page_that_has_been_read_is_returned_although_its_time_is_up()
+    {
+        using var limit = new CancellationTokenSource();
+        var read = Begin(new Answer(parts: null), limit.Token);
+        _disk.Drain();
+
+        limit.Cancel();
+        _pool.Drain();
+
+        Assert.True(read.IsCompletedSuccessfully);
     }
 
     [Fact]
