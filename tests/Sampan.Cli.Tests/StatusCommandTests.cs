@@ -25,6 +25,8 @@ public sealed class StatusCommandTests : IDisposable
         var without = await CommandRun.OfAsync("status", "--endpoints", store.Endpoint);
         const string Reason = "The cluster needs a user: give --user name:password, or set ETCDCTL_USER.";
         Assert.Equal((1, $"sampan: {store.Endpoint}: {Reason}\n"), (without.Code, without.Error));
+        Assert.StartsWith(
+            "Accepts writes, and survives no further failure: etcd keys\n", without.Output, StringComparison.Ordinal);
         foreach (var user in new[] { "root", "ann" })
         {
             var run = await CommandRun.OfAsync("status", "--endpoints", store.Endpoint, "--user", $"{user}:secret");

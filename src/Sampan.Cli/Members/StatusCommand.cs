@@ -43,6 +43,7 @@ internal static class StatusCommand
             "status",
             "Shows the role, progress and health of each member.",
             """
+            The first lines say which parts accept writes, and how many more members may fail.
             A member is healthy if a linearizable read through it succeeds, and no critical
             problem affects its clients. The exit code is 1 if a member is not healthy. The
             problems of the cluster and active alarms are listed below the table. A narrow
@@ -52,7 +53,7 @@ internal static class StatusCommand
             Example:
               sampan status --endpoints 10.0.0.1:2379,10.0.0.2:2379
             """);
-        var isJson = new Option<bool>("--json") { Description = "Prints the members and the problems as JSON." };
+        var isJson = new Option<bool>("--json") { Description = "Prints the parts, members and problems as JSON." };
         command.Add(isJson);
         connection.AddTo(command);
         command.SetAction((parsed, cancellation) =>
@@ -69,14 +70,21 @@ internal static class StatusCommand
 
         // A member that is cut off takes all others for stopped.
         var listing = Array.Exists(rows, row => row.HasLeader) ? rows.Where(row => row.HasLeader) : rows;
-        var problems = listing.SelectMany(row => row.Problems).OrderByDescending(one => one.IsCritical)
+        var problems = listing.SelectMany(row => row.List.Problems).OrderByDescending(one => one.IsCritical)
             .DistinctBy(one => (one.Code, one.Subject)).ToArray();
+        var margins = listing.Select(row => row.List).Where(list => list.Parts.Length > 0)
+            .MinBy(list => list.Problems.Any(one => one.Code is "no_majority")) ?? StatusList.None;
         if (isJson)
         {
-            await Running.WriteLineAsync(console.Output, JsonOf(rows, problems));
+            await Running.WriteLineAsync(console.Output, JsonOf(rows, problems, margins));
         }
         else
         {
+            foreach (var line in margins.MarginLines)
+            {
+                await Running.WriteLineAsync(console.Output, line);
+            }
+
             Printing.WriteFitting(console.Output, _columns, [.. rows.Select(row => row.Cells)], _dispensable);
             foreach (var problem in problems)
             {
@@ -100,7 +108,7 @@ internal static class StatusCommand
             connection.LogInAsync(channel, parsed, OptionsOf([], cancellation));
     }
 
-    private static string JsonOf(Row[] rows, StatusProblem[] problems)
+    private static string JsonOf(Row[] rows, StatusProblem[] problems, StatusList margins)
     {
         var members = rows.Select(row => new JsonObject
         {
@@ -115,6 +123,7 @@ internal static class StatusCommand
         {
             ["members"] = new JsonArray([.. members]),
             ["problems"] = new JsonArray([.. problems.Select(problem => problem.ToJson())]),
+            ["parts"] = new JsonArray([.. margins.Parts.Select(part => part.DeepClone())]),
         };
         return PlainText.Json(status.ToJsonString(_json));
     }
@@ -144,9 +153,9 @@ internal static class StatusCommand
             var id = status.Header.MemberId;
             var name = members.Members.FirstOrDefault(member => member.ID == id)?.Name ?? string.Empty;
             var others = members.Members.Where(member => member.ID != id).Select(member => member.Name);
-            var problems = await StatusProblem.ReadAsync(lists, cancellation);
-            if (problem.Length == 0 && Array.Find(
-                problems, one => one.IsCritical && !others.Contains(one.Subject, StringComparer.Ordinal)) is { } own)
+            var list = await StatusList.ReadAsync(lists, cancellation);
+            if (problem.Length == 0 && list.Problems.FirstOrDefault(
+                one => one.IsCritical && !others.Contains(one.Subject, StringComparer.Ordinal)) is { } own)
             {
                 problem = own.Text;
             }
@@ -155,14 +164,16 @@ internal static class StatusCommand
                 endpoint.Authority, name, Printing.Id(id), RoleOf(status), $"{status.RaftTerm}", $"{status.RaftIndex}",
                 $"{status.RaftAppliedIndex}", $"{status.Header.Revision}", Amounts.Bytes(status.DbSize),
                 status.Version, problem.Length == 0 ? "yes" : "no",
-            ], problem, problems);
+            ], problem, list);
         }
         catch (RpcException exception)
         {
+            // A login needs a leader, but the list does not.
+            var health = await ReadHealthAsync(http, cancellation);
             return new Row(
                 [endpoint.Authority, .. _columns[2..].Select(_ => string.Empty), "no"],
-                await ReasonAsync(http, exception, cancellation),
-                []);
+                ReasonOf(exception, health),
+                health is null ? StatusList.None : await StatusList.ReadAsync(lists, cancellation));
         }
     }
 
@@ -183,13 +194,12 @@ internal static class StatusCommand
         }
         catch (RpcException exception)
         {
-            return await ReasonAsync(http, exception, options.CancellationToken);
+            return ReasonOf(exception, await ReadHealthAsync(http, options.CancellationToken));
         }
     }
 
-    // Asks the store for the reason, which the failed call does not contain: for example, why there is no leader.
-    private static async Task<string> ReasonAsync(
-        HttpClient http, RpcException failure, CancellationToken cancellation)
+    // Returns why the store is not healthy, which a failed call does not say; null if it does not answer.
+    private static async Task<string?> ReadHealthAsync(HttpClient http, CancellationToken cancellation)
     {
         try
         {
@@ -197,11 +207,7 @@ internal static class StatusCommand
             using var answer = await http.GetAsync(health, cancellation);
             var text = await answer.Content.ReadAsStringAsync(cancellation);
             using var parsed = JsonDocument.Parse(text);
-            if (parsed.RootElement.TryGetProperty("reason", out var reason)
-                && reason.GetString() is { Length: > 0 } sentence)
-            {
-                return sentence;
-            }
+            return parsed.RootElement.TryGetProperty("reason", out var reason) ? reason.GetString() : null;
         }
         catch (HttpRequestException)
         {
@@ -216,12 +222,15 @@ internal static class StatusCommand
             // The store did not answer in time.
         }
 
-        return GrpcClient.ReasonOf(failure) switch
+        return null;
+    }
+
+    private static string ReasonOf(RpcException failure, string? health) =>
+        health is { Length: > 0 } ? health : GrpcClient.ReasonOf(failure) switch
         {
             "etcdserver: user name is empty" => $"The cluster needs a user: {UserArgument.HowToGive}.",
             var other => other,
         };
-    }
 
     // etcd writes the IDs in alarms in decimal, and all others in hexadecimal.
     private static string WithIds(string error) => string.Join(' ', error.Trim().Split(' ').Select(word =>
@@ -240,7 +249,7 @@ internal static class StatusCommand
         new(headers, (_time.GetUtcNow() + _callTimeout).UtcDateTime, cancellation);
 
     // The failure is empty if the member is healthy.
-    private readonly record struct Row(string[] Cells, string Failure, StatusProblem[] Problems)
+    private readonly record struct Row(string[] Cells, string Failure, StatusList List)
     {
         public bool HasLeader => this["role"] is "leader" or "follower";
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace Sampan.Cli.Members;
@@ -23,34 +22,4 @@ internal sealed class StatusProblem(JsonObject json)
 
     /// <summary>Returns all fields that the member has sent.</summary>
     public JsonNode ToJson() => json.DeepClone();
-
-    /// <summary>Reads the list of a member. It is empty if the server has none, as etcd.</summary>
-    public static async Task<StatusProblem[]> ReadAsync(HttpClient member, CancellationToken cancellation)
-    {
-        try
-        {
-            var text = await member.GetStringAsync(new Uri("/problems", UriKind.Relative), cancellation);
-            var items = (JsonNode.Parse(text) as JsonObject)?["problems"] as JsonArray ?? [];
-            return [.. items.OfType<JsonObject>().Select(item => new StatusProblem(item))];
-        }
-        catch (Exception exception) when (exception is HttpRequestException or JsonException)
-        {
-            // The server has no such path, or a proxy passes only gRPC.
-            return [];
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return
-            [
-                new(new JsonObject
-                {
-                    ["code"] = "no_list",
-                    ["severity"] = "warning",
-                    ["subject"] = member.BaseAddress?.Authority,
-                    ["text"] = $"{member.BaseAddress?.Authority} did not send its list of problems in time.",
-                    ["advice"] = "Run the command again.",
-                }),
-            ];
-        }
-    }
 }

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Sampan.Base;
 using Sampan.Transport.Tls;
 
 namespace Sampan.Server;
@@ -80,17 +81,8 @@ public sealed class TlsClient
 
     private static X509ChainPolicy PolicyOf(X509Certificate2Collection authorities)
     {
-        var policy = new X509ChainPolicy
-        {
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        if (authorities.Count > 0)
-        {
-            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.AddRange(authorities);
-        }
-
+        var policy = TrustedChain.PolicyOf(authorities.Count > 0 ? authorities : null);
+        policy.DisableCertificateDownloads = true;
         return policy;
     }
 

@@ -9,12 +9,12 @@ public sealed class TestAuthority : IDisposable
 {
     private readonly X509Certificate2 _root;
 
-    /// <summary>Creates an authority.</summary>
-    public TestAuthority(string name)
+    /// <summary>Creates an authority that expires in a number of days.</summary>
+    public TestAuthority(string name, int days = 400)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         _root = RequestOf(name, key, isAuthority: true)
-            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-400), DateTimeOffset.UtcNow.AddDays(400));
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-400), DateTimeOffset.UtcNow.AddDays(days));
     }
 
     private TestAuthority(X509Certificate2 certificate) => _root = certificate;

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Sampan.Base;
 
 namespace Sampan.Transport.Tls;
 
@@ -21,6 +22,9 @@ internal sealed class CertificateRules
         _revoked = settings.RevocationList is { } list ? new RevocationList(list, contents.BytesOf(list)) : null;
     }
 
+    /// <summary>The authorities.</summary>
+    public IEnumerable<X509Certificate2> Authorities => _authorities;
+
     /// <summary>Whether other sides need a certificate of an authority.</summary>
     public bool HasAuthority => _settings.Authority is not null;
 
@@ -34,15 +38,11 @@ internal sealed class CertificateRules
     /// <summary>The rules for chains at a time.</summary>
     public X509ChainPolicy PolicyAt(DateTimeOffset time)
     {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            // Otherwise a certificate could make this process send requests to any address that it names.
-            DisableCertificateDownloads = true,
-            VerificationTime = time.LocalDateTime,
-        };
-        policy.CustomTrustStore.AddRange(_authorities);
+        var policy = TrustedChain.PolicyOf(_authorities);
+        policy.VerificationTime = time.LocalDateTime;
+
+        // Otherwise a certificate could make this process send requests to any address that it names.
+        policy.DisableCertificateDownloads = true;
         return policy;
     }
 

@@ -20,6 +20,7 @@ internal sealed class CertificateSet
     private readonly X509Certificate2 _own;
     private readonly SslStreamCertificateContext _context;
     private readonly SslStreamCertificateContext _clientContext;
+    private readonly X509Certificate2Collection _chains = [];
     private readonly CipherSuitesPolicy? _cipherSuites;
 
     /// <summary>
@@ -35,6 +36,7 @@ internal sealed class CertificateSet
         {
             _own = X509Certificate2.CreateFromPem(contents.SelfSignedPem, contents.SelfSignedPem);
             _context = _clientContext = SslStreamCertificateContext.Create(_own, additionalCertificates: null, true);
+            Validities = CertificateValidity.Of([_own], chains: [], [.. Rules.Authorities], time);
             return;
         }
 
@@ -44,6 +46,8 @@ internal sealed class CertificateSet
         _clientContext = settings is { ClientCertificate: { } certificate, ClientKey: { } key }
             ? Load(certificate, key, [ClientUsage], contents, time).Context
             : _context;
+        Validities = CertificateValidity.Of(
+            [_own, _clientContext.TargetCertificate], [.. _chains], [.. Rules.Authorities], time);
         if (settings.OwnHost is { } host && !CertificateProblems.IsValidFor(_own, host))
         {
             throw new InvalidDataException(
@@ -55,11 +59,8 @@ internal sealed class CertificateSet
     /// <summary>The rules for the certificates of other sides.</summary>
     public CertificateRules Rules { get; }
 
-    /// <summary>When the own certificate begins to be valid.</summary>
-    public DateTimeOffset Begin => new(_own.NotBefore);
-
-    /// <summary>When the own certificate expires.</summary>
-    public DateTimeOffset End => new(_own.NotAfter);
+    /// <summary>The certificates that connections depend on, in the order in which they expire.</summary>
+    public IReadOnlyList<CertificateValidity> Validities { get; }
 
     /// <summary>
     /// Returns the options for a connection that the other side has opened. The action gets the reason if its
@@ -102,6 +103,7 @@ internal sealed class CertificateSet
         TlsFile file, TlsFile keyFile, string[] usage, TlsContents contents, DateTimeOffset time)
     {
         var (own, chain) = OwnCertificate.Of(file, keyFile, contents);
+        _chains.AddRange(chain);
         if (_settings.IsTimeChecked && CertificateProblems.OfTime(own, time) is { } problem)
         {
             throw new InvalidDataException($"the certificate in {file} {problem}");

@@ -66,6 +66,18 @@ internal sealed class CertificateSource
     /// <summary>The time, for the validity of certificates.</summary>
     public DateTimeOffset Now => _time.GetUtcNow();
 
+    /// <summary>Whether the files could not be used when they were read last, so that a start would fail.</summary>
+    public bool AreFilesRefused
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _problem is not null;
+            }
+        }
+    }
+
     /// <summary>Returns the certificates for a new connection.</summary>
     public CertificateSet Current()
     {

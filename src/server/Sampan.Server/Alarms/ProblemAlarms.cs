@@ -36,7 +36,7 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
             IsOwn = true,
             Delay = _delay,
         },
-        new("cluster.certificates", ["certificate"]) { IsOwn = true },
+        new("cluster.certificates", ["certificate", "certificate_unusable"]) { IsOwn = true },
     ];
 
     // For each alarm: when its problem was last listed, and how severe it was.

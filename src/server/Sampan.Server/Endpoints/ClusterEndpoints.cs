@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Sampan.Regions;
 using Sampan.Regions.Health;
 using Sampan.Server.Health;
+using Sampan.Server.Stores;
 
 namespace Sampan.Server.Endpoints;
 
@@ -11,11 +12,17 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
 {
     private volatile bool _hasCaughtUp;
 
-    /// <summary>Returns the list of problems as JSON.</summary>
+    /// <summary>Returns the margins of the parts and the list of problems as JSON.</summary>
     public async Task<string> ReadProblemsAsync(CancellationToken cancellation)
     {
-        var problems = await cluster.ReadProblemsAsync(cancellation).ConfigureAwait(false);
-        var items = problems.Select(problem => new JsonObject
+        var health = await cluster.Survey.ReadAsync(cancellation).ConfigureAwait(false);
+        var parts = PartMargin.Of(health).Select(margin => new JsonObject
+        {
+            ["part"] = margin.Part,
+            ["writes"] = margin.Writes,
+            ["survives"] = margin.Survives,
+        });
+        var items = cluster.UpdateProblems(health).Select(problem => new JsonObject
         {
             ["code"] = problem.Code,
             ["severity"] = problem.SeverityName,
@@ -24,7 +31,8 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
             ["text"] = problem.Text,
             ["advice"] = problem.Advice,
         });
-        return new JsonObject { ["problems"] = new JsonArray([.. items]) }.ToJsonString();
+        return new JsonObject { ["problems"] = new JsonArray([.. items]), ["parts"] = new JsonArray([.. parts]) }
+            .ToJsonString();
     }
 
     /// <summary>Answers whether the member with this name or ID may stop; this member if there is no name.</summary>
@@ -48,6 +56,12 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
         }
 
         var (name, groups) = (cluster.NameOf(member), health.FindStopObstacles(member));
+        if (health.Reports.GetValueOrDefault(member)?.Problems
+            .FirstOrDefault(one => one.Code is CertificateWarnings.Unusable) is { } files)
+        {
+            return (StatusCodes.Status503ServiceUnavailable, $"{name} is not safe to stop. {files.Text}");
+        }
+
         return groups.Length == 0
             ? (StatusCodes.Status200OK, $"{name} is safe to stop.")
             : (StatusCodes.Status503ServiceUnavailable,

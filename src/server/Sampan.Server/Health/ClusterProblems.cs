@@ -74,6 +74,17 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
             { MayPass = true };
         }
 
+        // A rule for all keys shows that someone has chosen the number.
+        if (health.Voters.Length >= 5 && used.Any(group => group.Plan.IsRegion)
+            && !health.Placement.Rules.Any(rule => rule.Prefix.Length == 0))
+        {
+            yield return new(
+                "few_voters", Severity.Note, "regions",
+                $"The cluster has {health.Voters.Length} members, but by default a region has 3 voters. So the "
+                + "key-value store and the message queue survive only one failure.",
+                "To survive two, run `sampan rule set --voters 5`. To keep three, run `sampan rule set --voters 3`.");
+        }
+
         if (health.Placement.Warnings is [var warning, ..])
         {
             var text = PlacementWarnings.WithoutKey(warning);

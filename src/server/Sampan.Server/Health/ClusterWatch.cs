@@ -43,9 +43,12 @@ internal sealed class ClusterWatch
     public bool IsUnreported(string member) => _unreported.Contains(member, StringComparer.Ordinal);
 
     /// <summary>Runs a survey, and returns the problems.</summary>
-    public async Task<IReadOnlyList<Problem>> ReadProblemsAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyList<Problem>> ReadProblemsAsync(CancellationToken cancellation) =>
+        UpdateProblems(await Survey.ReadAsync(cancellation).ConfigureAwait(false));
+
+    /// <summary>Returns the problems of a survey, which become the current ones.</summary>
+    public IReadOnlyList<Problem> UpdateProblems(ClusterHealth health)
     {
-        var health = await Survey.ReadAsync(cancellation).ConfigureAwait(false);
         var reported = health.Reports.Where(one => one.Value != MemberReport.OfEarlierRelease).Select(one => one.Key);
         _unreported = [.. health.Members.Except(reported).Select(NameOf)];
         return Problems.Update(new ClusterProblems(health, NameOf)

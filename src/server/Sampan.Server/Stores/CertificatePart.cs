@@ -26,7 +26,7 @@ internal sealed class CertificatePart(MemberCore member) : ServerPart
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
     {
         const string Name = "sampan_certificate_expiry_timestamp_seconds";
-        text.Family(Name, "When the certificate of this member expires.", "gauge");
+        text.Family(Name, "When the certificate of this member or one of its CAs expires.", "gauge");
         foreach (var (whose, end) in _warnings.Ends)
         {
             text.Sample(Name, end.ToUnixTimeSeconds(), ("for", whose));

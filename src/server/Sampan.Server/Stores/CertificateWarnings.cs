@@ -6,12 +6,16 @@ using Sampan.Transport.Tls;
 namespace Sampan.Server.Stores;
 
 /// <summary>
-/// Notices new certificate files also without new connections, and warns once a day when a certificate expires soon.
+/// Notices new certificate files also without new connections. Reports files that cannot be used, and certificates that
+/// expire soon, including those of authorities.
 /// </summary>
 internal sealed class CertificateWarnings
 {
     /// <summary>The interval between two checks.</summary>
-    public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    /// <summary>The code of the problem that a member could not start with its files.</summary>
+    public const string Unusable = "certificate_unusable";
 
     private const int LifetimeParts = 5;
 
@@ -24,7 +28,7 @@ internal sealed class CertificateWarnings
     private DateTimeOffset _warnedAt;
 
     // The result of the last check. Reading the files again could block on a disk that hangs.
-    private volatile IReadOnlyList<(string Whose, DateTimeOffset End)> _expiring = [];
+    private volatile Findings _found = new([], [], []);
 
     /// <summary>Creates a watch for the certificates of clients and of members; both can be null.</summary>
     public CertificateWarnings(
@@ -35,58 +39,75 @@ internal sealed class CertificateWarnings
         _logger = logger;
     }
 
-    /// <summary>When the certificates in use expire.</summary>
+    /// <summary>When the first certificate of each port expires.</summary>
     public IEnumerable<(string Whose, DateTimeOffset End)> Ends =>
-        _watched.Select(one => (one.Whose, one.Source.Current().End));
+        _watched.Select(one => (one.Whose, one.Source.Current().Validities[0].End));
 
     /// <summary>Runs all checks once.</summary>
     public Task CheckAsync(CancellationToken stopping)
     {
         var now = _time.GetUtcNow();
         var expiring = FindExpiring();
-        _expiring = expiring;
+
+        // A renewal replaces the files one after the other, so a single check proves nothing.
+        string[] refused = [.. _watched.Where(one => one.Source.AreFilesRefused).Select(one => one.Whose)];
+        _found = new(expiring, refused, [.. refused.Intersect(_found.Refused, StringComparer.Ordinal)]);
         if (expiring.Count > 0 && now - _warnedAt >= _pause)
         {
             _warnedAt = now;
-            foreach (var (whose, end) in expiring)
+            foreach (var (whose, period) in expiring)
             {
-                Log.CertificateEnds(_logger, whose, end);
+                Log.CertificateEnds(_logger, period.Authority is { } name ? $"{whose} (CA {name})" : whose, period.End);
             }
         }
 
         return Task.CompletedTask;
     }
 
-    /// <summary>Returns the certificates that expire soon as problems of the member with this name.</summary>
-    public IEnumerable<Problem> FindProblems(string name) => _expiring.OrderBy(one => one.End).Select(
-        one => new Problem(
+    /// <summary>Returns the findings of the last check as problems of the member with this name.</summary>
+    public IEnumerable<Problem> FindProblems(string name) =>
+    [
+        .. _found.Expiring.OrderBy(one => one.Period.End).Select(one => Describe(name, one.Whose, one.Period)),
+        .. _found.RefusedTwice.Select(whose => new Problem(
+            Unusable,
+            Severity.Warning,
+            name,
+            $"Member {name} cannot use its new TLS files for {whose}. It keeps the previous ones, but could not start.",
+            "Correct the files before you restart it. Its log has the reason.")),
+    ];
+
+    private static Problem Describe(string name, string whose, CertificateValidity period)
+    {
+        var what = period.Authority is { } authority ? $"CA certificate {authority}" : "certificate";
+        var end = period.End.UtcDateTime.ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
+        return new(
             "certificate",
             Severity.Warning,
             name,
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"The certificate of {name} for {one.Whose} expires at {one.End.UtcDateTime:yyyy-MM-dd HH:mm} UTC."),
-            "Replace its files. No restart is needed."));
+            $"The {what} of {name} for {whose} expires at {end} UTC.",
+            period.Authority is null
+                ? "Replace its files. No restart is needed."
+                : "Replace the CA on all members and clients, or remove it if it is unused. No restart is needed.");
+    }
 
-    /// <summary>Returns the certificates in use that expire soon.</summary>
-    public IReadOnlyList<(string Whose, DateTimeOffset End)> FindExpiring()
+    private List<(string Whose, CertificateValidity Period)> FindExpiring()
     {
         var now = _time.GetUtcNow();
-        var expiring = new List<(string Whose, DateTimeOffset End)>();
-        foreach (var (whose, source) in _watched)
-        {
-            // Certificates that live only some days are replaced shortly before they expire.
-            var current = source.Current();
-            var part = (current.End - current.Begin) / LifetimeParts;
-            if (current.End - now < (part < _warningTime ? part : _warningTime))
-            {
-                expiring.Add((whose, current.End));
-            }
-        }
 
-        return expiring;
+        // Certificates that live only some days are replaced shortly before they expire.
+        return
+        [
+            .. from one in _watched
+               let period = one.Source.Current().Validities.FirstOrDefault(period =>
+                   period.End - now < _warningTime && period.End - now < (period.End - period.Begin) / LifetimeParts)
+               where period is not null
+               select (one.Whose, period),
+        ];
     }
 
     private static IEnumerable<(string Whose, CertificateSource Source)> Named(
         string whose, CertificateSource? source) => source is null ? [] : [(whose, source)];
+
+    private sealed record Findings(
+        List<(string Whose, CertificateValidity Period)> Expiring, string[] Refused, string[] RefusedTwice);
 }

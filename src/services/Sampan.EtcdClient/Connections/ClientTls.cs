@@ -1,6 +1,8 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Sampan.Base;
 
 namespace Sampan.Connections;
 
@@ -12,26 +14,34 @@ internal static class ClientTls
     public static SslClientAuthenticationOptions Of(EtcdClientOptions options) => options.Tls
         ?? new RenewedTls(() => Read(options), options.TrustedCaFile, options.CertificateFile, options.KeyFile);
 
+    /// <summary>Returns settings that trust these authorities, or those of the system if this is null.</summary>
+    public static SslClientAuthenticationOptions Trusting(X509Certificate2Collection? authorities) =>
+        authorities is null ? new() : new()
+        {
+            CertificateChainPolicy = TrustedChain.PolicyOf(authorities),
+
+            // An exception reaches the caller of the request, and false would give it no reason.
+            RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+                FindProblem(chain, errors, authorities) is { } problem
+                    ? throw new AuthenticationException($"The remote certificate is invalid: {problem}")
+                    : true,
+        };
+
+    private static string? FindProblem(X509Chain? chain, SslPolicyErrors errors, X509Certificate2Collection trusted) =>
+        errors == SslPolicyErrors.None ? null
+        : errors != SslPolicyErrors.RemoteCertificateChainErrors || chain is null ? $"{errors}"
+        : TrustedChain.EndsAt(chain, trusted) ? null
+        : $"its certificate chain has the errors {string.Join(", ", chain.ChainStatus.Select(one => one.Status))}";
+
     private static SslClientAuthenticationOptions Read(EtcdClientOptions options)
     {
-        var tls = new SslClientAuthenticationOptions();
-        if (options.TrustedCaFile is { } authorities)
+        var path = options.TrustedCaFile;
+        var tls = Trusting(path is null ? null : Read(nameof(options.TrustedCaFile), path, () =>
         {
-            var policy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
-            Read(nameof(options.TrustedCaFile), authorities, () =>
-            {
-                policy.CustomTrustStore.ImportFromPemFile(authorities);
-                return policy.CustomTrustStore.Count > 0
-                    ? true
-                    : throw new CryptographicException("it contains no certificate");
-            });
-            tls.CertificateChainPolicy = policy;
-        }
-
+            var authorities = new X509Certificate2Collection();
+            authorities.ImportFromPemFile(path);
+            return authorities.Count > 0 ? authorities : throw new CryptographicException("it contains no certificate");
+        }));
         if (options.CertificateFile is { } certificate)
         {
             tls.ClientCertificateContext = Read(nameof(options.CertificateFile), certificate, () =>

@@ -47,6 +47,7 @@ public sealed class ClusterHealthTests
     [InlineData("uuu", "123", true, "", true)]
     [InlineData("nuuu", "234", true, "", true)]
     [InlineData("uue", "123", true, "versions", true)]
+    [InlineData("uuunn", "123", true, "few_voters", true)]
     [InlineData("uud", "123", true, "member_down", true)]
     [InlineData("buu", "123", true, "member_behind", false)]
     [InlineData("nuu", "123", true, "member_behind", false)]
@@ -64,6 +65,25 @@ public sealed class ClusterHealthTests
         Assert.Equal(codes, string.Join(' ', problems.Select(problem => problem.Code)));
         Assert.All(problems.Where(one => one.Code is "versions"), one => Assert.Matches("upgrade hold", one.Advice));
         Assert.Equal(hasCaughtUp, health.FindUnfinished(1) is []);
+    }
+
+    [Theory]
+    [InlineData("uuu", "123", true, "accepted 1, accepted 1")]
+    [InlineData("uue", "123", true, "accepted 1, accepted 1")]
+    [InlineData("uub", "123", true, "accepted 1, accepted 0")]
+    [InlineData("uud", "123", true, "accepted 0, accepted 0")]
+    [InlineData("uuh", "123", true, "accepted 0, accepted 0")]
+    [InlineData("uhh", "123", true, "refused 0, refused 0")]
+    [InlineData("udd", "123", false, "refused 0, refused 0")]
+    [InlineData("uuunn", "123", true, "accepted 2, accepted 1")]
+    [InlineData("uuuuu", "12345", true, "accepted 2, accepted 2")]
+    [InlineData("uuuud", "123/125", true, "accepted 1, accepted 0")]
+    [InlineData("uddnn", "123", false, "accepted 0, refused 0")]
+    public void The_margins_of_etcd_keys_and_key_values_are_those_of_their_weakest_groups(
+        string cluster, string voters, bool hasLeader, string margins)
+    {
+        var found = PartMargin.Of(HealthOf(cluster, voters, hasLeader));
+        Assert.Equal(margins, string.Join(", ", found.Select(one => $"{one.Writes} {one.Survives}")));
     }
 
     [Theory]

@@ -1,4 +1,6 @@
 using Sampan.TestClusters;
+using Sampan.TestSupport;
+using Sampan.TestSupport.Network;
 
 namespace Sampan.Server.Tests.Stores;
 
@@ -39,6 +41,22 @@ public sealed class CertificateWarningsTests : IDisposable
         await store.Server.Published;
         Assert.Equal(isSoon ? 2 : 0, store.Lines.All.Count(
             line => line.StartsWith("the certificate for", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task An_expiring_authority_and_files_that_would_prevent_a_start_are_problems()
+    {
+        var options = _files.OptionsOf(1)[0];
+        using var old = new TestAuthority("old", days: 1);
+        await File.AppendAllTextAsync(_files.AuthorityPath, $"\n{old.Pem}");
+        await using var store = await new TestStore(options, tls: _files.Client()).StartAsync();
+        await Poll.UntilContainsAsync("The CA certificate ", () => store.Http.GetStringAsync("/problems"));
+
+        await File.WriteAllTextAsync(_files.PathOf("store0", "key.pem"), "half a key");
+
+        await Poll.UntilContainsAsync("certificate_unusable", () => store.Http.GetStringAsync("/problems"));
+        using var answer = await store.Http.GetAsync("/safe-to-stop");
+        Assert.Contains("could not start", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     /// <summary>Deletes the files.</summary>

@@ -68,6 +68,11 @@ internal sealed class GroupHealth
     public bool IsMajority(IReadOnlyCollection<ulong> members) => 2 * Voters.Count(members.Contains) > Voters.Length
         && (OutgoingVoters.Length == 0 || 2 * OutgoingVoters.Count(members.Contains) > OutgoingVoters.Length);
 
+    /// <summary>Returns how many of these members may fail, whichever they are, while the rest can commit.</summary>
+    public int CountSpare(IReadOnlyCollection<ulong> members) => new[] { Voters, OutgoingVoters }
+        .Where(voters => voters.Length > 0)
+        .Min(voters => Math.Max(0, voters.Count(members.Contains) - ((voters.Length / 2) + 1)));
+
     /// <summary>Names the first of these groups, and counts the others.</summary>
     public static string NamesOf(IReadOnlyCollection<GroupHealth> groups)
     {

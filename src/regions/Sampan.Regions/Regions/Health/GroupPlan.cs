@@ -23,6 +23,9 @@ internal sealed record GroupPlan(string Name, string Part)
     /// <summary>The estimated size of one copy; 0 if it is unknown.</summary>
     public long Bytes { get; init; }
 
+    /// <summary>Whether the group is a region, so that a rule decides on its voters.</summary>
+    public bool IsRegion => Voters != int.MaxValue;
+
     /// <summary>Whether the group is a region of the key-value store.</summary>
     public bool IsOfKeys { get; init; }
 
