@@ -19,7 +19,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
         only.AcceptOnlyFromAmong("sampan", "dotnext");
         var defaults = new Option<bool>("--defaults") { Description = "Runs members with default runtime settings." };
         var keys = new Option<bool>("--keys") { Description = "Measures the key-value store, with values of 256 B." };
-        var typed = new Option<bool>("--typed") { Description = "Also measures Group<T>, with commands as JSON." };
+        var typed = new Option<bool>("--typed") { Description = "Measures Group<T>, with commands as JSON." };
         var other = new Option<FileInfo>("--other")
         {
             Description = "Compares with this Sampan.Load.dll of another build, instead of DotNext.",
@@ -43,7 +43,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
         };
         command.SetAction(async (parsed, _) =>
         {
-            var system = parsed.GetValue(keys) ? "keys" : "sampan";
+            var system = parsed.GetValue(keys) ? "keys" : parsed.GetValue(typed) ? "typed" : "sampan";
             var own = new Contender(Own, system, typeof(Replication).Assembly.Location, parsed.GetValue(defaults));
             var peer = parsed.GetValue(other) is { } build
                 ? own with { Name = "other build", Assembly = build.FullName }
@@ -54,13 +54,12 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
                 ("sampan", _, _) or (_, "keys", "dotnext") => [own],
                 _ => [own, peer],
             };
-            var typedOnes = all.Where(one => one.System is "sampan" && parsed.GetValue(typed))
-                .Select(one => one with { Name = $"{one.Name}, Group<T>", System = "typed" });
             var callers = (parsed.GetValue(clients) ?? string.Empty).Split(',');
             var replication = new Replication(
                 parsed.GetValue(runs), parsed.GetValue(seconds), callers, parsed.GetValue(warmUp));
-            var results = await replication.RunAsync([.. all, .. typedOnes, .. FindPeer(parsed.GetValue(outside))]);
-            var table = ResultTable.Of(results);
+            var results = await replication.RunAsync([.. all, .. FindPeer(parsed.GetValue(outside))]);
+            var suffix = system is "typed" ? ", typed" : string.Empty;
+            var table = ResultTable.Of(results.ConvertAll(one => one with { Workload = one.Workload + suffix }));
             await Console.Out.WriteLineAsync($"{table} {replication._failedRuns} failed runs are not in the table.");
         });
         return command;

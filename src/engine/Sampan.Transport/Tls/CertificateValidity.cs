@@ -17,18 +17,23 @@ internal sealed record CertificateValidity(string? Authority, DateTimeOffset Beg
         X509Certificate2[] own, X509Certificate2[] chains, X509Certificate2[] trusted, DateTimeOffset time)
     {
         X509Certificate2[] all = [.. chains.Concat(trusted).Where(one => !own.Contains(one))];
-        var found = own.Select(one => new CertificateValidity(null, one.NotBefore, one.NotAfter)).Concat(
+        var found = own.Select(one => From(one, authority: null)).Concat(
             from one in all
-            where !all.Any(other => Renews(other, one)) && (one.NotAfter > time || IsMissed(one))
-            select new CertificateValidity(CertificateProblems.NameOf(one), one.NotBefore, one.NotAfter));
+            where !all.Any(other => Renews(other, one)) && (EndOf(one) > time || IsMissed(one))
+            select From(one, CertificateProblems.NameOf(one)));
         return [.. found.OrderBy(period => period.End)];
 
         // A file often keeps an authority that has expired, and that nothing uses anymore.
         bool IsMissed(X509Certificate2 expired) =>
             (own.Concat(chains).Any(one => IsSame(one.IssuerName, expired.SubjectName))
-                && !all.Any(other => IsSame(other.SubjectName, expired.SubjectName) && other.NotAfter > time))
-            || (trusted.Contains(expired) && trusted.All(one => one.NotAfter <= time));
+                && !all.Any(other => IsSame(other.SubjectName, expired.SubjectName) && EndOf(other) > time))
+            || (trusted.Contains(expired) && trusted.All(one => EndOf(one) <= time));
     }
+
+    private static CertificateValidity From(X509Certificate2 certificate, string? authority) =>
+        new(authority, new DateTimeOffset(certificate.NotBefore), EndOf(certificate));
+
+    private static DateTimeOffset EndOf(X509Certificate2 certificate) => new(certificate.NotAfter);
 
     private static bool Renews(X509Certificate2 next, X509Certificate2 former) => next.NotAfter > former.NotAfter
         && IsSame(next.SubjectName, former.SubjectName) && next.GetPublicKey().SequenceEqual(former.GetPublicKey());
