@@ -28,7 +28,7 @@ public sealed class KeyReadsTests
         Assert.Equal(diskReads, view.DiskReads);
     }
 
-    // The even keys are in memory. A value begins with its key.
+    // The even keys are in memory. A value begins with its key. A get never scans, so a scan fails the test.
     private sealed class HalfCached(int valueBytes) : IStorageView
     {
         public int DiskReads { get; private set; }
