@@ -1,5 +1,9 @@
 # To keep a default, leave out its key. The chart refuses a key without a value as a "missing property".
 
+# The beginning of the names of all objects; by default, the name of the release. Set it if this chart is a dependency.
+# This value cannot change after the installation.
+fullnameOverride: ""
+
 image:
   # Push the image of the release to your registry, or load it on each node. The repository has no tag.
   repository: sampan
@@ -15,6 +19,15 @@ spreadBy: kubernetes.io/hostname
 nodeSelector: {kubernetes.io/os: linux}
 tolerations: []
 clusterDomain: cluster.local
+# The user and group of all pods. With 0, the platform chooses them, as OpenShift does.
+runAsUser: 10001
+# More variables for all containers, such as [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector:4317"}].
+env: []
+# Is merged into the templates of all pods, such as {metadata: {annotations: {a: b}}, spec: {priorityClassName: high}}.
+podPatch: {}
+rbac:
+  # With false, an administrator must create the service account RELEASE-rollout with the role in templates/rollout.yaml.
+  create: true
 
 storage:
   size: 10Gi
@@ -44,7 +57,7 @@ users:
   # The user of each service, with its options for `sampan grant`, such as `orders: [--send=payments]`.
   # The chart only adds users and permissions. To remove them, use etcdctl.
   services: {}
-  # Or a secret that has the password of each user, with the user's name as its key.
+  # Or a secret that has the password of each user, with the user's name as its key. Members apply its changes.
   existingSecret: ""
 
 queue:
@@ -68,6 +81,12 @@ backup:
 
 # The backup with which a new cluster begins: the name of a file in backup.claim, or "-" for `kubectl attach`.
 restore: ""
+
+# Runs `sampan` once with these arguments, and with backup.claim at /var/lib/sampan-backups.
+task:
+  args: []
+  # STOPS ALL MEMBERS while it is set, and gives the task the data of this member at /var/lib/sampan/data.
+  member: ""
 
 networkPolicy:
   enabled: true

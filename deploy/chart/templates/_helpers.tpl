@@ -1,6 +1,11 @@
+{{/* The beginning of the names of all objects. */}}
+{{- define "sampan.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
 {{/* The labels of all objects, for a map in braces. */}}
 {{- define "sampan.labels" -}}
-app.kubernetes.io/name: sampan, app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: sampan, app.kubernetes.io/instance: {{ include "sampan.name" . }}
 {{- end }}
 
 {{- define "sampan.memberLabels" -}}
@@ -11,14 +16,14 @@ app.kubernetes.io/name: sampan, app.kubernetes.io/instance: {{ .Release.Name }}
 {{- define "sampan.metadata" -}}
 {{- $ := first . -}}
 metadata:
-  name: {{ $.Release.Name }}{{ last . }}
+  name: {{ include "sampan.name" $ }}{{ last . }}
   namespace: {{ $.Release.Namespace | quote }}
   labels: { {{ include "sampan.labels" $ }} }
 {{- end }}
 
 {{/* The name of a member is POD.DOMAIN, which resolves in all namespaces. */}}
 {{- define "sampan.domain" -}}
-{{ .Release.Name }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{ include "sampan.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
 {{- define "sampan.scheme" -}}
@@ -27,7 +32,7 @@ metadata:
 
 {{- define "sampan.endpoints" -}}
 {{- range until (int .Values.members) -}}
-{{ if . }},{{ end }}{{ include "sampan.scheme" $ }}://{{ $.Release.Name }}-{{ . }}.{{ include "sampan.domain" $ }}:2379
+{{ if . }},{{ end }}{{ include "sampan.scheme" $ }}://{{ include "sampan.name" $ }}-{{ . }}.{{ include "sampan.domain" $ }}:2379
 {{- end }}
 {{- end }}
 
@@ -40,7 +45,7 @@ metadata:
 {{- end }}
 
 {{- define "sampan.tlsSecret" -}}
-{{ .Values.tls.existingSecret | default (print .Release.Name "-tls") }}
+{{ .Values.tls.existingSecret | default (print (include "sampan.name" .) "-tls") }}
 {{- end }}
 
 {{/* Takes the context and a user. Returns the secret and the key with the password. */}}
@@ -49,8 +54,35 @@ metadata:
 {{- if $.Values.users.existingSecret -}}
 {name: {{ $.Values.users.existingSecret | quote }}, key: {{ last . | quote }}}
 {{- else -}}
-{name: {{ $.Release.Name }}-user-{{ last . }}, key: password}
+{name: {{ include "sampan.name" $ }}-user-{{ last . }}, key: password}
 {{- end }}
+{{- end }}
+
+{{/* The users, each with its options for `sampan grant`. */}}
+{{- define "sampan.services" -}}
+{{ merge (dict "pods" list) .Values.users.services | toJson }}
+{{- end }}
+
+{{/* The generated passwords in Base64, by user. Each call in one rendering returns the same ones. */}}
+{{- define "sampan.generated" -}}
+{{- if not (hasKey .Release "Passwords") }}
+  {{- $all := dict }}
+  {{- if and .Values.users.enabled (not .Values.users.existingSecret) }}
+    {{- range concat (list "root" "pods") (keys .Values.users.services) }}
+      {{- $stored := lookup "v1" "Secret" $.Release.Namespace (print (include "sampan.name" $) "-user-" .) }}
+      {{- $_ := set $all . (($stored.data).password | default (randAlphaNum 32 | b64enc)) }}
+    {{- end }}
+  {{- end }}
+  {{- $_ := set .Release "Passwords" $all }}
+{{- end }}
+{{- toJson .Release.Passwords }}
+{{- end }}
+
+{{/* Takes the context and the text of a pod template, and applies podPatch. */}}
+{{- define "sampan.patched" -}}
+{{- $template := last . | fromYaml }}
+{{- if $template.Error }}{{ fail $template.Error }}{{ end }}
+{{- mergeOverwrite $template (deepCopy ((first .).Values.podPatch | default dict)) | toYaml }}
 {{- end }}
 
 {{- define "sampan.pod" -}}
@@ -60,14 +92,16 @@ nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 securityContext:
   runAsNonRoot: true
-  runAsUser: 10001
-  runAsGroup: 10001
-  fsGroup: 10001
+  {{- with hasKey .Values "runAsUser" | ternary .Values.runAsUser 10001 }}
+  runAsUser: {{ int . }}
+  runAsGroup: {{ int . }}
+  fsGroup: {{ int . }}
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
-{{/* Takes the context and the user of commands. It ends with env, so that the caller can add variables. */}}
+{{/* Takes the context and the user of commands, or "". It ends with env, so that the caller can add variables. */}}
 {{- define "sampan.container" -}}
 {{- $ := first . -}}
 image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
@@ -78,7 +112,10 @@ securityContext:
   capabilities: {drop: [ALL]}
 env:
   - {name: DOTNET_EnableDiagnostics, value: "0"}
-  {{- if $.Values.users.enabled }}
+  {{- range $.Values.env }}
+  - {{ toJson . }}
+  {{- end }}
+  {{- if and $.Values.users.enabled (last .) }}
   - {name: PASSWORD, valueFrom: {secretKeyRef: {{ include "sampan.password" . }} }}
   - {name: ETCDCTL_USER, value: "{{ last . }}:$(PASSWORD)"}
   {{- end }}
@@ -106,24 +143,38 @@ volumes:
   {{- end }}
 {{- end }}
 
-{{/* What the server and the restore must agree on. It ends with volumeMounts. */}}
+{{/*
+What the server and the restore must agree on. It ends with volumeMounts. The settings are part of the pod, so a wrong
+one cannot reach the members that an upgrade has not replaced.
+*/}}
 {{- define "sampan.member" -}}
 {{ include "sampan.container" (list . "root") }}
   - {name: SAMPAN_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
   - {name: SAMPAN_DATA_DIR, value: /var/lib/sampan/data}
-  - {name: SAMPAN_CONFIG_FILE, value: /run/sampan/settings/sampan.yaml}
+  {{- range $name, $value := include "sampan.settings" . | fromYaml }}
+  - {name: SAMPAN_{{ upper $name | replace "-" "_" }}, value: {{ quote $value }}}
+  {{- end }}
   - name: SAMPAN_INITIAL_ADVERTISE_PEER_URLS
     value: {{ include "sampan.scheme" . }}://$(SAMPAN_NAME).{{ include "sampan.domain" . }}:2380
   - name: SAMPAN_INITIAL_CLUSTER_STATE
     valueFrom:
-      configMapKeyRef: {name: {{ .Release.Name }}-founded, key: state, optional: true}
+      configMapKeyRef: {name: {{ include "sampan.name" . }}-founded, key: state, optional: true}
   {{- if eq .Values.restore "-" }}
   - {name: TMPDIR, value: /var/lib/sampan-backups}
   {{- end }}
 resources: {{ toJson .Values.resources }}
 volumeMounts:
   - {name: data, mountPath: /var/lib/sampan}
-  - {name: settings, mountPath: /run/sampan/settings}
+{{- end }}
+
+{{/* Takes settings, and returns them as flags. */}}
+{{- define "sampan.flags" -}}
+{{- range $name, $value := . }}
+{{- $text := kindIs "slice" $value | ternary (join "," $value) (kindIs "string" $value | ternary $value (toJson $value)) }}
+{{- if trim $text }}
+- {{ print "--" $name "=" $text | replace "$(" "$$(" | toJson }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "sampan.settings" -}}
@@ -133,9 +184,16 @@ listen-client-urls: {{ $scheme }}://0.0.0.0:2379
 listen-peer-urls: {{ $scheme }}://0.0.0.0:2380
 listen-metrics-urls: http://0.0.0.0:2381
 initial-cluster: {{ range until (int .Values.members) -}}
-  {{ if . }},{{ end }}{{ $.Release.Name }}-{{ . }}={{ $scheme }}://{{ $.Release.Name }}-{{ . }}.{{ $domain }}:2380
+  {{ if . }},{{ end }}{{ include "sampan.name" $ }}-{{ . }}={{ $scheme }}://{{ include "sampan.name" $ }}-{{ . }}.{{ $domain }}:2380
 {{- end }}
 alarm-file: /run/sampan/alarms/alarms.json
+{{- if .Values.users.enabled }}
+users-dir: /run/sampan/users
+{{- end }}
+{{- if .Values.backup.claim }}
+{{- $minutes := mul (regexFind "^[0-9]+" .Values.backup.alarmAfter) (get (dict "m" 1 "h" 60 "d" 1440) (trunc -1 .Values.backup.alarmAfter)) }}
+first-backup-within: {{ min $minutes 43200 }}m
+{{- end }}
 {{- if .Values.queue.enabled }}
 listen-kafka-address: 0.0.0.0:9092
 kafka-require-replicas: true

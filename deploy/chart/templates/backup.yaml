@@ -11,26 +11,30 @@ spec:
       # A job that hangs must not prevent all later backups.
       activeDeadlineSeconds: 43200
       template:
-        metadata:
-          labels: { {{ include "sampan.labels" . }} }
-        spec:
-          restartPolicy: Never
-          automountServiceAccountToken: false
-          {{- include "sampan.clientPod" . | nindent 10 }}
-            - name: backups
-              persistentVolumeClaim: {claimName: {{ .Values.backup.claim }}}
-          containers:
-            - name: backup
-              args:
-                - backup
-                - save
-                - /var/lib/sampan-backups/{{ .Release.Name }}.backup
-                - --keep={{ .Values.backup.keep }}
-                - --alarm-after={{ .Values.backup.alarmAfter }}
-                {{- if .Values.backup.messages }}
-                - --messages
-                {{- end }}
-                {{- include "sampan.connection" . | nindent 16 }}
-              {{- include "sampan.client" (list . "root") | nindent 14 }}
-                - {name: backups, mountPath: /var/lib/sampan-backups}
+        {{- include "sampan.patched" (list . (include "sampan.backupPod" .)) | nindent 8 }}
+{{- end }}
+
+{{- define "sampan.backupPod" -}}
+metadata:
+  labels: { {{ include "sampan.labels" . }} }
+spec:
+  restartPolicy: Never
+  automountServiceAccountToken: false
+  {{- include "sampan.clientPod" . | nindent 2 }}
+    - name: backups
+      persistentVolumeClaim: {claimName: {{ .Values.backup.claim }}}
+  containers:
+    - name: backup
+      args:
+        - backup
+        - save
+        - /var/lib/sampan-backups/{{ include "sampan.name" . }}.backup
+        - --keep={{ .Values.backup.keep }}
+        - --alarm-after={{ .Values.backup.alarmAfter }}
+        {{- if .Values.backup.messages }}
+        - --messages
+        {{- end }}
+        {{- include "sampan.connection" . | nindent 8 }}
+      {{- include "sampan.client" (list . "root") | nindent 6 }}
+        - {name: backups, mountPath: /var/lib/sampan-backups}
 {{- end }}

@@ -8,6 +8,10 @@
     {{- fail "users.services and users.existingSecret require users.enabled." }}
   {{- else if and (not .pods.enabled) (or .pods.repair .pods.args) }}
     {{- fail "pods.repair and pods.args require pods.enabled." }}
+  {{- else if and (.task).member (not (.task).args) }}
+    {{- fail "task.member requires task.args." }}
+  {{- else if and (.task).member (not (regexMatch (print "^" (include "sampan.name" $) "-[0-8]$") (.task).member)) }}
+    {{- fail (printf "task.member is '%s'; use the name of a member, such as %s-0." (.task).member (include "sampan.name" $)) }}
   {{- else if regexMatch "^(/|~/|[.][.]/)" .restore }}
     {{- fail (printf "restore is '%s'; use the name of a file in backup.claim, such as '%s'." .restore (base .restore)) }}
   {{- else if and .restore (ne .restore "-") (not .backup.claim) }}
@@ -21,6 +25,34 @@
   {{- end }}
 {{- end }}
 
+{{- range $user, $options := .Values.users.services }}
+  {{- $option := `--(send|handle|tenants|topic-prefix|to)[= ][\w.:-]+|--(keys|root)[= ]\S+` }}
+  {{- if not (regexMatch (printf "^(( |^)(%s))*$" $option) (join " " $options)) }}
+    {{- fail (printf "users.services.%s is %v; use --send, --handle, --keys, --tenants, --topic-prefix, --root and --to, each with a value."
+      $user $options) }}
+  {{- end }}
+{{- end }}
+
+{{- range $key := list "containers" "initContainers" "volumes" }}
+  {{- if hasKey (($.Values.podPatch).spec | default dict) $key }}
+    {{- fail (printf "podPatch.spec has '%s', which would replace those of the chart; leave it out." $key) }}
+  {{- end }}
+{{- end }}
+
+{{- if and .Values.tls.issuerRef (lookup "v1" "Secret" .Release.Namespace (include "sampan.tlsSecret" .)).immutable }}
+  {{- fail (printf "tls.issuerRef is set, but cert-manager cannot update the generated secret %s; let it write another one, and set tls.existingSecret."
+    (include "sampan.tlsSecret" .)) }}
+{{- end }}
+
+{{- if and .Values.restore (ne .Values.restore "-") (gt (int .Values.members) 1) .Values.spreadBy }}
+  {{- with (lookup "v1" "PersistentVolumeClaim" .Release.Namespace .Values.backup.claim).spec }}
+    {{- if not (or (has "ReadWriteMany" .accessModes) (has "ReadOnlyMany" .accessModes)) }}
+      {{- fail (printf "restore needs the claim %s on all nodes, but it is %v; restore with members=1, and then add members."
+        $.Values.backup.claim .accessModes) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- $own := keys (include "sampan.settings" . | fromYaml) }}
 {{- $ofPods := list "name" "data-dir" "advertise-client-urls" "initial-advertise-peer-urls" "initial-cluster-state" }}
 {{- range concat $own $ofPods }}
@@ -29,19 +61,24 @@
   {{- end }}
 {{- end }}
 
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "sampan.name" .) }}
   {{- if and .spec.replicas (not (has (int (sub $.Values.members .spec.replicas)) (list -1 0 1))) }}
     {{- fail (printf "members is %v, but the cluster has %v; change it by one at a time, after `sampan member add` or `remove`."
       $.Values.members .spec.replicas) }}
   {{- end }}
+  {{- $size := (first .spec.volumeClaimTemplates).spec.resources.requests.storage }}
+  {{- if and (ne $size $.Values.storage.size) (eq (regexFind "[A-Za-z]*$" $size) (regexFind "[A-Za-z]*$" $.Values.storage.size)) }}
+    {{- fail (printf "storage.size is %s, but the StatefulSet has %s; enlarge its claims, and run `kubectl delete statefulset %s --cascade=orphan` first."
+      $.Values.storage.size $size .metadata.name) }}
+  {{- end }}
 {{- end }}
 
-{{- with (lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-founded")).data }}
+{{- with (lookup "v1" "ConfigMap" .Release.Namespace (print (include "sampan.name" .) "-founded")).data }}
   {{- if ne .scheme (include "sampan.scheme" $) }}
     {{- fail (printf "tls.enabled is %v, but the members use %s; to change it, restore a backup into a new release."
       $.Values.tls.enabled .scheme) }}
   {{- else if and $.Values.restore (or $.Release.IsInstall (ne .restore $.Values.restore)) }}
     {{- fail (printf "restore is '%s', but the cluster exists; first uninstall it, and delete its volumes and the ConfigMap %s-founded."
-      $.Values.restore $.Release.Name) }}
+      $.Values.restore (include "sampan.name" $)) }}
   {{- end }}
 {{- end }}

@@ -44,17 +44,20 @@ spec:
         {{- range .Values.networkPolicy.clients }}
         - {{ toJson . }}
         {{- end }}
-    {{- with .Values.networkPolicy.monitoring }}
     - ports: [{port: 2381}]
-      from: {{ toJson . }}
-    {{- end }}
+      from:
+        - podSelector:
+            matchLabels: { {{ include "sampan.labels" . }} }
+        {{- range .Values.networkPolicy.monitoring }}
+        - {{ toJson . }}
+        {{- end }}
 {{- end }}
 {{- if .Values.serviceMonitor.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "sampan.name" . }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{ merge (printf "{%s}" (include "sampan.labels" .) | fromYaml) .Values.serviceMonitor.labels | toJson }}
 spec:

@@ -1,5 +1,5 @@
 {{- if .Values.pods.enabled }}
-{{- $role := print .Release.Name "-pods-" .Release.Namespace }}
+{{- $role := print (include "sampan.name" .) "-pods-" .Release.Namespace }}
 {{- $labels := print (include "sampan.labels" .) ", app.kubernetes.io/component: pods" }}
 apiVersion: v1
 kind: ServiceAccount
@@ -22,7 +22,7 @@ metadata:
   name: {{ $role }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $role }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ .Release.Name }}-pods, namespace: {{ .Release.Namespace | quote }}}
+  - {kind: ServiceAccount, name: {{ include "sampan.name" . }}-pods, namespace: {{ .Release.Namespace | quote }}}
 ---
 apiVersion: v1
 kind: Service
@@ -41,24 +41,28 @@ spec:
   selector:
     matchLabels: { {{ $labels }} }
   template:
-    metadata:
-      labels: { {{ $labels }} }
-    spec:
-      serviceAccountName: {{ .Release.Name }}-pods
-      {{- include "sampan.clientPod" . | nindent 6 }}
-      containers:
-        - name: sampan
-          args:
-            {{- concat (list "pods" "follow") .Values.pods.args | toYaml | nindent 12 }}
-            {{- include "sampan.connection" . | nindent 12 }}
-            - --listen-metrics-address=0.0.0.0:2392
-            {{- if .Values.pods.repair }}
-            - --repair
-            {{- end }}
-          {{- include "sampan.client" (list . "pods") | nindent 10 }}
-          ports: [{name: metrics, containerPort: 2392}]
-          livenessProbe:
-            httpGet: {path: /livez, port: metrics}
-            timeoutSeconds: 10
-            failureThreshold: 6
+    {{- include "sampan.patched" (list . (include "sampan.followerPod" .)) | nindent 4 }}
+{{- end }}
+
+{{- define "sampan.followerPod" -}}
+metadata:
+  labels: { {{ include "sampan.labels" . }}, app.kubernetes.io/component: pods }
+spec:
+  serviceAccountName: {{ include "sampan.name" . }}-pods
+  {{- include "sampan.clientPod" . | nindent 2 }}
+  containers:
+    - name: sampan
+      args:
+        {{- concat (list "pods" "follow") .Values.pods.args | toYaml | nindent 8 }}
+        {{- include "sampan.connection" . | nindent 8 }}
+        - --listen-metrics-address=0.0.0.0:2392
+        {{- if .Values.pods.repair }}
+        - --repair
+        {{- end }}
+      {{- include "sampan.client" (list . "pods") | nindent 6 }}
+      ports: [{name: metrics, containerPort: 2392}]
+      livenessProbe:
+        httpGet: {path: /livez, port: metrics}
+        timeoutSeconds: 10
+        failureThreshold: 6
 {{- end }}

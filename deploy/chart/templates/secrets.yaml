@@ -11,21 +11,29 @@ data:
   alarms.json: {{ .Values.alarms.receivers | default dict | toJson | b64enc }}
 {{- end }}
 
-{{- if and .Values.users.enabled (not .Values.users.existingSecret) }}
-{{- range concat (list "root" "pods") (keys .Values.users.services | sortAlpha) }}
-{{- $stored := lookup "v1" "Secret" $.Release.Namespace (print $.Release.Name "-user-" .) }}
+{{- range $user, $password := include "sampan.generated" . | fromJson }}
 ---
 apiVersion: v1
 kind: Secret
-{{ include "sampan.metadata" (list $ (print "-user-" .)) }}
+{{ include "sampan.metadata" (list $ (print "-user-" $user)) }}
   annotations: {helm.sh/resource-policy: keep}
 immutable: true
-data: {{ $stored.data | default (dict "password" (randAlphaNum 32 | b64enc)) | toJson }}
+data: {password: {{ quote $password }}}
 {{- end }}
+
+{{- if .Values.users.enabled }}
+---
+apiVersion: v1
+kind: ConfigMap
+{{ include "sampan.metadata" (list . "-grants") }}
+data:
+  {{- range $user, $options := include "sampan.services" . | fromJson }}
+  {{ $user }}.grant: {{ join "\n" $options | toJson }}
+  {{- end }}
 {{- end }}
 
 {{- $domain := include "sampan.domain" . }}
-{{- $client := print .Release.Name "-client" }}
+{{- $client := print (include "sampan.name" .) "-client" }}
 {{- $service := print $client "." .Release.Namespace }}
 {{- $names := list $domain (print "*." $domain) $client $service (print $service ".svc") }}
 {{- $names = append $names (print $service ".svc." .Values.clusterDomain) }}
@@ -43,7 +51,7 @@ spec:
 {{- else if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
 {{- $files := (lookup "v1" "Secret" .Release.Namespace (include "sampan.tlsSecret" .)).data }}
 {{- if not $files }}
-{{- $authority := genCA (print .Release.Name "-ca") 3650 }}
+{{- $authority := genCA (print (include "sampan.name" .) "-ca") 3650 }}
 {{- $own := genSignedCert $client nil (append $names "localhost") 3650 $authority }}
 {{- $files = dict "ca.crt" (b64enc $authority.Cert) "tls.crt" (b64enc $own.Cert) "tls.key" (b64enc $own.Key) }}
 {{- end }}

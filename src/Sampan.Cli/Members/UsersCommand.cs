@@ -3,7 +3,7 @@ using Grpc.Core;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Protocol.Etcd;
-using Sampan.Server;
+using Sampan.Server.Users;
 
 namespace Sampan.Cli.Members;
 
@@ -11,7 +11,6 @@ namespace Sampan.Cli.Members;
 internal static class UsersCommand
 {
     private const string Root = "root";
-    private const int FileBytesMax = 4096;
 
     /// <summary>Creates the command.</summary>
     public static Command Create()
@@ -25,6 +24,7 @@ internal static class UsersCommand
             Each file is named after its user, as in a mounted Kubernetes secret. The file
             root is required. You can run the command again, with --user: it then adds users
             and changes passwords, but deletes nothing. `sampan grant` gives permissions.
+            With the setting users-dir, the members read such a folder themselves.
 
             Example:
               sampan users /etc/sampan/users
@@ -38,10 +38,10 @@ internal static class UsersCommand
             var (path, console) = (parsed.GetRequiredValue(folder), parsed.InvocationConfiguration);
             try
             {
-                var users = Read(path);
+                var users = UserFiles.ReadPasswords(path);
                 return connection.RunAsync(parsed, calls => ApplyAsync(calls, users, console), stop);
             }
-            catch (Exception wrong) when (wrong is InvalidDataException or IOException or UnauthorizedAccessException)
+            catch (InvalidDataException wrong)
             {
                 return Running.FailAsync(console, $"DIR is '{path}': {wrong.Message.TrimEnd('.')}.");
             }
@@ -49,21 +49,8 @@ internal static class UsersCommand
         return command;
     }
 
-    // The user root is last, because a new password ends the command's own login.
-    private static List<(string Name, string Password)> Read(string folder)
-    {
-        var users = new DirectoryInfo(folder).GetFiles().Where(file => !file.Name.StartsWith('.'))
-            .OrderBy(file => file.Name is Root).ThenBy(file => file.Name, StringComparer.Ordinal)
-            .Select(file => (file.Name, Password: TextFile.Read(file.FullName, FileBytesMax).TrimEnd('\r', '\n')))
-            .ToList();
-        return users is not [.., (Root, _)] ? throw new InvalidDataException("it must have a file named root")
-            : users.Find(user => user.Password is "" || user.Password.Any(char.IsControl)).Name is { } name
-                ? throw new InvalidDataException($"the file {PlainText.Name(name)} must have one line with a password")
-            : users;
-    }
-
     private static async Task<int> ApplyAsync(
-        MemberCalls calls, List<(string Name, string Password)> users, InvocationConfiguration console)
+        MemberCalls calls, IReadOnlyList<(string Name, string Password)> users, InvocationConfiguration console)
     {
         var status = await calls.CallAsync<AuthStatusRequest, AuthStatusResponse>(new());
         var known = await calls.CallAsync<AuthUserListRequest, AuthUserListResponse>(new());

@@ -4,8 +4,8 @@ using Grpc.Core;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Connections;
-using Sampan.Protocol.Auth;
 using Sampan.Protocol.Etcd;
+using Sampan.Server.Users;
 
 namespace Sampan.Cli.Services;
 
@@ -59,15 +59,6 @@ internal static class GrantCommand
     private static Option<string[]> Many(string name, string value, string description) =>
         new(name) { Description = $"{description} Can be repeated.", HelpName = value };
 
-    private static string? FindMistake(ServiceRights rights) =>
-        rights.Service is "root" ? "SERVICE is 'root'; that is the role of administrators."
-        : rights.Keys.Contains(string.Empty, StringComparer.Ordinal) ? "--keys is empty; give it a prefix."
-        : rights.Handled.SelectMany(one => one.Split(':', 2)).Concat(rights.Sent).Concat(rights.Maps)
-            .Append(rights.Service).Append($"{rights.TopicPrefix}a").FirstOrDefault(name => name.Length == 0
-                || !name.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-')) is { } wrong
-            ? $"A name is '{PlainText.Name(wrong)}'; names have only letters, digits, dots, hyphens and underscores."
-        : null;
-
     private static async Task<int> GrantAsync(
         InvocationConfiguration console,
         EtcdConnection cluster,
@@ -77,7 +68,7 @@ internal static class GrantCommand
     {
         var role = rights.Service;
         var users = await CallAsync("UserList", new AuthUserListRequest(), AuthUserListResponse.Parser);
-        var mistake = FindMistake(rights) ?? (users.Users.Contains(user) ? null
+        var mistake = rights.FindMistake() ?? (users.Users.Contains(user) ? null
             : $"There is no user {PlainText.Name(user)}. Create it with `etcdctl user add`, or give --to.");
         if (mistake is not null)
         {
@@ -91,18 +82,8 @@ internal static class GrantCommand
         }
 
         var before = await CallAsync("RoleGet", new AuthRoleGetRequest { Role = role }, AuthRoleGetResponse.Parser);
-        foreach (var (key, isPrefix, type) in rights.List())
+        foreach (var permission in rights.ListMissing(before.Perm))
         {
-            // A grant replaces the permission for the same range.
-            var range = isPrefix ? EtcdRange.Prefix(key) : EtcdRange.Key(key);
-            var isOther = before.Perm.Any(
-                one => one.Key.Equals(range.Begin) && one.RangeEnd.Equals(range.End) && one.PermType != type);
-            var permission = new Permission
-            {
-                Key = range.Begin,
-                RangeEnd = range.End,
-                PermType = isOther ? Permission.Types.Type.Readwrite : type,
-            };
             var grant = new AuthRoleGrantPermissionRequest { Name = role, Perm = permission };
             await CallAsync("RoleGrantPermission", grant, AuthRoleGrantPermissionResponse.Parser);
         }

@@ -20,6 +20,14 @@ internal static class EtcdErrors
     /// <summary>An operator has activated the alarm that the data is damaged.</summary>
     public static GrpcException Corrupt => Error(GrpcStatusCode.DataLoss, "etcdserver: corrupt cluster");
 
+    /// <summary>The settings require users, and this member does not have them yet.</summary>
+    public static GrpcException UsersAwaited =>
+        Error(GrpcStatusCode.Unavailable, "sampan: this member waits for its users");
+
+    /// <summary>The settings require users.</summary>
+    public static GrpcException UsersRequired => Error(
+        GrpcStatusCode.FailedPrecondition, "sampan: the setting users-dir keeps authentication enabled");
+
     /// <summary>There is no leader, and the request was not forwarded.</summary>
     public static GrpcException NoLeader => Error(GrpcStatusCode.Unavailable, "etcdserver: no leader");
 

@@ -186,7 +186,7 @@ public sealed class JoiningMember
 
         // A member that lags may not know the newest ones.
         var members = answers.SelectMany(one => one.Members?.Contacts ?? []).ToLookup(contact => contact.Store);
-        RequireMembers(answers, [.. members.SelectMany(one => one)]);
+        ReportUnknown(answers, [.. members.SelectMany(one => one)]);
         var found = members.Where(one => one.Any(IsHere)).ToArray();
         var self = found.FirstOrDefault(one => !one.Any(contact => contact.Incarnation.IsBound));
         if (found.Length == 0)
@@ -217,8 +217,8 @@ public sealed class JoiningMember
 
     private bool IsHere(StoreContact contact) => string.Equals(contact.Address, Address, StringComparison.Ordinal);
 
-    // An outdated or misspelled URL is an error, as in etcd. Members that are not listed are learned.
-    private void RequireMembers(
+    // The pods of a StatefulSet share one list, although they join one at a time. Unlisted members are learned.
+    private void ReportUnknown(
         (ClusterMember Member, Handshake? Members, string? Problem)[] answers, StoreContact[] contacts)
     {
         var areComplete = Array.TrueForAll(contacts, contact => contact.Address is not null);
@@ -227,9 +227,7 @@ public sealed class JoiningMember
             && !contacts.Any(contact => string.Equals(contact.Address, AddressOf(member), StringComparison.Ordinal)));
         if (areComplete && unknown.FirstOrDefault() is { } wrong)
         {
-            throw new ServerFailedException(
-                $"--initial-cluster names {wrong}, which is no member of the cluster. It must name members only; "
-                + "`sampan member list` shows them.");
+            Log.NoMember(_logger, $"{wrong}");
         }
     }
 

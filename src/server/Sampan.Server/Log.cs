@@ -290,6 +290,12 @@ internal sealed partial class Log : IStoreLog
     [LoggerMessage(8071, LogLevel.Error, "{Path} is refused, the earlier receivers of alarms remain: {Problem}")]
     public static partial void AlarmFileRefused(ILogger logger, string path, string problem);
 
+    [LoggerMessage(8182, LogLevel.Error, "the files in {Path} are refused, and the users stay as they are: {Problem}")]
+    public static partial void UserFilesRefused(ILogger logger, string path, string problem);
+
+    [LoggerMessage(8183, LogLevel.Warning, "--initial-cluster names {Member}, which is no member of the cluster")]
+    public static partial void NoMember(ILogger logger, string member);
+
     [LoggerMessage(8060, LogLevel.Information, "answers clients of Consul at {Url}")]
     public static partial void ServesConsul(ILogger logger, string url);
 

@@ -263,7 +263,8 @@ public sealed class StoreServer : IAsyncDisposable
             Quota = Member.Etcd.Observers.Quota,
             Memory = Member.Etcd.Observers.Memory,
             FindRefusal = () => _host.Refusal,
-            FindDiversion = () => _host.Disk.FindDiversion(DiskState.Full),
+            FindDiversion = () => _host.Disk.FindDiversion(DiskState.Full)
+                ?? (Member.Etcd.Observers.Users.IsAwaited ? "this member waits for its users" : null),
             FindLost = store => _host.CanReach(store) ? null : Core.Text.Of(store.Value),
         };
         var cluster = new ClusterEndpoints(Core.Cluster, Core.Regions, _options.Self.Id);

@@ -120,6 +120,11 @@ public sealed class AlarmTests : IDisposable
         await using var store = await new TestStore(options).StartAsync();
         await File.WriteAllTextAsync(path, "{\"ops\": 1}");
         await store.Lines.WhenAsync("the earlier receivers of alarms remain: receiver 1 must be an object");
+        await Poll.UntilContainsAsync("could not start with its present alarm-file", async () =>
+        {
+            using var answer = await store.Http.GetAsync(new Uri("/safe-to-stop", UriKind.Relative));
+            return await answer.Content.ReadAsStringAsync();
+        });
         await File.WriteAllTextAsync(path, "{\"ops\": {\"type\": \"webhook\", \"url\": \"http://127.0.0.1:9/\"}}");
         await store.Lines.WhenAsync("alarms are sent to: log, ops");
     }

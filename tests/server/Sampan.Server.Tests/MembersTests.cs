@@ -67,9 +67,10 @@ public sealed class MembersTests : IDisposable
             + $"first, with `sampan member add store1 --peer-urls={UrlOf(joining)}`");
 
         await AddAsync(cluster.Stores[0], joining);
-        await AssertRefusedAsync(
-            options[1] with { IsNewCluster = false },
-            $"--initial-cluster names store2={UrlOf(options[2])}, which is no member of the cluster.");
+
+        // The list also names store2, which joins later.
+        var fitted = await FitAsync(options[1] with { IsNewCluster = false });
+        Assert.Equal(["store1", "store0"], fitted.Members.Select(member => member.Name));
         Assert.False(Directory.Exists(joining.DataPath));
     }
 

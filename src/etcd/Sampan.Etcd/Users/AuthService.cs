@@ -39,8 +39,9 @@ internal sealed class AuthService
         .Parsed("AuthStatus", AuthStatusRequest.Parser, StatusAsync)
         .RawUnary("AuthEnable", (_, call) => ChangeAsync(
             AuthChangeKind.Enable, UserDirectory.NewTokenKey(), "enabled authentication", call))
-        .RawUnary("AuthDisable", (_, call) => ChangeAsync(
-            AuthChangeKind.Disable, default, "disabled authentication", call))
+        .RawUnary("AuthDisable", (_, call) => _users.IsRequired
+            ? throw EtcdErrors.UsersRequired
+            : ChangeAsync(AuthChangeKind.Disable, default, "disabled authentication", call))
         .RawUnary("UserAdd", AddUserAsync)
         .RawUnary("UserChangePassword", ChangePasswordAsync)
         .RawUnary("UserDelete", (bytes, call) => ChangeAsync(
@@ -241,7 +242,8 @@ internal sealed class AuthService
     private static string Describe(AuthUserRevokeRoleRequest request) =>
         $"revoked the role {request.Role} from the user {request.Name}";
 
-    private static string Describe(AuthRoleGrantPermissionRequest request) =>
+    /// <summary>Describes a grant for the audit log.</summary>
+    internal static string Describe(AuthRoleGrantPermissionRequest request) =>
         $"granted {request.Perm?.PermType} for {Describe(request.Perm?.Key, request.Perm?.RangeEnd)} to the role "
         + request.Name;
 

@@ -30,7 +30,8 @@ internal sealed class Callers
     /// </summary>
     public Caller? Of(GrpcCall call)
     {
-        var state = _users.Current;
+        // The state machine would still accept any caller.
+        var state = _users.IsAwaited ? throw EtcdErrors.UsersAwaited : _users.Current;
         if (!state.IsEnabled)
         {
             return null;

@@ -37,7 +37,7 @@ public sealed class GrpcUsers : IDisposable
     /// </summary>
     public async ValueTask<AuthUser?> FindAsync(GrpcCall call)
     {
-        var state = _users.Current;
+        var state = _users.IsAwaited ? throw EtcdErrors.UsersAwaited : _users.Current;
         if (state.IsEnabled && call.TryGetMetadata("authorization", out var header) && BasicLogins.Has(header))
         {
             return await _logins.FindAsync(header, state, call.Peer, call.Cancellation).ConfigureAwait(false)

@@ -40,6 +40,11 @@ public sealed class HttpReaders : IDisposable
     /// </summary>
     public async ValueTask<int> CheckAsync(HttpContext http, KeyRange keys)
     {
+        if (_users.IsAwaited)
+        {
+            return StatusCodes.Status503ServiceUnavailable;
+        }
+
         var state = _users.Current;
         if (!state.IsEnabled)
         {

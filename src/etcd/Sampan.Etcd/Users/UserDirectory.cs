@@ -10,11 +10,22 @@ public sealed class UserDirectory : IAuthObserver
 {
     private const int TokenKeyBytes = 32;
 
+    private static readonly AuthState _closed = AuthState.Restore(isEnabled: true, revision: 1, NewTokenKey(), [], []);
+
     private readonly ReadOnlyMemory<byte> _unknownKey = NewTokenKey();
     private volatile AuthState _current = AuthState.Empty;
 
-    /// <summary>The current users and roles.</summary>
-    public AuthState Current => _current;
+    /// <summary>The current users and roles. While they are awaited, requests need a user, and none exists.</summary>
+    public AuthState Current => _current is { IsEnabled: false } && IsRequired ? _closed : _current;
+
+    /// <summary>Whether the settings of this member require users, even before the cluster has enabled them.</summary>
+    public bool IsRequired { get; init; }
+
+    /// <summary>Whether users are required, but this member's state does not have them yet.</summary>
+    public bool IsAwaited => IsRequired && !_current.IsEnabled;
+
+    /// <summary>The users and roles of the state machine, whatever the settings require.</summary>
+    internal AuthState Stored => _current;
 
     /// <summary>
     /// Whether no key signs tokens yet, although requests need a user: the cluster was restored from a snapshot file.

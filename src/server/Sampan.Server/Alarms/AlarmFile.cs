@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Sampan.Receivers;
+using Sampan.Server.Health;
 
 namespace Sampan.Server.Alarms;
 
@@ -9,6 +10,9 @@ namespace Sampan.Server.Alarms;
 /// </summary>
 internal sealed class AlarmFile
 {
+    /// <summary>The code of the problem for a file with which the member could not start.</summary>
+    public const string Unusable = "receivers_unusable";
+
     /// <summary>The interval between two checks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
@@ -18,6 +22,7 @@ internal sealed class AlarmFile
     private readonly ReceiverList[] _receivers;
     private readonly ILogger _logger;
     private string _seen = string.Empty;
+    private bool _isWrong;
 
     /// <summary>Creates it for a file and the receivers that it changes.</summary>
     public AlarmFile(string path, ReceiverList[] receivers, ILogger logger) =>
@@ -50,7 +55,9 @@ internal sealed class AlarmFile
         if (!string.Equals(now, _seen, StringComparison.Ordinal))
         {
             _seen = now;
-            if ((problem ?? TryUse(text)) is { } reason)
+            var reason = problem ?? TryUse(text);
+            _isWrong = reason is not null;
+            if (reason is not null)
             {
                 Log.AlarmFileRefused(_logger, _path, reason);
             }
@@ -58,6 +65,15 @@ internal sealed class AlarmFile
 
         return Task.CompletedTask;
     }
+
+    /// <summary>Returns the problem of a wrong file. Any thread.</summary>
+    public IEnumerable<Problem> FindProblems(string member) => !_isWrong ? [] :
+    [
+        new(
+            Unusable, Severity.Warning, member,
+            $"Member {member} could not start with its present alarm-file. It still uses the previous receivers.",
+            "Correct the file. The log of the member names the mistake."),
+    ];
 
     private (string Text, string? Problem) Read()
     {

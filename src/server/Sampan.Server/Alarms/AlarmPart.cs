@@ -51,7 +51,7 @@ internal sealed class AlarmPart : ServerPart, IAsyncDisposable
         yield return _roots[0].DeclareJob(host, () =>
         [
             new ProblemAlarms(health.Problems, health.IsUnreported, host.Time), new DeadLetterChecks(queue),
-            new BackupChecks(Keys.ReadAsync, host.Time),
+            new BackupChecks(Keys.ReadAsync, host.Time) { FirstWithin = _member.Options.FirstBackupWithin },
             new LossChecks(() => queue.Regions.Replicas.State, Keys.ReadAsync),
         ]);
         foreach (var root in _roots[1..])
@@ -66,7 +66,8 @@ internal sealed class AlarmPart : ServerPart, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public override IEnumerable<Problem> FindProblems() => _unwatched.FindProblems(_member.Options.Name);
+    public override IEnumerable<Problem> FindProblems() =>
+        [.. _unwatched.FindProblems(_member.Options.Name), .. _file?.FindProblems(_member.Options.Name) ?? []];
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

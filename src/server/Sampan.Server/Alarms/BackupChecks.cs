@@ -17,6 +17,9 @@ internal sealed class BackupChecks(Func<string, CancellationToken, Task<string?>
 
     private long? _checkedAt;
 
+    /// <summary>The time for the first backup, whose job may never start; zero if none is expected.</summary>
+    public TimeSpan FirstWithin { get; init; }
+
     /// <summary>A backup has the alarm and the due time from before its own success, so a restore drops both.</summary>
     public static void Reset(RestoredState state)
     {
@@ -38,9 +41,10 @@ internal sealed class BackupChecks(Func<string, CancellationToken, Task<string?>
 
         _checkedAt = time.GetTimestamp();
         var value = await read(DueKey, cancellation).ConfigureAwait(false);
-        if (value is Restored)
+        if (value is Restored || (value is null && FirstWithin > TimeSpan.Zero))
         {
-            return [new(DueKey, (time.GetUtcNow() + _dueAfterRestore).ToString("u", CultureInfo.InvariantCulture))];
+            var first = time.GetUtcNow() + (value is null ? FirstWithin : _dueAfterRestore);
+            return [new(DueKey, first.ToString("u", CultureInfo.InvariantCulture))];
         }
 
         var text = value is null ? string.Empty

@@ -18,7 +18,10 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
 
     private static readonly Rule[] _rules =
     [
-        new("cluster.members", ["member_down", "member_failed"]) { Delay = _delay },
+        new("cluster.members", ["member_down", "member_failed", "users_unusable", AlarmFile.Unusable])
+        {
+            Delay = _delay,
+        },
         new("cluster.regions", ["unavailable", "placement", "part_missing", "keys_blocked"])
         {
             Item = "placement",

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Sampan.Regions;
 using Sampan.Regions.Health;
+using Sampan.Server.Alarms;
 using Sampan.Server.Health;
 using Sampan.Server.Stores;
 
@@ -57,7 +58,7 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
 
         var (name, groups) = (cluster.NameOf(member), health.FindStopObstacles(member));
         if (health.Reports.GetValueOrDefault(member)?.Problems
-            .FirstOrDefault(one => one.Code is CertificateWarnings.Unusable) is { } files)
+            .FirstOrDefault(one => one.Code is CertificateWarnings.Unusable or AlarmFile.Unusable) is { } files)
         {
             return (StatusCodes.Status503ServiceUnavailable, $"{name} is not safe to stop. {files.Text}");
         }

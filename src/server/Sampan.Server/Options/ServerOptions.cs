@@ -169,6 +169,12 @@ public sealed record ServerOptions
     /// <summary>The file that names the receivers of alarms; empty: alarms are only logged.</summary>
     public string AlarmFilePath { get; init; } = string.Empty;
 
+    /// <summary>The folder with the passwords and rights of users; empty: none.</summary>
+    internal string UsersPath { get; init; } = string.Empty;
+
+    /// <summary>The time within which the first backup must succeed; zero: none is expected.</summary>
+    internal TimeSpan FirstBackupWithin { get; init; }
+
     /// <summary>The roots whose alarms are sent in addition to those of the default root.</summary>
     internal IReadOnlyList<string> MoreAlarmRoots { get; init; } = [];
 
@@ -266,6 +272,8 @@ public sealed record ServerOptions
             Origins = reader.Origins("cors"),
             HasPage = reader.Switch("enable-ui"),
             AlarmFilePath = settings["alarm-file"],
+            UsersPath = settings["users-dir"],
+            FirstBackupWithin = reader.Duration("first-backup-within", TimeSpan.FromMinutes(1)),
             MoreAlarmRoots = AlarmRoots.Read(settings, reader),
             ClusterName = ClusterNameOf(settings),
             WatchProgressInterval = WatchProgressOf(settings, reader),

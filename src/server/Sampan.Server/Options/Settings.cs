@@ -193,6 +193,16 @@ public sealed class Settings
         },
         new()
         {
+            Name = "users-dir", Default = "",
+            Help = "Folder with the passwords and permissions of users. With it, every request needs a user.",
+        },
+        new()
+        {
+            Name = "first-backup-within", Default = "0",
+            Help = "Raise an alarm if no `backup save --alarm-after` has succeeded after this time; 0 for no alarm.",
+        },
+        new()
+        {
             Name = AlarmRoots.Name, Default = "",
             Help = "Key prefixes besides /sampan whose alarms are sent, for applications that set another Root.",
         },

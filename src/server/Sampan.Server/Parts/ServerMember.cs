@@ -15,6 +15,7 @@ using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Queue;
 using Sampan.Server.Stores;
+using Sampan.Server.Users;
 using Sampan.Store;
 
 namespace Sampan.Server.Parts;
@@ -44,11 +45,12 @@ internal sealed class ServerMember : IAsyncDisposable
         ServerPart[] consul = core.Options.ConsulEndpoint is { } endpoint
             ? [new ConsulPart(core.Options, endpoint, core.Time, core.Logs)]
             : [];
+        ServerPart[] users = core.Options.UsersPath.Length > 0 ? [new UsersPart(core, Etcd)] : [];
         var damage = new DamagePart(core);
         ServerPart[] later =
         [
             queue, alarms, new DiscoveryPart(core, Etcd, registry), new UpgradePart(core, alarms.Keys), damage,
-            new CertificatePart(core), .. consul,
+            new CertificatePart(core), .. consul, .. users,
         ];
         Backups = new BackupSources(core, Etcd, [Etcd, .. later]);
         Parts = [Etcd, new KeyValuePart(core, Etcd, queue, Backups) { Groups = ofKeys }, .. later];

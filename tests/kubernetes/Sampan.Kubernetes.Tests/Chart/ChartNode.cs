@@ -9,13 +9,16 @@ using Sampan.TestSupport.Processes;
 namespace Sampan.Kubernetes.Tests.Chart;
 
 /// <summary>
-/// Plays the kubelet. Each container gets private mounts and a private network, so it runs with exactly the arguments,
-/// variables, paths and host names that the API server has stored.
+/// Plays the container runtime. Each container gets private mounts and a private network, so it runs with exactly the
+/// arguments, variables, paths and host names that the API server has stored.
 /// </summary>
 internal sealed class ChartNode(Processes processes, ApiServer api)
 {
     /// <summary>The number of the pod for jobs and clients. Those below it are the members.</summary>
     public const int Client = 3;
+
+    /// <summary>The number of the only pod that reaches the API server.</summary>
+    public const int Rollout = 4;
 
     public const string Domain = "sampan.default.svc.cluster.local";
 
@@ -23,7 +26,7 @@ internal sealed class ChartNode(Processes processes, ApiServer api)
         mount -t tmpfs none /run
         mount --bind hosts /etc/hosts
         ip link add pods up type bridge
-        for n in 0 1 2 3; do
+        for n in 0 1 2 3 4; do
             ip netns add pod$n
             ip link add pod$n up master pods type veth peer name eth0 netns pod$n
             nsenter --net=/run/netns/pod$n sh -ec "ip address add 10.0.0.1$n/24 dev eth0; ip link set eth0 up"
@@ -33,6 +36,14 @@ internal sealed class ChartNode(Processes processes, ApiServer api)
         exec cat
         """;
 
+    // A socket file leads from the private network to the API server.
+    private const string Relay = """
+        const net = require('net'), [from, to] = process.argv.slice(1).map(one => +one ? [+one, '127.0.0.1'] : [one]);
+        net.createServer(near => require('stream').pipeline(near, net.connect(...to), near, () => {}))
+            .listen(...from, () => console.log('listening'));
+        """;
+
+    private readonly List<(string Folder, JsonElement Volume)> _filled = [];
     private int _network;
 
     public async Task StartAsync()
@@ -45,6 +56,22 @@ internal sealed class ChartNode(Processes processes, ApiServer api)
             "network", processes.Command("unshare", "--map-root-user", "--net", "--mount", "sh", "-ec", Network));
         await network.LineAsync("connected");
         _network = network.Id;
+
+        var node = KubernetesFactAttribute.PathOf("node");
+        var inner = Shell(Rollout, $"exec '{node}' -e \"$1\" 443 api.sock");
+        inner.ArgumentList.Add(Relay);
+        await processes.Start("inner relay", inner).LineAsync("listening");
+        await processes.Start("outer relay", processes.Command(node, "-e", Relay, "api.sock", $"{api.Url.Port}"))
+            .LineAsync("listening");
+    }
+
+    /// <summary>Updates the mounted files of a volume, as the kubelet does about once a minute.</summary>
+    public async Task RefreshAsync(string volume)
+    {
+        foreach (var one in _filled.Where(one => one.Volume.Text("name") == volume))
+        {
+            await FillAsync(one.Folder, one.Volume);
+        }
     }
 
     /// <summary>Describes a script in the network of a pod. In the script, <c>$0</c> is the binary.</summary>
@@ -64,14 +91,18 @@ internal sealed class ChartNode(Processes processes, ApiServer api)
         {
             var (name, path) = (mount.Text("name"), mount.Text("mountPath"));
             var volume = spec.Items("volumes").FirstOrDefault(one => one.Text("name") == name);
-            var folder = name is "data" ? $"data-{pod}"
-                : volume.At("persistentVolumeClaim").Text("claimName") is [_, ..] claim ? claim
-                : Path.GetRandomFileName();
-            await FillAsync(Directory.CreateDirectory(processes.PathOf(folder)).FullName, volume);
+            var claim = volume.At("persistentVolumeClaim").Text("claimName");
+            var folder = claim.StartsWith("data-", StringComparison.Ordinal)
+                ? await api.KubectlAsync(["get", "pvc", claim, "-o", "jsonpath={.metadata.uid}"])
+                : claim is "" ? Path.GetRandomFileName() : claim;
+            _filled.Add((Directory.CreateDirectory(processes.PathOf(folder)).FullName, volume));
+            await FillAsync(_filled[^1].Folder, volume);
             mounts.AppendJoin(' ', "mkdir -p", path, "\nmount --bind", folder, path, "\n");
         }
 
         var start = Shell(pod, mounts + script);
+        start.Environment["KUBERNETES_SERVICE_HOST"] = "127.0.0.1";
+        start.Environment["KUBERNETES_SERVICE_PORT"] = "443";
         foreach (var variable in container.Items("env"))
         {
             var from = variable.At("valueFrom");
@@ -103,6 +134,12 @@ internal sealed class ChartNode(Processes processes, ApiServer api)
     {
         foreach (var one in volume.At("projected").Items("sources").Append(volume))
         {
+            if (one.Has("serviceAccountToken"))
+            {
+                var token = await api.KubectlAsync(["create", "token", "sampan-rollout"]);
+                await File.WriteAllTextAsync($"{folder}/token", token);
+            }
+
             var (kind, source) =
                 one.Has("secret") ? ("secrets", one.At("secret")) : ("configmaps", one.At("configMap"));
             var values = source.Text("name") + source.Text("secretName") is [_, ..] name
@@ -116,6 +153,7 @@ internal sealed class ChartNode(Processes processes, ApiServer api)
                 // The kubelet also mounts links into a hidden folder.
                 Directory.CreateDirectory($"{folder}/..data");
                 await File.WriteAllTextAsync($"{folder}/..data/{path}", values[key]);
+                File.Delete($"{folder}/{path}");
                 File.CreateSymbolicLink($"{folder}/{path}", $"..data/{path}");
             }
         }

@@ -1,139 +1,119 @@
-using System.Diagnostics;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Sampan.Kubernetes.Pods.Api;
 using Sampan.Kubernetes.Tests.Fixture;
-using Sampan.Kubernetes.Tests.Pods.Support;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Processes;
 
 namespace Sampan.Kubernetes.Tests.Chart;
 
-/// <summary>Runs the real helm for the release <c>sampan</c>, and plays the controllers of its workloads.</summary>
-internal sealed class ChartRelease(Processes processes, ApiServer api, ChartNode node)
+/// <summary>The release <c>sampan</c>, with the real helm, API server and controllers.</summary>
+internal sealed class ChartRelease : IDisposable
 {
-    private const string Jobs = "/apis/batch/v1/namespaces/default/jobs";
-    private const string Complete = """
-        {"status": {"startTime": "2026-01-01T00:00:00Z", "completionTime": "2026-01-01T00:00:01Z", "succeeded": 1,
-         "conditions": [{"type": "SuccessCriteriaMet", "status": "True"}, {"type": "Complete", "status": "True"}]}}
-        """;
+    public const string All = "sampan-0 sampan-1 sampan-2";
 
-    private JsonElement _members;
-    private string _connection = string.Empty;
+    public static readonly string Chart = $"{RepositoryRoot.Path}/deploy/chart";
 
-    public int Count { get; set; } = 3;
+    private string _connection = "--endpoints sampan-client.default:2379 --cacert /run/sampan/tls/ca.crt";
 
-    private JsonElement Server => _members.Items("containers").Single();
-
-    public Task<(int Code, string Said)> HelmAsync(params string[] arguments) => processes.RunAsync(
-        $"{RepositoryRoot.Path}/artifacts/peers/helm/bin/helm", [.. arguments, $"--kubeconfig={api.KubeconfigPath}"]);
-
-    public Task<(int Code, string Said)> TryInstallAsync(string values, params string[] flags) =>
-        HelmAsync(["upgrade", "--install", "sampan", $"{RepositoryRoot.Path}/deploy/chart", "--set", values, .. flags]);
-
-    /// <summary>Installs the chart, or upgrades it and restarts one member after the other.</summary>
-    public async Task InstallAsync(string values, bool isUpgrade = false)
+    private ChartRelease(ControlPlane plane, ApiServer api)
     {
-        var helm = TryInstallAsync(values, "--timeout=20m");
-        await processes.UntilAsync("the job exists", async () =>
-            helm.IsCompleted || (await api.GetAsync(Jobs))["items"]?.AsArray().Count > 0);
-        Assert.False(helm.IsCompleted, helm.IsCompleted ? (await helm).Said : null);
-        _members = await PodOfAsync("statefulset/sampan");
-        for (var pod = 0; pod < Count; pod++)
-        {
-            await StartAsync(pod);
-            await (isUpgrade || pod == Count - 1 ? ReadyAsync() : Task.CompletedTask);
-        }
+        (Processes, Api, Node) = (plane.Processes, api, new ChartNode(plane.Processes, api));
+        Kubelet = new ChartKubelet(api, Node);
+    }
 
-        await RunJobAsync("job/sampan-setup");
-        await api.EnsureAsync(HttpMethod.Patch, $"{Jobs}/sampan-setup/status", Complete);
-        var (code, said) = await helm;
-        Assert.True(code == 0, said);
+    public ApiServer Api { get; }
+
+    public ChartNode Node { get; }
+
+    public ChartKubelet Kubelet { get; }
+
+    public Processes Processes { get; }
+
+    /// <summary>Runs a test in a new control plane, whose namespace admits only restricted pods.</summary>
+    public static async Task RunAsync(Func<ChartRelease, Task> test)
+    {
+        using var plane = await ControlPlane.StartAsync();
+        using var release = new ChartRelease(plane, await plane.StartApiServerAsync());
+        await plane.StartControllersAsync(release.Api);
+        await release.KubectlAsync("label namespace default pod-security.kubernetes.io/enforce=restricted");
+        await release.Node.StartAsync();
+        await test(release);
+    }
+
+    public Task<string> KubectlAsync(string arguments) => Api.KubectlAsync(arguments.Split(' '));
+
+    /// <summary>Runs helm, and meanwhile the pods.</summary>
+    public async Task<(int Code, string Said)> HelmAsync(params string[] arguments)
+    {
+        var helm = Processes.RunAsync(
+            $"{RepositoryRoot.Path}/artifacts/peers/helm/bin/helm",
+            [.. arguments, $"--kubeconfig={Api.KubeconfigPath}"]);
+        await UntilAsync($"helm {string.Join(' ', arguments)} ends", () => helm.IsCompleted);
+        return await helm;
+    }
+
+    /// <summary>Installs or upgrades the release, and waits for it.</summary>
+    public Task InstallAsync(string values) => ApplyAsync(Chart, values, "--wait", "--wait-for-jobs", "--timeout=7m");
+
+    /// <summary>Installs or upgrades the release.</summary>
+    public async Task ApplyAsync(string chart, string values, params string[] flags)
+    {
+        var (code, said) = await HelmAsync(["upgrade", "--install", "sampan", chart, "--set", values, .. flags]);
+        Assert.True(code == 0, said + Describe());
         _connection = said.Split("\"$@\"")[1].Split(';')[0];
     }
 
-    /// <summary>Returns the pod of a workload, after the API server has admitted it as a restricted one.</summary>
-    public async Task<JsonElement> PodOfAsync(string workload)
+    /// <summary>Runs the pods until a condition holds.</summary>
+    public Task UntilAsync(string what, Func<bool> condition) => Processes.UntilAsync(what, async () =>
     {
-        var spec = await api.KubectlAsync(["get", workload, "-o", "jsonpath={..template.spec}"]);
-        var pod = JsonNode.Parse(spec) ?? throw new JsonException();
-        (pod["volumes"] ??= Objects.Json("[]")).AsArray().Add(Objects.Json("{'name': 'data'}"));
-        await api.EnsureAsync(
-            HttpMethod.Post,
-            "/api/v1/namespaces/default/pods?dryRun=All",
-            Objects.Json("{'metadata': {'name': 'a'}}").With("spec", pod).ToJsonString());
-        return JsonElement.Parse(spec);
+        await Kubelet.SyncAsync();
+        return condition() ? true : throw new HttpRequestException(Describe());
+    });
+
+    /// <summary>Waits until the container of a pod fails with an error that contains a text.</summary>
+    public Task UntilRefusedAsync(string pod, string text)
+    {
+        Kubelet.Errors.Remove(pod);
+        return UntilAsync($"{pod} fails with '{text}'", () =>
+            Kubelet.Errors.GetValueOrDefault(pod, "").Contains(text, StringComparison.Ordinal));
     }
 
-    public async Task<string> RunJobAsync(string workload)
+    /// <summary>Waits until the output of the pods whose names have a prefix contains a text.</summary>
+    public Task UntilLoggedAsync(string prefix, string text) => UntilAsync(
+        $"{prefix} logs '{text}'", () => Kubelet.OutputOf(prefix).Contains(text, StringComparison.Ordinal));
+
+    /// <summary>Returns the pod template of a workload.</summary>
+    public async Task<JsonElement> PodOfAsync(string workload) =>
+        JsonElement.Parse(await KubectlAsync($"get {workload} -o jsonpath={{..template.spec}}"));
+
+    /// <summary>Deletes the claims and the pods of members. The StatefulSet creates new ones.</summary>
+    public async Task LoseVolumesAsync(params int[] pods)
     {
-        var (spec, said) = (await PodOfAsync(workload), string.Empty);
-        foreach (var container in spec.Items("initContainers").Concat(spec.Items("containers")))
+        await KubectlAsync($"delete pvc {string.Join(' ', pods.Select(pod => $"data-sampan-{pod}"))}");
+        await KubectlAsync($"delete pod {string.Join(' ', pods.Select(pod => $"sampan-{pod}"))}");
+    }
+
+    /// <summary>Repeats a script until it succeeds, as in a member's pod with the function of the notes.</summary>
+    public async Task<string> ExecAsync(string script)
+    {
+        var (spec, said) = (await PodOfAsync("statefulset/sampan"), string.Empty);
+        var command = await Node.ContainerAsync(
+            ChartNode.Client,
+            spec,
+            spec.Items("containers").Single(),
+            $"sampan() {{ \"$0\" \"$@\" {_connection}; }}; {script}");
+        await Processes.UntilAsync($"`{script}` succeeds", async () =>
         {
-            said += await SucceedAsync(await node.ContainerAsync(ChartNode.Client, spec, container));
-        }
-
-        return said;
-    }
-
-    public async Task StartAsync(int pod) => processes.Start($"sampan-{pod}", await PrepareAsync(pod));
-
-    /// <summary>Starts a member that must exit with an error, and returns that error.</summary>
-    public async Task<string> RefuseAsync(int pod)
-    {
-        using var member = new ChildProcess(await PrepareAsync(pod));
-        var line = await member.LineAsync("sampan");
-        Assert.StartsWith("sampan: ", line, StringComparison.Ordinal);
-        Assert.Equal(1, await member.EndAsync());
-        return line;
-    }
-
-    public void LoseVolumes(params int[] pods)
-    {
-        foreach (var pod in pods)
-        {
-            processes.Kill($"sampan-{pod}");
-            Directory.Delete(processes.PathOf($"data-{pod}"), recursive: true);
-        }
-    }
-
-    public Task ReadyAsync()
-    {
-        var urls =
-            from pod in Enumerable.Range(0, Count)
-            from probe in (string[])["startupProbe", "livenessProbe", "readinessProbe"]
-            let call = Server.At(probe).At("httpGet")
-            let port = Server.Items("ports").Single(port => port.Text("name") == call.Text("port"))
-            select $"'http://10.0.0.1{pod}:{port.Number("containerPort")}{call.Text("path")}'";
-        return SucceedAsync(node.Shell(ChartNode.Client, $"curl -fsS --fail-early {string.Join(' ', urls)}"));
-    }
-
-    /// <summary>Runs a script in the first pod, with the function <c>sampan</c> of the chart's notes.</summary>
-    public async Task<string> ExecAsync(string script) => await SucceedAsync(
-        await node.ContainerAsync(0, _members, Server, $"sampan() {{ \"$0\" \"$@\" {_connection}; }}; {script}"));
-
-    private async Task<ProcessStartInfo> PrepareAsync(int pod)
-    {
-        processes.Kill($"sampan-{pod}");
-        foreach (var container in _members.Items("initContainers"))
-        {
-            var input = container.IsTrue("stdin") ? "cat piped.backup | " : string.Empty;
-            await SucceedAsync(await node.ContainerAsync(pod, _members, container, $"{input}\"$0\" \"$@\""));
-        }
-
-        return await node.ContainerAsync(pod, _members, Server);
-    }
-
-    // Kubernetes also retries a container or a probe that fails.
-    private async Task<string> SucceedAsync(ProcessStartInfo command)
-    {
-        var (said, attempts) = (string.Empty, 0);
-        await processes.UntilAsync("a command succeeds", async () =>
-        {
+            await Kubelet.SyncAsync();
             var (code, output, error) = await ChildProcess.RunAsync(command);
             said = output + error;
-            return code == 0 ? true : throw new HttpRequestException($"attempt {++attempts}: {said}");
+            return code == 0 ? true : throw new HttpRequestException(said + Describe());
         });
         return said;
     }
+
+    public void Dispose() => Kubelet.Dispose();
+
+    private string Describe() =>
+        $"\nready: {Kubelet.Ready}\n{string.Join('\n', Kubelet.Errors)}\n{Kubelet.OutputOf("sampan-rollout")}";
 }

@@ -5,186 +5,234 @@ using Sampan.TestSupport.Processes;
 
 namespace Sampan.Kubernetes.Tests.Chart;
 
-/// <summary>The real helm installs the chart into a real API server, and members run from the stored pods.</summary>
+/// <summary>The real helm and the real controllers run the chart. Test code plays only the kubelet.</summary>
 [Trait("Level", "Nightly"), Trait("Part", "chart")]
 public sealed class ChartTests
 {
+    private const string Values = "users.services.orders={--send=orders,--handle=orders},backup.claim=backups,"
+        + "settings.quota-backend-bytes=100000000,"
+        + "alarms.receivers.on-call.type=webhook,alarms.receivers.on-call.url=http://127.0.0.1:1";
+
+    private static readonly string _chart = ChartRelease.Chart;
+
     [KubernetesFact("helm", "namespaces", "kcat", "curl")]
-    public async Task TheChartInstallsUpgradesAndRestoresAClusterAndNeverFoundsASecondOne()
+    public Task All_parts_work_and_wrong_values_are_refused() => ChartRelease.RunAsync(async release =>
     {
-        using var plane = await ControlPlane.StartAsync();
-        var api = await plane.StartApiServerAsync();
-        var node = new ChartNode(plane.Processes, api);
-        await node.StartAsync();
-        var scenarios = new Scenarios(plane.Processes, api, node);
-        await scenarios.PrepareAsync();
-        await scenarios.AllPartsWorkAfterOneCommandAsync();
-        await scenarios.AMemberWithoutItsVolumeWaitsForItsReplacementAsync();
-        await scenarios.WrongValuesAreRefusedAsync();
-        await scenarios.AnUpgradeKeepsDataAndSecretsAsync();
-        await scenarios.BackupsAreRestoredOnlyOnRequestAsync();
-        await scenarios.OwnSecretsAndNoSecretsWorkTooAsync();
+        await release.Api.KubectlAsync(["create", "--dry-run=server", $"-f={_chart}/../kubernetes.yaml"]);
+        await DefineAsync(release.Api, "monitoring.coreos.com", "ServiceMonitor", "servicemonitors");
+        await DefineAsync(release.Api, "cert-manager.io", "Certificate", "certificates");
+        await release.KubectlAsync("wait crd --all --for=condition=Established --timeout=5m");
+        var (code, said) = await release.HelmAsync("lint", "--strict", _chart);
+        Assert.True(code == 0, said);
+        Assert.Equal(
+            (0, "No pod is late (0 checked).\n"),
+            await release.Processes.RunAsync(TestedProgram.Path, "pods", $"--kubeconfig={release.Api.KubeconfigPath}"));
+
+        await release.ApplyAsync(
+            _chart, $"{Values},pods.enabled=true,serviceMonitor.enabled=true,podPatch.metadata.annotations.a=b");
+        await release.UntilLoggedAsync("sampan-rollout", "all members are ready");
+        await WriteDataAsync(release);
+        await release.ExecAsync("unset ETCDCTL_USER; sampan config list 2>&1 | grep 'needs a user'");
+        Assert.Matches("log, on-call", release.Kubelet.OutputOf("sampan-0"));
+        Assert.Equal("b", await release.KubectlAsync("get pod sampan-0 -o jsonpath={.metadata.annotations.a}"));
+
+        // Only an instance that has logged in and holds the lock calls its API server.
+        var spec = await release.PodOfAsync("deployment/sampan-pods");
+        var follow = await release.Node.ContainerAsync(ChartNode.Client, spec, spec.Items("containers").Single());
+        follow.ArgumentList.Add("--server=http://127.0.0.1:1");
+        await release.Processes.Start("follow", follow).LineAsync("Cannot list");
+        release.Processes.Kill("follow");
+
+        await RefusesWrongValuesAsync(release);
+        await release.LoseVolumesAsync(2);
+        await release.UntilRefusedAsync("sampan-2", "sampan member replace");
+        await release.ExecAsync("sampan member replace sampan-2");
+        await release.UntilAsync("all are ready", () => release.Kubelet.Ready is ChartRelease.All);
+
+        // The secret that the chart has generated stands in for that of cert-manager.
+        await LoseEverythingAsync(release, 0, 1, 2);
+        var files = await release.Node.ReadAsync("secrets", "sampan-tls");
+        await release.KubectlAsync("delete secret sampan-tls");
+        var literals = files.Select(one => $"--from-literal={one.Key}={one.Value}");
+        await release.Api.KubectlAsync(["create", "secret", "generic", "sampan-tls", .. literals]);
+        await release.InstallAsync("members=1,tls.issuerRef.name=ca");
+        Assert.Matches(
+            $@"(?s)\*\.{ChartNode.Domain}.*secretName: sampan-tls.*client auth",
+            await release.KubectlAsync("get certificate/sampan -o yaml"));
+
+        await LoseEverythingAsync(release, 0);
+        await release.InstallAsync("members=1,tls.enabled=false,users.enabled=false,queue.enabled=false");
+        await release.ExecAsync("sampan kv put color blue");
+    });
+
+    [KubernetesFact("helm", "namespaces", "kcat", "curl")]
+    public Task No_upgrade_takes_the_majority() => ChartRelease.RunAsync(async release =>
+    {
+        // The chart of version 0.2 has hooks and a rolling update.
+        var (kubelet, folder) = (release.Kubelet, release.Processes.Folder);
+        var (code, said) = await release.Processes.RunAsync(
+            "sh", "-ec", "git -C \"$0\" archive 88a0e150 deploy/chart | tar -x", RepositoryRoot.Path);
+        Assert.True(code == 0, said);
+        await release.ApplyAsync($"{folder}/deploy/chart", Values, "--wait");
+        await WriteDataAsync(release);
+        var certificate = await release.Node.ReadAsync("secrets", "sampan-tls");
+        await release.ApplyAsync(_chart, "settings.enable-ui=true", "--reuse-values", "--wait");
+        Assert.Equal(["sampan-2 beside 2", "sampan-1 beside 2", "sampan-0 beside 2"], kubelet.Deletions);
+        await release.ExecAsync("curl -f --cacert /run/sampan/tls/ca.crt https://sampan-client.default:2379/ui/");
+
+        // The first member needs more memory, and a password is generated again.
+        kubelet.Deletions.Clear();
+        kubelet.Fails = pod => pod.At("metadata").Text("name") is "sampan-0"
+            && !$"{pod}".Contains("3Gi", StringComparison.Ordinal);
+        kubelet.Crash("sampan-0");
+        await release.UntilAsync("it is down", () => kubelet.Ready is "sampan-1 sampan-2");
+        await release.KubectlAsync("delete secret sampan-user-orders");
+        var larger = $"{Values},resources.limits.memory=3Gi";
+        await release.InstallAsync(larger);
+        Assert.Equal(["sampan-0 beside 2", "sampan-2 beside 2", "sampan-1 beside 2"], kubelet.Deletions);
+        await HasDataAsync(release);
+
+        // A mistyped setting stops one member. The others can still restart.
+        kubelet.Deletions.Clear();
+        await release.ApplyAsync(_chart, $"{larger},settings.enable_ui=true");
+        await release.UntilRefusedAsync("sampan-2", "enable_ui");
+        kubelet.Crash("sampan-0");
+        await release.UntilAsync("it is down", () => !kubelet.Ready.Contains("sampan-0", StringComparison.Ordinal));
+        await release.UntilAsync("it is back", () => kubelet.Ready is "sampan-0 sampan-1");
+        await HasDataAsync(release);
+        await release.InstallAsync(larger);
+        Assert.Equal(["sampan-2 beside 2", "sampan-2 beside 2"], kubelet.Deletions);
+        Assert.Equal(certificate, await release.Node.ReadAsync("secrets", "sampan-tls"));
+    });
+
+    [KubernetesFact("helm", "namespaces", "kcat", "curl")]
+    public Task Plain_manifests_and_a_new_password_work() => ChartRelease.RunAsync(async release =>
+    {
+        await release.KubectlAsync("create secret generic own --from-literal=root=a:b --from-literal=pods=c "
+            + $"--from-file={_chart}/../alarms.json");
+        var (_, manifests) = await release.HelmAsync(
+            "template", "sampan", _chart, "--set", "users.existingSecret=own,alarms.existingSecret=own");
+        Assert.DoesNotContain("helm.sh/hook", manifests, StringComparison.Ordinal);
+        await release.Api.KubectlAsync(["apply", "-f", "-"], manifests);
+        await release.UntilLoggedAsync("sampan-rollout", "all members are ready");
+        await release.ExecAsync("sampan kv put color blue --user root:a:b");
+
+        await release.KubectlAsync("""patch secret own -p {"stringData":{"root":"new"}}""");
+        await release.Node.RefreshAsync("users");
+        Assert.Matches("blue", await release.ExecAsync("sampan kv get color --user root:new"));
+
+        await release.LoseVolumesAsync(0, 1, 2);
+        await release.UntilRefusedAsync("sampan-0", "No member of the cluster answers");
+    });
+
+    [KubernetesFact("helm", "namespaces", "kcat", "curl")]
+    public Task One_volume_or_a_backup_brings_the_cluster_back() => ChartRelease.RunAsync(async release =>
+    {
+        await release.InstallAsync(Values);
+        await WriteDataAsync(release);
+        await release.KubectlAsync("create job save --from=cronjob/sampan-backup");
+        await release.UntilLoggedAsync("save", ".backup");
+        await release.ExecAsync("sampan backup save - --messages > piped.backup");
+        var file = Path.GetFileName(Directory.GetFiles(release.Processes.PathOf("backups"), "*.backup").Single());
+        await release.InstallAsync($"{Values},task.args={{backup,status,/var/lib/sampan-backups/{file}}}");
+        Assert.Matches("checksum.*correct", release.Kubelet.OutputOf("sampan-task"));
+
+        await release.LoseVolumesAsync(0, 1);
+        await release.InstallAsync(
+            $"{Values},task.member=sampan-2,task.args={{recover,/var/lib/sampan/data,--give-up-others}}");
+        await release.ApplyAsync(_chart, Values);
+        foreach (var (pod, ready) in new[] { ("sampan-0", "sampan-0 sampan-2"), ("sampan-1", ChartRelease.All) })
+        {
+            await release.ExecAsync($"sampan member add {pod} --peer-urls https://{pod}.{ChartNode.Domain}:2380");
+            await release.UntilAsync($"{pod} is ready", () => release.Kubelet.Ready == ready);
+        }
+
+        await HasDataAsync(release);
+        foreach (var source in new[] { file, "-" })
+        {
+            await LoseEverythingAsync(release, 0, 1, 2);
+            await release.InstallAsync($"{Values},restore={source}");
+            await release.KubectlAsync("delete pod sampan-1");
+            await release.UntilLoggedAsync("sampan-1", "Nothing was restored");
+            await HasDataAsync(release);
+        }
+    });
+
+    private static async Task RefusesWrongValuesAsync(ChartRelease release)
+    {
+        (string Values, string Error)[] cases =
+        [
+            ("replicas=5", "'replicas' not allowed"), ("members=1", "by one at a time"),
+            ("tls.enabled=false", "the members use https"), ("restore=-", "the cluster exists"),
+            ("restore=a", "requires backup.claim"), ("settings.initial-cluster-state=new", "sets itself"),
+            ("tls.issuerRef.name=a,tls.existingSecret=b", "only one"), ("users.services.root={a}", "not root"),
+            ("users.enabled=null", "missing property 'enabled'"),
+            ("networkPolicy.enabled=null", "missing property 'enabled'"),
+            ("backup.messages=null", "missing property 'messages'"),
+            ("spreadBy=null", "missing property 'spreadBy'"),
+            ("resources.limits.memory=null", "missing property 'memory'"),
+            ("alarms.receivers.a.type=webhok", "type must be"),
+            ("alarms.receivers.a.type=Webhook", "url must be"),
+            ("alarms.receivers.a.type=dingtalk", "token is missing"),
+            ("alarms.receivers.a.uri=b", "unknown setting"),
+            ("networkPolicy.clients={shop}", "want object"),
+            ("networkPolicy.clients[0].namespaceSelector.name=shop", "'name' not allowed"),
+            ("resources.limit.memory=8Gi", "'limit' not allowed"),
+            ("storage.size=10GB", "does not match"),
+            ("image.pullSecrets={regcred}", "want object"),
+            ("image.repository=a/sampan:1", "does not match"),
+            ("backup.claim=a,restore=/var/lib/sampan-backups/b", "such as 'b'"),
+            ("users.services.a={--sned=b}", "use --send"), ("task.member=sampan-0", "requires task.args"),
+            ("task.member=b,task.args={a}", "such as sampan-0"), ("podPatch.spec.volumes={a}", "leave it out"),
+            ("storage.size=20Gi", "enlarge its claims"), ("tls.issuerRef.name=a", "cannot update"),
+        ];
+        foreach (var (values, error) in cases)
+        {
+            var refusal = await release.HelmAsync("upgrade", "sampan", _chart, "--set", values, "--dry-run=server");
+            Assert.Matches(error, refusal.Said);
+        }
     }
 
-    private sealed class Scenarios(Processes processes, ApiServer api, ChartNode node)
+    private static async Task LoseEverythingAsync(ChartRelease release, params int[] pods)
     {
-        private const string Values = "users.services.orders={--send=orders,--handle=orders},backup.claim=backups,"
-            + "serviceMonitor.enabled=true,pods.enabled=true,settings.quota-backend-bytes=100000000,"
-            + "alarms.receivers.on-call.type=webhook,alarms.receivers.on-call.url=http://127.0.0.1:1";
-
-        private readonly ChartRelease _release = new(processes, api, node);
-
-        public async Task PrepareAsync()
-        {
-            await api.KubectlAsync(["create", "serviceaccount", "default"]);
-            await api.KubectlAsync(["label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted"]);
-            await api.KubectlAsync(["create", "--dry-run=server", $"-f={RepositoryRoot.Path}/deploy/kubernetes.yaml"]);
-            await DefineAsync("monitoring.coreos.com", "ServiceMonitor", "servicemonitors");
-            await DefineAsync("cert-manager.io", "Certificate", "certificates");
-            await api.KubectlAsync(["wait", "crd", "--all", "--for=condition=Established", "--timeout=5m"]);
-            var (code, said) = await _release.HelmAsync("lint", "--strict", $"{RepositoryRoot.Path}/deploy/chart");
-            Assert.True(code == 0, said);
-            var pods = await processes.RunAsync(TestedProgram.Path, "pods", $"--kubeconfig={api.KubeconfigPath}");
-            Assert.Equal((0, "No pod is late (0 checked).\n"), pods);
-        }
-
-        public async Task AllPartsWorkAfterOneCommandAsync()
-        {
-            await _release.InstallAsync(Values);
-            await _release.ExecAsync("sampan kv put color blue");
-            await _release.ExecAsync("sampan topics | grep orders || sampan topics create orders");
-            await _release.ExecAsync($"echo parcel | {await KcatAsync()} -P");
-            await HasDataAsync();
-            await _release.ExecAsync("unset ETCDCTL_USER; sampan config list 2>&1 | grep 'needs a user'");
-            Assert.Matches("log, on-call", processes.Output);
-
-            // Only an instance that has logged in and holds the lock calls its API server.
-            var spec = await _release.PodOfAsync("deployment/sampan-pods");
-            var follow = await node.ContainerAsync(ChartNode.Client, spec, spec.Items("containers").Single());
-            follow.ArgumentList.Add("--server=http://127.0.0.1:1");
-            await processes.Start("follow", follow).LineAsync("Cannot list");
-            processes.Kill("follow");
-        }
-
-        public async Task AMemberWithoutItsVolumeWaitsForItsReplacementAsync()
-        {
-            _release.LoseVolumes(2);
-            Assert.Matches("has run before.*sampan member replace", await _release.RefuseAsync(2));
-            await _release.ExecAsync("sampan member replace sampan-2");
-            await _release.StartAsync(2);
-            await _release.ReadyAsync();
-        }
-
-        public async Task WrongValuesAreRefusedAsync()
-        {
-            (string Values, string Error)[] cases =
-            [
-                ("replicas=5", "'replicas' not allowed"), ("members=1", "by one at a time"),
-                ("tls.enabled=false", "the members use https"), ("restore=-", "the cluster exists"),
-                ("restore=a", "requires backup.claim"), ("settings.initial-cluster-state=new", "sets itself"),
-                ("tls.issuerRef.name=a,tls.existingSecret=b", "only one"), ("users.services.root={a}", "not root"),
-                ("users.enabled=null", "missing property 'enabled'"),
-                ("networkPolicy.enabled=null", "missing property 'enabled'"),
-                ("backup.messages=null", "missing property 'messages'"),
-                ("spreadBy=null", "missing property 'spreadBy'"),
-                ("resources.limits.memory=null", "missing property 'memory'"),
-                ("alarms.receivers.a.type=webhok", "type must be"),
-                ("alarms.receivers.a.type=Webhook", "url must be"),
-                ("alarms.receivers.a.type=dingtalk", "token is missing"),
-                ("alarms.receivers.a.uri=b", "unknown setting"),
-                ("networkPolicy.clients={shop}", "want object"),
-                ("networkPolicy.clients[0].namespaceSelector.name=shop", "'name' not allowed"),
-                ("resources.limit.memory=8Gi", "'limit' not allowed"),
-                ("storage.size=10GB", "does not match"),
-                ("image.pullSecrets={regcred}", "want object"),
-                ("image.repository=a/sampan:1", "does not match"),
-                ("backup.claim=a,restore=/var/lib/sampan-backups/b", "such as 'b'"),
-            ];
-            foreach (var (values, error) in cases)
-            {
-                Assert.Matches(error, (await _release.TryInstallAsync(values, "--dry-run=server")).Said);
-            }
-        }
-
-        public async Task AnUpgradeKeepsDataAndSecretsAsync()
-        {
-            var before = await node.ReadAsync("secrets", "sampan-tls");
-            await api.KubectlAsync(["delete", "secret", "sampan-user-orders"]);
-            await _release.InstallAsync($"{Values},settings.enable-ui=true", isUpgrade: true);
-            Assert.Equal(before, await node.ReadAsync("secrets", "sampan-tls"));
-            await _release.ExecAsync("curl -f --cacert /run/sampan/tls/ca.crt https://sampan-client.default:2379/ui/");
-            await HasDataAsync();
-        }
-
-        public async Task BackupsAreRestoredOnlyOnRequestAsync()
-        {
-            var file = (await _release.RunJobAsync("cronjob/sampan-backup")).Split(' ')[^1].TrimEnd('.', '\n');
-            await _release.ExecAsync("sampan backup save - --messages > piped.backup");
-            foreach (var source in new[] { file, "-" })
-            {
-                await LoseEverythingAsync();
-                await _release.InstallAsync($"{Values},restore={source}");
-                await _release.StartAsync(1);
-                await _release.ReadyAsync();
-                await HasDataAsync();
-            }
-        }
-
-        public async Task OwnSecretsAndNoSecretsWorkTooAsync()
-        {
-            // The secret that the chart has generated stands in for that of cert-manager.
-            await LoseEverythingAsync();
-            await api.KubectlAsync(
-            [
-                "create", "secret", "generic", "own", "--from-literal=root=a:b", "--from-literal=pods=c",
-                $"--from-file={RepositoryRoot.Path}/deploy/alarms.json",
-            ]);
-            _release.Count = 1;
-            await _release.InstallAsync(
-                "members=1,tls.issuerRef.name=ca,users.existingSecret=own,alarms.existingSecret=own");
-            await _release.ExecAsync("sampan config list --user root:a:b");
-            Assert.Matches(
-                $@"(?s)\*\.{ChartNode.Domain}.*secretName: sampan-tls.*client auth",
-                await api.KubectlAsync(["get", "certificate/sampan", "-o", "yaml"]));
-
-            await LoseEverythingAsync();
-            await _release.InstallAsync("members=1,tls.enabled=false,users.enabled=false,queue.enabled=false");
-            await _release.ExecAsync("sampan kv put color blue");
-        }
-
-        private async Task LoseEverythingAsync()
-        {
-            _release.LoseVolumes([.. Enumerable.Range(0, _release.Count)]);
-            Assert.Matches("No member of the cluster answers", await _release.RefuseAsync(0));
-            Assert.Equal(0, (await _release.HelmAsync("uninstall", "sampan")).Code);
-            await api.KubectlAsync(["delete", "pvc,configmap", "-l", "app.kubernetes.io/instance=sampan"]);
-        }
-
-        private async Task HasDataAsync()
-        {
-            Assert.Matches("blue", await _release.ExecAsync("sampan kv get color"));
-            Assert.Matches("parcel", await _release.ExecAsync($"{await KcatAsync()} -C -c 1"));
-        }
-
-        private async Task<string> KcatAsync() =>
-            "timeout 60 kcat -b sampan-client.default:9092 -t orders -X security.protocol=sasl_ssl "
-            + "-X ssl.ca.location=/run/sampan/tls/ca.crt -X sasl.mechanism=PLAIN -X sasl.username=orders "
-            + $"-X sasl.password={(await node.ReadAsync("secrets", "sampan-user-orders"))["password"]}";
-
-        private Task<string> DefineAsync(string group, string kind, string plural) =>
-            api.KubectlAsync(["create", "-f", "-"], $$"""
-                apiVersion: apiextensions.k8s.io/v1
-                kind: CustomResourceDefinition
-                metadata: {name: {{plural}}.{{group}} }
-                spec:
-                  group: {{group}}
-                  scope: Namespaced
-                  names: {kind: {{kind}}, plural: {{plural}} }
-                  versions:
-                    - name: v1
-                      served: true
-                      storage: true
-                      schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true} }
-                """);
+        await release.LoseVolumesAsync(pods);
+        await release.UntilRefusedAsync("sampan-0", "No member of the cluster answers");
+        Assert.Equal(0, (await release.HelmAsync("uninstall", "sampan", "--wait", "--cascade=foreground")).Code);
+        await release.KubectlAsync("delete pvc,configmap -l app.kubernetes.io/instance=sampan");
     }
+
+    private static async Task WriteDataAsync(ChartRelease release)
+    {
+        await release.ExecAsync("sampan kv put color blue");
+        await release.ExecAsync("sampan topics | grep orders || sampan topics create orders");
+        await release.ExecAsync($"echo parcel | {await KcatAsync(release)} -P");
+        await HasDataAsync(release);
+    }
+
+    private static async Task HasDataAsync(ChartRelease release)
+    {
+        Assert.Matches("blue", await release.ExecAsync("sampan kv get color"));
+        Assert.Matches("parcel", await release.ExecAsync($"{await KcatAsync(release)} -C -c 1"));
+    }
+
+    private static async Task<string> KcatAsync(ChartRelease release) =>
+        "timeout 60 kcat -b sampan-client.default:9092 -t orders -X security.protocol=sasl_ssl "
+        + "-X ssl.ca.location=/run/sampan/tls/ca.crt -X sasl.mechanism=PLAIN -X sasl.username=orders "
+        + $"-X sasl.password={(await release.Node.ReadAsync("secrets", "sampan-user-orders"))["password"]}";
+
+    private static Task<string> DefineAsync(ApiServer api, string group, string kind, string plural) =>
+        api.KubectlAsync(["create", "-f", "-"], $$"""
+            apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata: {name: {{plural}}.{{group}} }
+            spec:
+              group: {{group}}
+              scope: Namespaced
+              names: {kind: {{kind}}, plural: {{plural}} }
+              versions:
+                - name: v1
+                  served: true
+                  storage: true
+                  schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true} }
+            """);
 }

@@ -6,6 +6,20 @@ namespace Sampan.Server.Tests.KeyValues;
 public sealed class BackupChecksTests
 {
     [Fact]
+    public async Task The_first_backup_is_due_even_if_its_job_never_starts()
+    {
+        var time = new ManualTime();
+        var checks = new BackupChecks((_, _) => Task.FromResult<string?>(null), time)
+        {
+            FirstWithin = TimeSpan.FromHours(2),
+        };
+
+        Assert.Equal(
+            [new(BackupContents.DueKey, $"{time.GetUtcNow().AddHours(2):u}")],
+            await checks.FindChangesAsync(new HashSet<string>(StringComparer.Ordinal), CancellationToken.None));
+    }
+
+    [Fact]
     public async Task An_overdue_backup_or_a_wrong_time_is_an_alarm()
     {
         var (time, stored) = (new ManualTime(), new HashSet<string>(StringComparer.Ordinal));

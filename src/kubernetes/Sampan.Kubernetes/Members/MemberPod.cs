@@ -1,0 +1,34 @@
+using System.Text.Json;
+using Sampan.Kubernetes.Pods.Api;
+
+namespace Sampan.Kubernetes.Members;
+
+/// <summary>The pod of a member.</summary>
+/// <param name="Name">Its name, which is that of the member.</param>
+/// <param name="Uid">Its ID; empty if the pod does not exist or is being deleted.</param>
+/// <param name="IsOutdated">Whether it was created from an earlier template.</param>
+/// <param name="IsStarted">Whether the server runs, and has passed its startup probe.</param>
+/// <param name="IsReady">Whether it passes its readiness probe.</param>
+internal sealed record MemberPod(string Name, string Uid, bool IsOutdated, bool IsStarted, bool IsReady)
+{
+    /// <summary>Its IP address.</summary>
+    public string Address { get; init; } = string.Empty;
+
+    /// <summary>Reads a pod, which can be missing. The revision is that of the present template.</summary>
+    public static MemberPod Of(string name, JsonElement pod, string revision)
+    {
+        var (metadata, status) = (pod.At("metadata"), pod.At("status"));
+        var uid = metadata.Has("deletionTimestamp") ? string.Empty : metadata.Text("uid");
+        var own = metadata.At("labels").Text("controller-revision-hash");
+        return uid.Length == 0 ? new(name, uid, IsOutdated: false, IsStarted: false, IsReady: false) : new(
+            name,
+            uid,
+            IsOutdated: !string.Equals(own, revision, StringComparison.Ordinal),
+            IsStarted: status.Items("containerStatuses")
+                .Any(one => one.Text("name") is "sampan" && one.IsTrue("started")),
+            IsReady: status.Items("conditions").Any(one => one.Text("type") is "Ready" && one.Text("status") is "True"))
+        {
+            Address = status.Text("podIP"),
+        };
+    }
+}

@@ -1,0 +1,93 @@
+using System.ComponentModel;
+using Sampan.Base;
+using Sampan.Etcd.Machine.Users;
+using Sampan.Server.Discovery;
+
+namespace Sampan.Server.Users;
+
+/// <summary>
+/// Reads a folder of users, such as a mounted Kubernetes secret. The file <c>NAME</c> has the password of a user, and
+/// <c>NAME.grant</c> has its options for <c>sampan grant</c>. No error quotes the content of a password file.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class UserFiles
+{
+    private const string GrantSuffix = ".grant";
+    private const int PasswordBytesMax = 4096, GrantBytesMax = 1024 * 1024;
+
+    private static readonly string[] _options =
+        ["--send", "--handle", "--keys", "--tenants", "--topic-prefix", "--root", "--to"];
+
+    /// <summary>Returns the users. The user root is last, because its new password ends a login as root.</summary>
+    /// <exception cref="InvalidDataException">A file is wrong or cannot be read.</exception>
+    public static IReadOnlyList<(string Name, string Password)> ReadPasswords(string folder)
+    {
+        var users = Read(folder, isGrant: false).OrderBy(file => file.Name is AuthState.Root)
+            .Select(file => (file.Name, Password: file.Text.TrimEnd('\r', '\n'))).ToList();
+        return users is not [.., (AuthState.Root, _)] ? throw new InvalidDataException("it must have a file named root")
+            : users.Find(user => user.Password is "" || user.Password.Any(char.IsControl)).Name is { } name
+                ? throw new InvalidDataException($"the file {PlainText.Name(name)} must have one line with a password")
+            : users;
+    }
+
+    /// <summary>Returns the rights of services, each for one of these users.</summary>
+    /// <exception cref="InvalidDataException">A file is wrong or cannot be read.</exception>
+    internal static IReadOnlyList<(string User, ServiceRights Rights)> ReadGrants(
+        string folder, IEnumerable<string> users) =>
+        [.. Read(folder, isGrant: true).Select(file => ParseGrant(file.Name, file.Text, users))];
+
+    private static (string User, ServiceRights Rights) ParseGrant(string file, string text, IEnumerable<string> users)
+    {
+        var given = new List<(string Option, string Value)>();
+        var words = new Queue<string>(text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+        while (words.TryDequeue(out var word))
+        {
+            var parts = word.Split('=', 2);
+            var value = parts is [_, var joined] ? joined
+                : words.TryPeek(out var next) && !next.StartsWith("--", StringComparison.Ordinal) ? words.Dequeue()
+                : null;
+            given.Add(_options.Contains(parts[0], StringComparer.Ordinal) && value is not null
+                ? (parts[0], value.Trim('"', '\''))
+                : throw Wrong(
+                    $"option {given.Count + 1} is '{(word.StartsWith('-') ? PlainText.Name(parts[0]) : "...")}'; "
+                    + $"it must be one of {string.Join(", ", _options)}, with a value"));
+        }
+
+        var (service, values) = (file[..^GrantSuffix.Length], given.ToLookup(one => one.Option, one => one.Value));
+        var user = values["--to"].LastOrDefault(service);
+        var rights = new ServiceRights(service, values["--root"].LastOrDefault(StoreRegistry.Root).TrimEnd('/'))
+        {
+            Sent = [.. values["--send"]],
+            Handled = [.. values["--handle"]],
+            Keys = [.. values["--keys"]],
+            Maps = [.. values["--tenants"]],
+            TopicPrefix = values["--topic-prefix"].LastOrDefault(string.Empty),
+        };
+        return rights.FindMistake() is { } mistake ? throw Wrong(mistake)
+            : users.Contains(user, StringComparer.Ordinal) ? (user, rights)
+            : throw Wrong($"there is no password file {PlainText.Name(user)}");
+
+        InvalidDataException Wrong(string reason) => new($"{PlainText.Name(file)}: {reason.TrimEnd('.')}");
+    }
+
+    // Kubernetes keeps its own data in entries whose names begin with a dot.
+    private static List<(string Name, string Text)> Read(string folder, bool isGrant)
+    {
+        try
+        {
+            return
+            [
+                .. new DirectoryInfo(folder).GetFiles()
+                    .Where(file => !file.Name.StartsWith('.')
+                        && file.Name.EndsWith(GrantSuffix, StringComparison.Ordinal) == isGrant)
+                    .OrderBy(file => file.Name, StringComparer.Ordinal)
+                    .Select(file =>
+                        (file.Name, TextFile.Read(file.FullName, isGrant ? GrantBytesMax : PasswordBytesMax))),
+            ];
+        }
+        catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException)
+        {
+            throw new InvalidDataException(wrong.Message, wrong);
+        }
+    }
+}

@@ -1,0 +1,106 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Sampan.Protocol.Etcd;
+using Sampan.Server.Users;
+using Sampan.TestClusters;
+using Sampan.TestSupport;
+
+namespace Sampan.Server.Tests;
+
+/// <summary>Tests the setting <c>users-dir</c>.</summary>
+public sealed class UserFilesTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-users-").FullName;
+
+    public UserFilesTests()
+    {
+        Directory.CreateDirectory(Users);
+        Write("root", "first\n");
+        Write("orders", "second");
+        Write("orders.grant", "--send=payments\r\n--keys cache/\r\n");
+    }
+
+    private string Users => Path.Combine(_folder, "users");
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("--sned=a", "option 1 is '--sned'; it must be one of --send,")]
+    [InlineData("--send=a --handle --keys=b", "option 2 is '--handle'")]
+    [InlineData("a-password", "option 1 is '...'")]
+    [InlineData("--send=a/b", "A name is 'a/b'")]
+    [InlineData("--to=nobody", "there is no password file nobody")]
+    public void A_wrong_grant_is_refused(string text, string error)
+    {
+        Write("orders.grant", text);
+
+        var wrong = Assert.Throws<InvalidDataException>(() => UserFiles.ReadGrants(Users, ["orders"]));
+
+        Assert.StartsWith($"orders.grant: {error}", wrong.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task No_request_is_anonymous_and_the_files_decide_the_passwords()
+    {
+        var options = TestStore.OptionsOf(3, _folder, ("users-dir", Users));
+        await using var first = await new TestStore(options[0]).StartAsync();
+        var early = await Assert.ThrowsAsync<RpcException>(() => PutAsync(first, "/sampan/locks/a", null));
+        Assert.Equal("sampan: this member waits for its users", early.Status.Detail);
+
+        await using var others = await TestCluster.StartAsync(options[1..]);
+        var anonymous = await Assert.ThrowsAsync<RpcException>(() => first.PutAsync("key", "value"));
+        Assert.Equal("etcdserver: user name is empty", anonymous.Status.Detail);
+        var orders = await LogInAsync(first, "orders", "second");
+        await AvailableCall.RunAsync(() => PutAsync(first, "/sampan/kv/cache/a", orders));
+        var denied = await Assert.ThrowsAsync<RpcException>(() => PutAsync(first, "/sampan/kv/b", orders));
+        Assert.Equal(StatusCode.PermissionDenied, denied.StatusCode);
+
+        Write("root", "third");
+        await Task.WhenAny(others.Stores.Append(first).Select(
+            store => store.Lines.WhenAsync("changed the password of the user root")));
+        var root = await LogInAsync(first, "root", "third");
+        await AvailableCall.RunAsync(() => PutAsync(first, "/sampan/kv/cache/a", orders));
+        var kept = await Assert.ThrowsAsync<RpcException>(
+            () => first.CallAsync<AuthDisableRequest, AuthDisableResponse>(new(), root));
+        Assert.Equal(StatusCode.FailedPrecondition, kept.StatusCode);
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task Wrong_files_prevent_only_the_first_start()
+    {
+        var options = TestStore.OptionsOf(1, _folder, ("users-dir", Users))[0];
+        Write("orders", string.Empty);
+        await using (var refused = new TestStore(options))
+        {
+            var failure = await Assert.ThrowsAsync<ServerFailedException>(refused.StartAsync);
+            Assert.EndsWith("orders must have one line with a password.", failure.Message, StringComparison.Ordinal);
+        }
+
+        Write("orders", "second");
+        await using (var founder = await new TestStore(options).StartAsync())
+        {
+            await LogInAsync(founder, "orders", "second");
+        }
+
+        Write("orders", string.Empty);
+        await using var store = await new TestStore(options).StartAsync();
+        await LogInAsync(store, "orders", "second");
+        await Poll.UntilContainsAsync(
+            "users_unusable", () => store.Http.GetStringAsync(new Uri("/problems", UriKind.Relative)));
+    }
+
+    private static async Task<Metadata> LogInAsync(TestStore store, string name, string password)
+    {
+        var login = await AvailableCall.RunAsync(
+            () => store.CallAsync<AuthenticateRequest, AuthenticateResponse>(
+                new() { Name = name, Password = password }));
+        return new Metadata { { "token", login.Token } };
+    }
+
+    private static Task<PutResponse> PutAsync(TestStore store, string key, Metadata? user) =>
+        store.CallAsync<PutRequest, PutResponse>(new() { Key = ByteString.CopyFromUtf8(key) }, user);
+
+    private void Write(string name, string text) => File.WriteAllText(Path.Combine(Users, name), text);
+}
