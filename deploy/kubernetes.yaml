@@ -1,4 +1,4 @@
-# Three members without TLS, users or backups, for tests. For production, use the Helm chart (README.md).
+# Three members without TLS, users or backups, for tests. The Helm chart has these (README.md).
 # Push the image or load it on each node, then: kubectl apply -f kubernetes.yaml
 # Clients use http://sampan-client:2379 and sampan-client:9092. After the first start, set
 # --initial-cluster-state=existing.
@@ -100,7 +100,7 @@ spec:
                 matchLabels: {app: sampan}
       containers:
         - name: sampan
-          image: sampan:0.2.0
+          image: sampan:0.3.0
           args:
             - server
             - --name=$(POD_NAME)

@@ -17,5 +17,5 @@ defaults: "0.3"
 #alarm-file: /etc/sampan/alarms.json
 #enable-ui: true
 
-# For a cluster of any size, remove this # after all members have started once.
+# For a member that joins a running cluster.
 #initial-cluster-state: existing

@@ -17,4 +17,11 @@ internal static partial class Log
 
     [LoggerMessage(9002, LogLevel.Information, "answers clients of Consul at {Url}")]
     public static partial void ServesConsul(ILogger logger, string url);
+
+    [LoggerMessage(
+        9003,
+        LogLevel.Warning,
+        "the OTLP collector gets no metrics: {Reason}; check OTEL_EXPORTER_OTLP_ENDPOINT and "
+        + "OTEL_EXPORTER_OTLP_PROTOCOL")]
+    public static partial void ExportFailed(ILogger logger, string reason);
 }

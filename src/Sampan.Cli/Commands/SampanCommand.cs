@@ -57,6 +57,7 @@ internal static class SampanCommand
             root.Add(command);
         }
 
+        DestructiveCommands.Guard(root);
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new ExplainedHelp(groups);
 

@@ -112,14 +112,14 @@ internal static class RecoveryView
         if (plan.Groups.Any(group => group.Found.Group == RegionNumber.Placement))
         {
             console.WriteLine(
-                "Lost: the keys of regions without a replica on this member. After the start, `sampan region history` "
-                + "names them.");
+                "If a region has no replica on this member, its keys are lost. After the start, `sampan region "
+                + "history` names them.");
         }
 
         if (plan.Groups.Any(group => group.Found.Group == CatalogAccess.Id))
         {
             console.WriteLine(
-                "Lost: the messages of queue regions without a replica on this member. After the start, the alarm "
+                "If a queue region has no replica on this member, its messages are lost. After the start, the alarm "
                 + "cluster.loss names their partitions. The offsets of new messages begin at the time in microseconds, "
                 + "so that none gets the offset of a lost message.");
         }

@@ -29,7 +29,8 @@ internal static class PodsCommand
         var isJson = new Option<bool>("--json") { Description = "Prints the late pods as JSON." };
         var command = new ExplainedCommand("pods", "Finds late pods and their causes, and repairs failing nodes.", Text)
         {
-            name, space, isJson, PodsFollowCommand.Create(shared, name, [space, isJson]), PodsRollCommand.Create(shared),
+            name, space, isJson, PodsFollowCommand.Create(shared, name, [space, isJson]),
+            PodsRollCommand.Create(shared),
         };
         shared.AddTo(command);
         command.SetAction((parsed, cancellation) => shared.RunAsync(parsed, async api =>

@@ -27,8 +27,8 @@ internal static class MemberCommand
             start it with. The new member receives all data before it votes.
 
             Before you restart or replace a running member, run `safe-to-stop --wait`.
-            Before you remove a healthy member, run `drain`. It moves the member's regions
-            of the key-value store to other members, so that no key loses a replica.
+            `remove` first moves the regions of a running member to other members, so
+            that no key or message loses a replica.
 
             Examples:
               sampan member list --endpoints 10.0.0.1:2379
@@ -125,7 +125,7 @@ internal static class MemberCommand
         var member = MemberArgument();
         var isForced = new Option<bool>("--force")
         {
-            Description = "Removes the member even if it is running and still holds regions.",
+            Description = "Removes a running member without moving its regions first.",
         };
         var command = new Command(
             "remove", "Removes a member. The member then stops, and you can delete its data directory.")
@@ -138,24 +138,21 @@ internal static class MemberCommand
             member,
             async (calls, found) =>
             {
-                var (regions, hasPlacement) = (0, false);
+                var (console, hasPlacement) = (parsed.InvocationConfiguration, false);
                 var isChecked = !parsed.GetValue(isForced)
                     && await connection.IsRunningAsync(parsed, found, cancellation);
-                await connection.RunClientAsync(parsed, async client =>
+                var code = await connection.RunClientAsync(parsed, async client =>
                 {
                     hasPlacement = await MemberRegions.HasPlacementAsync(client, cancellation);
-                    regions = isChecked && hasPlacement
-                        ? await MemberRegions.CountAsync(client, found, cancellation)
+                    return isChecked && hasPlacement && await MemberRegions.CountAsync(client, found, cancellation) > 0
+                        && await MemberRegions.TryDrainAsync(client, found, console.Output, cancellation) is { } why
+                        ? await Running.FailAsync(
+                            console, $"{why} --force removes the member now, and leaves the regions fewer replicas.")
                         : 0;
-                    return 0;
                 });
-                if (regions > 0)
+                if (code != 0 && isChecked)
                 {
-                    return await Running.FailAsync(
-                        parsed.InvocationConfiguration,
-                        $"{Text(found)} still has {RegionRows.Count(regions)}. `sampan member drain {found.Name}` "
-                        + "moves them to other members; --force removes the member now, and leaves the regions with "
-                        + "fewer replicas for a while.");
+                    return code;
                 }
 
                 await calls.CallAsync<MemberRemoveRequest, MemberRemoveResponse>(

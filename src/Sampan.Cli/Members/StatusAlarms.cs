@@ -10,12 +10,13 @@ internal static class StatusAlarms
 
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Writes a line for each of the first alarms, or why they are unknown.</summary>
+    /// <summary>Writes a line for each of the first alarms that repeat no problem, or why they are unknown.</summary>
     public static async Task WriteAsync(
         TextWriter output,
         IReadOnlyList<Uri> endpoints,
         SslClientAuthenticationOptions tls,
         (string Name, string Password)? user,
+        StatusProblem[] problems,
         CancellationToken cancellation)
     {
         var options = new EtcdClientOptions
@@ -31,7 +32,8 @@ internal static class StatusAlarms
         {
             using var connection = new EtcdConnection(options);
             var alarms = await new ClusterAlarms(connection).ReadAsync(cancellation);
-            lines = alarms.OrderBy(alarm => alarm.Acknowledgement is not null).Take(AlarmsMax).Select(AlarmText.Line);
+            lines = alarms.ExceptBy(problems.Select(one => one.Alarm), alarm => alarm.Name, StringComparer.Ordinal)
+                .OrderBy(alarm => alarm.Acknowledgement is not null).Take(AlarmsMax).Select(AlarmText.Line);
             if (alarms.Count > AlarmsMax)
             {
                 lines = lines.Append($"`sampan alarms` shows all {alarms.Count} alarms.");

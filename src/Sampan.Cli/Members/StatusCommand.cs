@@ -54,10 +54,17 @@ internal static class StatusCommand
               sampan status --endpoints 10.0.0.1:2379,10.0.0.2:2379
             """);
         var isJson = new Option<bool>("--json") { Description = "Prints the parts, members and problems as JSON." };
+        var format = new Option<string>("--write-out", "-w")
+        {
+            Description = "The output format: table, or json for the same as --json.",
+            HelpName = "format",
+        };
+        format.AcceptOnlyFromAmong("table", "json");
         command.Add(isJson);
+        command.Add(format);
         connection.AddTo(command);
         command.SetAction((parsed, cancellation) =>
-            RunAsync(connection, parsed, parsed.GetValue(isJson), cancellation));
+            RunAsync(connection, parsed, parsed.GetValue(isJson) || parsed.GetValue(format) is "json", cancellation));
         return command;
     }
 
@@ -86,14 +93,14 @@ internal static class StatusCommand
             }
 
             Printing.WriteFitting(console.Output, _columns, [.. rows.Select(row => row.Cells)], _dispensable);
-            foreach (var problem in problems)
+            foreach (var problem in problems.Where(problem => !problem.IsConsequence))
             {
                 await Running.WriteLineAsync(console.Output, problem.Line);
             }
 
             if (endpoints.Where((_, i) => rows[i].HasLeader).ToArray() is [_, ..] readable)
             {
-                await StatusAlarms.WriteAsync(console.Output, readable, tls, user, cancellation);
+                await StatusAlarms.WriteAsync(console.Output, readable, tls, user, problems, cancellation);
             }
         }
 

@@ -14,6 +14,12 @@ internal sealed class StatusProblem(JsonObject json)
     /// <summary>Whether requests fail.</summary>
     public bool IsCritical => $"{json["severity"]}" is "critical";
 
+    /// <summary>Whether it probably ends together with another problem of the list.</summary>
+    public bool IsConsequence => $"{json["consequence"]}" is "true";
+
+    /// <summary>The alarm that reports it; empty if there is none.</summary>
+    public string Alarm => $"{json["alarm"]}";
+
     /// <summary>What is wrong, for a terminal.</summary>
     public string Text => PlainText.Line($"{json["text"]}");
 

@@ -22,20 +22,28 @@ internal static class MemberRegions
         InvocationConfiguration console,
         CancellationToken cancellation)
     {
-        var placement = await PlacementAccess.FindAsync(client, cancellation);
-        if (placement is not null)
+        if (await TryDrainAsync(client, member, console.Output, cancellation) is { } obstacle)
         {
-            if (FindObstacle(placement, member.ID) is { } obstacle)
-            {
-                return await Running.FailAsync(console, obstacle);
-            }
-
-            await placement.ProposeAsync(new DrainStore(member.ID, IsDraining: true), cancellation);
-            await placement.WaitUntilEmptyAsync(member.ID, console.Output, cancellation);
+            return await Running.FailAsync(console, obstacle);
         }
 
         await Running.WriteLineAsync(console.Output, $"{member.Name} has no regions. `sampan {removal}` removes it.");
         return 0;
+    }
+
+    /// <summary>Moves all regions of a member to others. Returns null, or why that is impossible.</summary>
+    public static async Task<string?> TryDrainAsync(
+        SampanClient client, Member member, TextWriter output, CancellationToken cancellation)
+    {
+        var placement = await PlacementAccess.FindAsync(client, cancellation);
+        var obstacle = placement is null ? null : FindObstacle(placement, member.ID);
+        if (placement is not null && obstacle is null)
+        {
+            await placement.ProposeAsync(new DrainStore(member.ID, IsDraining: true), cancellation);
+            await placement.WaitUntilEmptyAsync(member.ID, output, cancellation);
+        }
+
+        return obstacle;
     }
 
     /// <summary>Lets a member have regions again. Returns the exit code.</summary>
@@ -129,7 +137,7 @@ internal static class MemberRegions
         return needed.FirstOrDefault(region => CountCopies(region, member) > others) is { } found
             ? $"{placement.NameOf(member)} must keep its regions: region {RegionNumber.NameOf(found.Region)} has "
                 + $"{CountCopies(found, member)} copies, and only {others} other members can have them. Add a member "
-                + "first."
+                + "first, or lower the voters with `sampan rule set`."
             : null;
     }
 }

@@ -154,7 +154,13 @@ internal sealed class PlacementAccess
                 console, $"{NameOf(learner)} is a learner, so it cannot vote in a region. Promote it first.");
         }
 
-        ulong[] down = [.. _stores.Where(store => store.IsDown).Select(store => store.Report.Store)];
+        // The placement group records a member as down only after a minute.
+        var status = await _group.InspectAsync(cancellation);
+        ulong[] down =
+        [
+            .. _stores.Where(store => store.IsDown).Select(store => store.Report.Store)
+                .Union(status.Members.Where(one => one.SinceContact != TimeSpan.Zero).Select(one => one.Store.Value)),
+        ];
         var number = await _group.ProposeAsync(Decide.For(region, goal, Requester, down), cancellation);
         var (name, isTold) = (RegionNumber.NameOf(region.Region), false);
         while (true)

@@ -266,8 +266,8 @@ internal static class RegionCommand
             the offsets of new messages continue at the time. The files of its other
             replicas are moved to folders such as queue/q1-damaged-1.
 
-            The command first prints what can be lost, but does not ask for confirmation.
-            Run it with --dry-run before.
+            The command first prints what can be lost. In a terminal, it then asks you to
+            confirm.
             """);
         var dryRun = new Option<bool>("--dry-run") { Description = "Prints what can be lost, and changes nothing." };
         command.Add(dryRun);
@@ -285,9 +285,11 @@ internal static class RegionCommand
             }
 
             var summary = losses.Length == 0 ? "No region with data is known to be lost." : "Nothing was changed.";
-            return parsed.GetValue(dryRun)
-                ? await SayAsync(parsed, summary)
-                : await placement.RescueAsync(parsed.InvocationConfiguration, cancellation);
+            var console = parsed.InvocationConfiguration;
+            return parsed.GetValue(dryRun) ? await SayAsync(parsed, summary)
+                : await Confirmation.AskAsync("Rescue the regions?", console.Error, cancellation)
+                    ? await placement.RescueAsync(console, cancellation)
+                : await Running.FailAsync(console, Confirmation.Declined);
         }));
         return command;
     }

@@ -72,6 +72,7 @@ internal static class RuleCommand
             """
             The rule inherits each option that you omit from the rule with the next shorter
             prefix. The defaults apply if no rule states a value. The zone '*' means any.
+            The rule of all keys keeps its number of voters unless you give --voters.
 
             Example:
               sampan rule set account/ --voters 5 --keep-together 2
@@ -113,6 +114,22 @@ internal static class RuleCommand
 
         var placement = await PlacementAccess.OpenAsync(client, cancellation);
         var rules = await placement.ReadAsync(new ListRules(), cancellation);
+
+        // The rule of all keys has none to inherit from. A change of its zones must not cost it voters.
+        if (rule is { Prefix: [] } && rule.Inherited.HasFlag(RuleValues.Voters) && rules is [{ Prefix: [] } all, ..])
+        {
+            rule = new PlacementRule
+            {
+                Prefix = [],
+                Voters = all.Voters,
+                VoterZones = rule.VoterZones,
+                LeaderZone = rule.LeaderZone,
+                Learners = rule.Learners,
+                LearnerZone = rule.LearnerZone,
+                KeepTogether = rule.KeepTogether,
+            };
+        }
+
         var isNew = await placement.SetRuleAsync(rule, console.Error, cancellation);
         var lack = LackOf(rule.InheritFrom(rules), placement);
         return await RegionCommand.SayAsync(

@@ -137,7 +137,7 @@ internal static class ServerCommand
             using var logs = LoggerFactory.Create(logging =>
             {
                 Running.AddConsole(logging, LogLevel.Information);
-                StoreExport.AddLogs(logging);
+                StoreExport.AddLogs(logging, options.Name);
             });
             var logger = logs.CreateLogger("sampan");
             if (options.ClusterId != given.ClusterId)
@@ -177,7 +177,7 @@ internal static class ServerCommand
             await using (server)
             {
                 await server.StartAsync(stopping);
-                using var export = StoreExport.Start();
+                using var export = StoreExport.Start(options.Name, logs.CreateLogger("sampan"));
                 var code = await Running.ServeAsync(server, console, time, stopping, restart.Token);
                 if (code != 0 || !restart.IsCancellationRequested || stopping.IsCancellationRequested)
                 {

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
+using Sampan.Io.Unix;
 using Sampan.Io.Windows;
 
 namespace Sampan.Io;
@@ -11,6 +12,15 @@ namespace Sampan.Io;
 [StructLayout(LayoutKind.Auto)]
 public readonly record struct DiskUsage(long TotalBytes, long FreeBytes)
 {
+    /// <summary>Reads how many files a file system can hold and still create; null if that is unknown.</summary>
+    public static (ulong Total, ulong Free)? ReadInodes(string folder)
+    {
+        const int Fields = 32, Total = 5, Free = 7;
+        var fields = new ulong[Fields];
+        return OperatingSystem.IsLinux() && Environment.Is64BitProcess && LibC.GetFileSystem(folder, fields) == 0
+            && fields[Total] > 0 ? (fields[Total], fields[Free]) : null;
+    }
+
     /// <summary>Reads it for the file system that has a folder. Throws an <see cref="IOException"/>.</summary>
     public static DiskUsage Read(string folder)
     {

@@ -88,6 +88,14 @@ public sealed class MetricsText
         params (string Name, string Value)[] labels)
     {
         Buckets(name, Format(labels), bounds, counts, sum);
+        var total = 0L;
+        for (var i = 0; Values is not null && i < counts.Count; i++)
+        {
+            total += counts[i];
+            var bound = ("le", i < bounds.Count ? Format(bounds[i]) : "+Inf");
+            Values.Add(new($"{name}_bucket", _family.Help, IsCounter: true, total, [.. labels, bound]));
+        }
+
         Values?.Add(new($"{name}_sum", _family.Help, IsCounter: true, sum, labels));
         Values?.Add(new($"{name}_count", _family.Help, IsCounter: true, counts.Sum(), labels));
     }

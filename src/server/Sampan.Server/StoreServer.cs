@@ -12,6 +12,7 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Server.Endpoints;
+using Sampan.Server.Health;
 using Sampan.Server.Options;
 using Sampan.Server.Page;
 using Sampan.Server.Parts;
@@ -35,6 +36,7 @@ public sealed class StoreServer : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly StoreEvents _events;
     private readonly StoreHost _host;
+    private readonly PageRelay _relay;
     private readonly ServerInstruments _instruments = new();
     private readonly GrpcHealth _health = new();
     private readonly ClientSockets _clients = new();
@@ -72,6 +74,7 @@ public sealed class StoreServer : IAsyncDisposable
         _logger = Core.Logger;
         _host = Core.Host;
         _events = Core.Host.Events;
+        _relay = new PageRelay(Core.Host);
     }
 
     /// <summary>The options of the server.</summary>
@@ -269,11 +272,11 @@ public sealed class StoreServer : IAsyncDisposable
         };
         var cluster = new ClusterEndpoints(Core.Cluster, Core.Regions, _options.Self.Id);
         var http = new HttpEndpoints(_metrics, health, cluster, Member.Etcd.Options.RequestTimeout);
-        var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time)) : null;
+        var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time), _relay) : null;
+        _relay.Serve(http.AnswerAsync);
         var answer = Member.Parts.Aggregate((RequestDelegate)http.AnswerAsync, (next, part) => part.Before(next));
         return (
-            ClientPort.Build(
-                _options, Core.Memory, _clients, _tls, services, _health, page, answer, Core.Logs, _time),
+            ClientPort.Build(Core, _clients, _tls, services, _health, page, answer),
             MetricsPort.Build(_options, _clients, _tls, http.AnswerAsync, Core.Logs));
     }
 
@@ -285,6 +288,10 @@ public sealed class StoreServer : IAsyncDisposable
         yield return StoreJob.Every(PeerRoundTrips.Interval, "measure round trips", _roundTrips.SampleAsync);
         yield return StoreJob.Every(MemoryWatch.Interval, "watch the memory", memory.CheckAsync);
         yield return StoreJob.Every(IdleMemory.Interval, "return unused memory", idle.CheckAsync);
+        yield return StoreJob.Every(
+            MemberResources.Interval,
+            "count inodes",
+            _ => Core.Resources.NoteAsync(DiskUsage.ReadInodes(_options.DataPath)));
         if (OwnsProcess)
         {
             var pauses = new PauseWatch(Memory, _options.ElectionTimeout, _time, _logger);

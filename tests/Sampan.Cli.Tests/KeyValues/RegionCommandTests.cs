@@ -69,7 +69,7 @@ public sealed class RegionCommandTests : IDisposable
         Assert.Contains("has no neighbor", await FailAsync("region", "merge", "1"), StringComparison.Ordinal);
         Assert.Contains("--to is 'x'; it must be one of single", await FailAsync("region", "lead", "1", "--to", "x"));
         Assert.Contains("must keep its regions", await FailAsync("member", "drain", "single"));
-        Assert.Contains("`sampan member drain single`", await FailAsync("member", "remove", "single"));
+        Assert.Contains("must keep its regions", await FailAsync("member", "remove", "single"));
         Assert.Contains("must keep its regions", await FailAsync("region", "drain", "--from", "single"));
         Assert.Contains("was not draining", await RunAsync("member", "drain", "single", "--end"));
 

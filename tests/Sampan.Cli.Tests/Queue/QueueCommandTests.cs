@@ -47,7 +47,7 @@ public sealed partial class QueueCommandTests : IDisposable
         Assert.Contains("belongs to the message queue", await FailAsync("region split q1"));
         Assert.Contains("There is no region q5.", await FailAsync("region lead q5 --to single"));
         Assert.Contains("region q1 has 1 copies", await FailAsync("member drain single"));
-        Assert.Contains("still has 4 regions", await FailAsync("member remove single"));
+        Assert.Contains("--force removes the member now", await FailAsync("member remove single"));
         await RunAsync("kv put a b");
         Assert.Equal("b", await RunAsync("kv get a"));
     }

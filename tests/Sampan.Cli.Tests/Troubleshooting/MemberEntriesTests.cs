@@ -24,10 +24,7 @@ public sealed class MemberEntriesTests : IDisposable
         await using var first = await ServerRuns.StartAsync(options[0] with { Members = [options[0].Self] });
         await first.Server.Published;
 
-        Assert.Contains(
-            "It must name members only", await ServerRuns.RefusalOfAsync(joining), StringComparison.Ordinal);
-        joining = joining with { Members = [options[0].Self, options[1].Self] };
-
+        // The list still names store2, which is no member.
         var refusal = await ServerRuns.RefusalOfAsync(joining);
         Assert.Contains("has no member with this URL", refusal, StringComparison.Ordinal);
         const string Command = "`sampan member ";

@@ -67,6 +67,16 @@ internal sealed class Administrator(World world)
         return this;
     }
 
+    /// <summary>Gives the regions of a large cluster three voters.</summary>
+    public Administrator KeepThreeVoters()
+    {
+        var rule = new SetRule(Placement.Rules.PlacementRule.Default);
+        Cluster.Do("set the rule", async member => await member.Placement.ProposeAsync(rule, term: null, default));
+        world.Await(() => Cluster.Members[0].Running?.Core.Regions.Replicas.State.Regions.Values
+            .All(region => region is { Goal: null, Report.Voters.Length: <= 3 }) == true);
+        return this;
+    }
+
     /// <summary>Starts members in any order, and sometimes far apart.</summary>
     public void Start(IEnumerable<Node> nodes)
     {

@@ -132,12 +132,23 @@ public sealed class HealthTests(Simulator simulator)
     });
 
     // A restore gives the empty first region a voter on each member.
+    [Fact]
+    public Task A_cluster_that_is_founded_with_five_members_survives_two_failures() => simulator.RunAsync(world =>
+    {
+        var cluster = new Administrator(world).Found(members: 5).UseAllParts().Cluster;
+        var members = world.Shuffle(cluster.Members);
+
+        Array.ForEach(members[..2], member => member.Kill());
+
+        cluster.AssertServes(members[2..]);
+    });
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public Task An_empty_region_shrinks_with_its_cluster(bool isLost) => simulator.RunAsync(world =>
     {
-        var admin = new Administrator(world).Found(members: 5).UseAllParts();
+        var admin = new Administrator(world).Found(members: 5).UseAllParts().KeepThreeVoters();
         new Lifetime(world, admin).Restore();
         admin.Cluster.AwaitNoProblem();
 

@@ -16,7 +16,7 @@ public sealed class RescueTests(Simulator simulator)
     [InlineData(true)]
     public Task The_last_replica_may_have_missed_the_removal_of_a_voter(bool isQueue) => simulator.RunAsync(world =>
     {
-        var admin = new Administrator(world).Found(members: 5).UseAllParts();
+        var admin = new Administrator(world).Found(members: 5).UseAllParts().KeepThreeVoters();
         var (cluster, region) = (admin.Cluster, RegionNumber.ToGroup(isQueue ? RegionNumber.OfQueue(1) : 1));
         cluster.Do("pause", member => PauseAsync(member, world.Now.AddDays(1)));
         world.Pass(TimeSpan.FromSeconds(5));

@@ -68,7 +68,6 @@ public sealed class SecondSiteTests : IAsyncLifetime, IDisposable
         using var clients = new SiteClients(_cluster, 0);
         await clients.WriteAsync("account/1/early");
         await AddAsync(3, " --learner");
-        await FollowAsync("rule set --voter-zones east --learners 1 --learner-zone west");
         await clients.WriteAsync("copied");
         await _cluster.UntilAsync("the rule has split the keys", async () =>
             (await RunAsync("region list")).Contains("account0 .. (last)", StringComparison.Ordinal));
@@ -96,7 +95,6 @@ public sealed class SecondSiteTests : IAsyncLifetime, IDisposable
         Assert.Matches(@"is a learner in (\d+) of \1 groups", said);
         _cluster.Members[3].Start();
         await _cluster.ReadyAsync(3);
-        await FollowAsync("rule set --voter-zones west");
         using var clients = new SiteClients(_cluster, 3);
         await clients.WriteAsync("recovered");
         await clients.AssertHasAsync(["account/1/early", "copied", "recovered"]);
@@ -118,7 +116,6 @@ public sealed class SecondSiteTests : IAsyncLifetime, IDisposable
     private async Task SwitchBackAsync()
     {
         await AddAsync(6, " --learner");
-        await FollowAsync("rule set --voter-zones west --learners 1 --learner-zone east");
         await CatchUpAsync(_endpoint = 6);
         using var clients = new SiteClients(_cluster, 6);
         List<string> written = ["account/1/early", "copied", "recovered"];
@@ -139,10 +136,8 @@ public sealed class SecondSiteTests : IAsyncLifetime, IDisposable
         await FollowAsync("member promote a", done: "can only promote a learner member");
         await AddAsync(7);
         await AddAsync(8);
-        await FollowAsync("rule set --voter-zones east");
         foreach (var old in (int[])[3, 4, 5])
         {
-            await FollowAsync($"member drain {Names[old]}");
             await FollowAsync($"member remove {Names[old]}", done: "MEMBER is");
             await _cluster.UntilAsync($"m{old} exits", () => Task.FromResult(_cluster.Members[old].ExitCode == 3));
         }

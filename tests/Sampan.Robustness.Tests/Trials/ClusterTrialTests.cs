@@ -54,9 +54,17 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
     // If the changelog gets a change that cannot be undone, only the first rollback remains possible.
     [EarlierReleaseFact(EarlierReleaseFactAttribute.Previous)]
     [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
-    public async Task All_parts_survive_a_rolling_upgrade_from_the_previous_release_and_a_rollback()
+    public Task All_parts_survive_a_rolling_upgrade_from_version_0_1_and_a_rollback() =>
+        UpgradeAsync(EarlierReleaseFactAttribute.Previous);
+
+    [EarlierReleaseFact(EarlierReleaseFactAttribute.Transactions)]
+    [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
+    public Task All_parts_survive_a_rolling_upgrade_from_version_0_2_and_a_rollback() =>
+        UpgradeAsync(EarlierReleaseFactAttribute.Transactions);
+
+    private async Task UpgradeAsync(string commit)
     {
-        var previous = EarlierReleaseFactAttribute.ProgramOf(EarlierReleaseFactAttribute.Previous);
+        var previous = EarlierReleaseFactAttribute.ProgramOf(commit);
         using var cluster = new MemberCluster(previous, QueueClients.FlagsOf);
         await using var load = new ClusterLoad(cluster, _prng.Next());
         await load.StartAsync();

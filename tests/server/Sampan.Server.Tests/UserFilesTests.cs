@@ -29,7 +29,7 @@ public sealed class UserFilesTests : IDisposable
     [InlineData("--send=a --handle --keys=b", "option 2 is '--handle'")]
     [InlineData("a-password", "option 1 is '...'")]
     [InlineData("--send=a/b", "A name is 'a/b'")]
-    [InlineData("--to=nobody", "there is no password file nobody")]
+    [InlineData("--to=absent", "there is no password file absent")]
     public void A_wrong_grant_is_refused(string text, string error)
     {
         Write("orders.grant", text);
@@ -89,6 +89,37 @@ public sealed class UserFilesTests : IDisposable
         await LogInAsync(store, "orders", "second");
         await Poll.UntilContainsAsync(
             "users_unusable", () => store.Http.GetStringAsync(new Uri("/problems", UriKind.Relative)));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task A_watch_ends_when_its_user_loses_a_permission()
+    {
+        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder, ("users-dir", Users))[0])
+            .StartAsync();
+        var (root, orders) = (await LogInAsync(store, "root", "first"), await LogInAsync(store, "orders", "second"));
+        var method = new Method<WatchRequest, WatchResponse>(
+            MethodType.DuplexStreaming,
+            "etcdserverpb.Watch",
+            "Watch",
+            Marshallers.Create(request => request.ToByteArray(), bytes => WatchRequest.Parser.ParseFrom(bytes)),
+            Marshallers.Create(response => response.ToByteArray(), bytes => WatchResponse.Parser.ParseFrom(bytes)));
+        using var watch = store.Channel.CreateCallInvoker().AsyncDuplexStreamingCall(method, null, new(orders));
+        await watch.RequestStream.WriteAsync(
+            new() { CreateRequest = new() { Key = ByteString.CopyFromUtf8("/sampan/locks/a") } });
+        Assert.True(await watch.ResponseStream.MoveNext());
+        await store.CallAsync<AuthRoleAddRequest, AuthRoleAddResponse>(new() { Name = "other" }, root);
+        await PutAsync(store, "/sampan/locks/a", root);
+        Assert.True(await watch.ResponseStream.MoveNext());
+
+        // Wrong files keep the member from granting the role again.
+        Write("orders", string.Empty);
+        await store.Lines.WhenAsync("the users stay as they are");
+        await store.CallAsync<AuthRoleDeleteRequest, AuthRoleDeleteResponse>(new() { Role = "orders" }, root);
+        await PutAsync(store, "/sampan/locks/a", root);
+
+        var end = await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
+        Assert.Equal(StatusCode.Unavailable, end.StatusCode);
     }
 
     private static async Task<Metadata> LogInAsync(TestStore store, string name, string password)

@@ -137,7 +137,7 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         var cause = state switch
         {
             DiskState.Impaired when host.IsDamaged => "has damaged files",
-            DiskState.Impaired => host.IsShortOfSpace ? "is nearly full" : "is slow",
+            DiskState.Impaired => host.IsShortOfSpace ? "is short of space or inodes" : "is slow",
             _ => IsStalled ? "does not respond" : "is full",
         };
         Divert(isReplaceable ? new(state, $"the disk of this member {cause}, so other members take over") : null);

@@ -55,4 +55,7 @@ internal enum Question : byte
 
     /// <summary>The receiver freezes all regions for a moment, which gives a learner a recovery point.</summary>
     Freeze = 41,
+
+    /// <summary>The receiver sends its metrics, health or problems, for the dashboard of the sender.</summary>
+    Page = 50,
 }

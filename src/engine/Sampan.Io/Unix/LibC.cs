@@ -65,6 +65,10 @@ internal static partial class LibC
     [LibraryImport(Library, EntryPoint = "rmdir", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int RemoveDirectory(string path);
 
+    /// <summary>statvfs(3) of 64-bit Linux, whose fields are all 64 bits wide.</summary>
+    [LibraryImport(Library, EntryPoint = "statvfs", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int GetFileSystem(string path, [Out] ulong[] fields);
+
     /// <summary>clock_gettime(2). Seconds and nanoseconds have the size of a pointer.</summary>
     [LibraryImport(Library, EntryPoint = "clock_gettime", SetLastError = true)]
     public static partial int GetTime(int clock, out TimeSpec time);

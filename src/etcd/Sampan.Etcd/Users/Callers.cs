@@ -24,6 +24,9 @@ internal sealed class Callers
         _audit = audit;
     }
 
+    /// <summary>The present users and roles.</summary>
+    public AuthState Users => _users.Current;
+
     /// <summary>
     /// Returns who sends a call: the user of its token or, without one, of its client certificate; null while requests
     /// need no user. Throws <see cref="EtcdErrors"/> for an invalid token.

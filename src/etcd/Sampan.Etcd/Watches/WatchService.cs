@@ -1,6 +1,7 @@
 using Google.Protobuf.Reflection;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Keys;
+using Sampan.Etcd.Machine.Users;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Etcd.Runtime.Watches;
 using Sampan.Grpc;
@@ -49,14 +50,14 @@ internal sealed class WatchService
         // After its start, a store replays its log. A watcher must not take old changes for new ones.
         await _requests.ReadAsync(EtcdQueryKind.Status, default, ReadConsistency.Local, call).ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
-        var watch = _watches.Open();
+        var (watch, rights) = (_watches.Open(), new WatchRights(() => _requests.Callers.Users));
         try
         {
-            var receiving = ReceiveAsync(requests, watch, call, ended.Token);
+            var receiving = ReceiveAsync(requests, watch, rights, call, ended.Token);
             List<Task> tasks =
             [
                 receiving,
-                SendAsync(responses, watch, ended.Token),
+                SendAsync(responses, watch, rights, ended.Token),
                 NotifyIdleAsync(watch, ended.Token),
             ];
             if (EtcdRequests.NeedsLeader(call))
@@ -84,11 +85,21 @@ internal sealed class WatchService
     }
 
     private async Task ReceiveAsync(
-        GrpcStreamReader<WatchRequest> requests, WatchCall watch, GrpcCall call, CancellationToken ended)
+        GrpcStreamReader<WatchRequest> requests,
+        WatchCall watch,
+        WatchRights rights,
+        GrpcCall call,
+        CancellationToken ended)
     {
         while (await requests.ReadAsync().ConfigureAwait(false) is { } request)
         {
-            var hasCapacity = _watches.Handle(watch, request, RefusalOf(request, call));
+            var refusal = RefusalOf(request, call, out var user);
+            if (refusal is null && request.CreateRequest is not null)
+            {
+                rights.Note(user);
+            }
+
+            var hasCapacity = _watches.Handle(watch, request, refusal);
             while (!hasCapacity)
             {
                 await watch.Capacity.WaitAsync(ended).ConfigureAwait(false);
@@ -97,9 +108,9 @@ internal sealed class WatchService
         }
     }
 
-    // As in etcd, permissions are checked only when a watcher is created.
-    private string? RefusalOf(WatchRequest request, GrpcCall call)
+    private string? RefusalOf(WatchRequest request, GrpcCall call, out AuthUser? user)
     {
+        user = null;
         if (request.CreateRequest is not { } create)
         {
             return null;
@@ -107,8 +118,8 @@ internal sealed class WatchService
 
         try
         {
-            return _requests.Callers.FindUser(call) is { IsRoot: false } user
-                && !user.Reads.Covers(EtcdRanges.Of(create.Key, create.RangeEnd))
+            user = _requests.Callers.FindUser(call);
+            return user is { IsRoot: false } && !user.Reads.Covers(EtcdRanges.Of(create.Key, create.RangeEnd))
                 ? ReasonOf(EtcdErrors.Of(EtcdError.PermissionDenied))
                 : null;
         }
@@ -122,7 +133,7 @@ internal sealed class WatchService
         $"rpc error: code = {refused.Code} desc = {refused.Message}";
 
     private async Task SendAsync(
-        GrpcStreamWriter<WatchResponse> responses, WatchCall watch, CancellationToken ended)
+        GrpcStreamWriter<WatchResponse> responses, WatchCall watch, WatchRights rights, CancellationToken ended)
     {
         // The client waits for the headers, also if it has no watcher yet.
         await responses.FlushAsync().ConfigureAwait(false);
@@ -134,6 +145,7 @@ internal sealed class WatchService
             _watches.Take(watch, taken, TakenBytes);
             while (taken.Count > 0)
             {
+                rights.Check();
                 var identity = _requests.BareHeader;
                 identity.RaftTerm = _requests.Status?.Term ?? 0;
                 var buffered = 0L;

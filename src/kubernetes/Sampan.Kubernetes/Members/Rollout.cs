@@ -7,8 +7,8 @@ using Sampan.Kubernetes.Pods.Api;
 namespace Sampan.Kubernetes.Members;
 
 /// <summary>
-/// Replaces the outdated pods of the chart's StatefulSet, whose strategy is <c>OnDelete</c>, and records that its cluster
-/// exists. It keeps no state, so it can be restarted at any time. While it does not run, no member is restarted.
+/// Replaces the outdated pods of the chart's StatefulSet, whose strategy is <c>OnDelete</c>, and records that its
+/// cluster exists. It keeps no state, so it can be restarted at any time. While it does not run, no pod is replaced.
 /// </summary>
 internal sealed class Rollout(ApiClient api, string space, string name, TimeProvider time, ILogger logger)
 {
@@ -93,6 +93,11 @@ internal sealed class Rollout(ApiClient api, string space, string name, TimeProv
         var unready = pods.FindAll(pod => !pod.IsReady);
         var ids = string.Join(' ', unready.Select(pod => pod.Uid));
         _unready = string.Equals(ids, _unready.Pods, StringComparison.Ordinal) ? _unready : (ids, time.GetTimestamp());
+        if (set.At("spec").At("updateStrategy").Text("type") is not "OnDelete" && pods.Exists(pod => pod.IsOutdated))
+        {
+            return "waiting for the rolling update of Kubernetes";
+        }
+
         if (RolloutPlan.Choose(pods, time.GetElapsedTime(_unready.Timestamp) >= _restartTime) is not { } next)
         {
             return unready.Count == 0 ? null

@@ -22,7 +22,9 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
         {
             Delay = _delay,
         },
-        new("cluster.regions", ["unavailable", "placement", "part_missing", "keys_blocked"])
+        new(
+            "cluster.regions",
+            ["unavailable", "placement", "part_missing", "keys_blocked", "learner_incomplete", "recovery_point_old"])
         {
             Item = "placement",
             Delay = _delay,
@@ -44,6 +46,9 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
 
     // For each alarm: when its problem was last listed, and how severe it was.
     private Dictionary<string, (long Timestamp, Severity? Severity)> _seen = new(StringComparer.Ordinal);
+
+    /// <summary>Returns the alarm that reports a problem, or null.</summary>
+    public static string? NameOf(Problem problem) => Array.Find(_rules, rule => rule.Covers(problem))?.Alarm;
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<KeyValuePair<string, string>>> FindChangesAsync(
@@ -93,6 +98,8 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
         // Whether only the member itself finds the problem.
         public bool IsOwn { get; init; }
 
-        public bool Covers(Problem problem) => codes.Contains(problem.Code, StringComparer.Ordinal);
+        // A rule can keep some keys from a learner on purpose.
+        public bool Covers(Problem problem) => codes.Contains(problem.Code, StringComparer.Ordinal)
+            && problem is not { Code: "learner_incomplete", Severity: Severity.Note };
     }
 }

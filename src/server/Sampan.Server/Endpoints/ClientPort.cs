@@ -3,12 +3,10 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Sampan.Etcd;
 using Sampan.Grpc;
-using Sampan.Io;
-using Sampan.Server.Options;
 using Sampan.Server.Page;
+using Sampan.Server.Parts;
 
 namespace Sampan.Server.Endpoints;
 
@@ -23,29 +21,35 @@ internal static class ClientPort
 
     /// <summary>Builds an application that does not run yet. It takes over the listening sockets.</summary>
     public static WebApplication Build(
-        ServerOptions options,
-        MemoryBudget memory,
+        MemberCore member,
         ClientSockets sockets,
         ClientTls? tls,
         IReadOnlyList<GrpcServiceDefinition> services,
         GrpcHealth health,
         ClusterPage? page,
-        RequestDelegate answerHttp,
-        ILoggerFactory logs,
-        TimeProvider time)
+        RequestDelegate answerHttp)
     {
+        var (options, memory, logs, time) = (member.Options, member.Memory, member.Logs, member.Time);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(logs);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         var kestrelOptions = new GrpcKestrelOptions
         {
-            ConnectionsMax = ClientConnections.MaxOf(OpenFiles.GetLimit()),
+            ConnectionsMax = member.Resources.ConnectionsMax,
             StreamsPerConnectionMax = options.StreamsPerConnectionMax,
         };
         builder.WebHost.UseGrpcKestrel(kestrelOptions);
         builder.WebHost.UseSockets(transport => transport.CreateBoundListenSocket = sockets.Take);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
+            kestrel.ConfigureEndpointDefaults(listen =>
+            {
+                // A connection with HTTP/1.1 passes a second, internal endpoint.
+                if (listen.IPEndPoint is not null)
+                {
+                    listen.Use(next => connection => member.Resources.CountAsync(connection, next));
+                }
+            });
             foreach (var endpoint in options.ClientEndpoints)
             {
                 if (tls is not null && options.TlsClientEndpoints.Contains(endpoint))

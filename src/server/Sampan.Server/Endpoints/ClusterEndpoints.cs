@@ -23,7 +23,8 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
             ["writes"] = margin.Writes,
             ["survives"] = margin.Survives,
         });
-        var items = cluster.UpdateProblems(health).Select(problem => new JsonObject
+        var problems = cluster.UpdateProblems(health);
+        var items = problems.Select(problem => new JsonObject
         {
             ["code"] = problem.Code,
             ["severity"] = problem.SeverityName,
@@ -31,6 +32,8 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
             ["since"] = $"{problem.Since.UtcDateTime:s}Z",
             ["text"] = problem.Text,
             ["advice"] = problem.Advice,
+            ["alarm"] = ProblemAlarms.NameOf(problem),
+            ["consequence"] = problem.FollowsFrom(problems),
         });
         return new JsonObject { ["problems"] = new JsonArray([.. items]), ["parts"] = new JsonArray([.. parts]) }
             .ToJsonString();

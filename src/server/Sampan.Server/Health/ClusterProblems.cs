@@ -7,6 +7,9 @@ namespace Sampan.Server.Health;
 /// <summary>Finds the problems in the result of a survey.</summary>
 internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> nameOf)
 {
+    /// <summary>The member that has made the survey.</summary>
+    public ulong Self { get; init; }
+
     /// <summary>Returns the problems of the cluster, followed by those that the members have reported.</summary>
     public IEnumerable<Problem> Find(IEnumerable<Member> members, Func<StoreId, bool> isConnected) =>
     [
@@ -14,7 +17,10 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
         .. health.HasMajority ? FindOfGroups().Concat(FindOfLearners()) : [DescribeMinority()],
         .. health.HasMajority ? FindOfRemoved(isConnected) : [],
         .. members.Where(member => !health.Reports.ContainsKey(member.Store.Value))
-            .Select(member => DescribeAbsent(member) with { MayPass = isConnected(member.Store) }),
+            .Select(member => DescribeAbsent(member, isConnected(member.Store)) with
+            {
+                MayPass = isConnected(member.Store),
+            }),
         .. health.Reports.Values.SelectMany(report => report.Problems)
             .Where(problem => health.HasMajority || problem.Code is not "job_failing"),
         .. FindOfVersions(),
@@ -31,9 +37,18 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
         MayPass = health.Groups.Any(group => group.Commits),
     };
 
-    private Problem DescribeAbsent(Member member)
+    private Problem DescribeAbsent(Member member, bool isConnected)
     {
         var name = nameOf(member.Store.Value);
+        var witness = health.Reports.FirstOrDefault(one => one.Value.Peers.Contains(member.Store.Value)).Key;
+        if (!isConnected && witness != 0 && Self != 0)
+        {
+            return new(
+                "member_down", Severity.Warning, name,
+                $"Member {nameOf(Self)} cannot reach member {name}, although {nameOf(witness)} can.",
+                $"Check the network between {nameOf(Self)} and {name}.");
+        }
+
         return member.Incarnation.IsBound
             ? new("member_down", Severity.Warning, name, $"Member {name} does not answer.",
                 $"Start it, or if its data is lost, run `sampan member replace {name}`.")
@@ -80,8 +95,8 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
         {
             yield return new(
                 "few_voters", Severity.Note, "regions",
-                $"The cluster has {health.Voters.Length} members, but by default a region has 3 voters. So the "
-                + "key-value store and the message queue survive only one failure.",
+                $"The cluster has {health.Voters.Length} members, but without a rule, a region has 3 voters. So "
+                + "the key-value store and the message queue survive only one failure.",
                 "To survive two, run `sampan rule set --voters 5`. To keep three, run `sampan rule set --voters 3`.");
         }
 
@@ -111,13 +126,15 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
         from missing in health.FindMissingOn(learner).GroupBy(one => one.Plan.IsCopiedTo(learner))
         let name = nameOf(learner)
         let groups = GroupHealth.NamesOf([.. missing])
+        let getsNone = !health.Groups.Any(one => one.Plan is { IsRegion: true, IsUnused: false } plan
+            && plan.IsCopiedTo(learner))
         select missing.Key
             ? new Problem(
                 "member_behind", Severity.Warning, name, $"The learner {name} lacks recent writes of {groups}.",
                 "It catches up automatically. If the problem stays, check its disk and its network.")
             { MayPass = true }
             : new Problem(
-                "learner_incomplete", Severity.Note, name,
+                "learner_incomplete", getsNone ? Severity.Warning : Severity.Note, name,
                 $"The learner {name} gets no copy of {groups}, because it is draining or a rule excludes its zone.",
                 "If it is your second site, add `--learners 1 --learner-zone ZONE` to the rules.")
             { MayPass = true };

@@ -51,7 +51,7 @@ internal sealed class ClusterWatch
     {
         var reported = health.Reports.Where(one => one.Value != MemberReport.OfEarlierRelease).Select(one => one.Key);
         _unreported = [.. health.Members.Except(reported).Select(NameOf)];
-        return Problems.Update(new ClusterProblems(health, NameOf)
+        return Problems.Update(new ClusterProblems(health, NameOf) { Self = _host.Self.Value }
             .Find(Survey.Members, store => _host.Transport?.IsConnected(store) == true));
     }
 
@@ -70,5 +70,10 @@ internal sealed class ClusterWatch
         Problems = [.. problems],
         Replicas = [.. _host.Statuses.Where(status => status.Failure is null).Select(ReplicaReport.Of)],
         Copies = copies,
+        Peers =
+        [
+            .. Survey.Members.Where(one => one.Store != _host.Self && _host.Transport?.IsConnected(one.Store) == true)
+                .Select(one => one.Store.Value),
+        ],
     };
 }

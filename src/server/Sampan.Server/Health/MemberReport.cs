@@ -29,6 +29,9 @@ internal sealed class MemberReport
     /// <summary>The replicas of keys that are not well.</summary>
     public KeyCopy[] Copies { get; init; } = [];
 
+    /// <summary>The other members to which this member is connected.</summary>
+    public ulong[] Peers { get; init; } = [];
+
     /// <summary>Reads an answer; returns null if it is malformed.</summary>
     public static MemberReport? Decode(byte[] answer)
     {
@@ -45,6 +48,7 @@ internal sealed class MemberReport
             Copies = reader.HasMore
                 ? ReadList<KeyCopy>(ref reader, (ref item) => new(new(item.UInt64()), item.UInt64(), item.Flag()))
                 : [],
+            Peers = reader.HasMore ? ReadStores(ref reader) : [],
         };
         return reader.IsDamaged ? null : report;
     }
@@ -75,6 +79,7 @@ internal sealed class MemberReport
             writer.UInt64(copy.Group.Value, copy.LastIndex);
             writer.Flag(copy.MayBeDamaged);
         });
+        WriteList(writer, Peers, writer.UInt64);
         return writer.Finish();
     }
 

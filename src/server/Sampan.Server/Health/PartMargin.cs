@@ -31,7 +31,8 @@ internal sealed record PartMargin(string Part, string Writes, int Survives)
         {
             "quota" or "memory" or "etcd_alarm" => group == health.Groups[0],
             "keys_blocked" => group.Plan.IsOfKeys,
-            "disk_low" => group.Plan.IsRegion,
+            "disk_low" or "disk_full" => group.Plan.IsRegion,
+            "requests_fail" => group.Plan is { IsRegion: true, IsOfKeys: false },
             _ => false,
         });
 }

@@ -23,4 +23,10 @@ internal sealed record Problem(string Code, Severity Severity, string Subject, s
         Severity.Warning => "warning",
         _ => "critical",
     };
+
+    /// <summary>Whether this is what a member in trouble always causes, and the list has such a member.</summary>
+    public bool FollowsFrom(IEnumerable<Problem> all) => Severity != Severity.Critical
+        && Code is "placement" or "member_behind" or "requests_fail" or "job_failing" or "elections"
+        && all.Any(other => other.Code is "member_down" or "member_failed" or "disk_stalled" or "disk_full"
+            && (Code is not "member_behind" || string.Equals(other.Subject, Subject, StringComparison.Ordinal)));
 }

@@ -29,13 +29,16 @@ internal sealed class ClusterPage
         .ToFrozenDictionary(StringComparer.Ordinal);
 
     private readonly PageOrigins _origins;
+    private readonly PageRelay _relay;
 
     /// <summary>Creates the page of this member.</summary>
-    public ClusterPage(PageOrigins origins) => _origins = origins;
+    public ClusterPage(PageOrigins origins, PageRelay relay) => (_origins, _relay) = (origins, relay);
 
     /// <summary>Answers a request for the page, and passes all others to the next middleware.</summary>
     public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
-        http.Request.Path.StartsWithSegments(Root, StringComparison.Ordinal, out var file) ? AnswerAsync(http, file)
+        http.Request.Path.StartsWithSegments($"{Root}/members", StringComparison.Ordinal, out var ofMember)
+            ? _relay.AskAsync(http, ofMember.Value ?? string.Empty)
+        : http.Request.Path.StartsWithSegments(Root, StringComparison.Ordinal, out var file) ? AnswerAsync(http, file)
         : http.Request.Headers.Origin.Count > 0 ? AllowAsync(http, next)
         : next(http);
 

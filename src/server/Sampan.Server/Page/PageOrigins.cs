@@ -38,7 +38,7 @@ internal sealed class PageOrigins
             return false;
         }
 
-        return IsOwn(page, http)
+        return IsOwn(page, http) || IsTunneled(page, http.Request)
             || (await GetClientUrlsAsync(http.RequestAborted).ConfigureAwait(false)).Exists(url => AreSame(url, page));
     }
 
@@ -71,6 +71,11 @@ internal sealed class PageOrigins
 
         return [.. urls.Distinct(StringComparer.Ordinal).Select(url => new Uri(url))];
     }
+
+    // A page on localhost that calls its own address has come through the same tunnel. No name is involved that an
+    // attacker could point here.
+    private static bool IsTunneled(Uri page, HttpRequest request) => IsLocal(page) && request.IsHttps == IsTls(page)
+        && string.Equals(page.Authority, request.Host.Value, StringComparison.OrdinalIgnoreCase);
 
     // Whether the page is at an address at which this member listens.
     private bool IsOwn(Uri page, HttpContext http)

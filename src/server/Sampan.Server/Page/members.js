@@ -14,6 +14,7 @@ export const page = {
   answeredAt: 0,
   failure: null, // why the members could not be read
   blocked: new Set(), // addresses that the security policy of this page does not contain
+  margin: '', // how many more members may fail, as a sentence
   alarms: { problems: [], sentence: '' }, // the sentence says that there are none, or why they are unknown
   token: null,
   user: null,
@@ -30,7 +31,7 @@ export async function get(url) {
 // Calls the member that serves this page or, if it does not answer, another one.
 export async function call(path, request) {
   const home = page.members.get(page.home);
-  const other = [...page.members.values()].find(isWell);
+  const other = [...page.members.values()].find(one => isWell(one) && !one.isRelayed);
   const base = !home || isWell(home) || !other ? location.origin : other.url;
   const headers = { 'Content-Type': 'application/json' };
   if (page.token) {
@@ -80,7 +81,13 @@ export async function readMember(member) {
 
   member.isBusy = true;
   let reason = member.urls.length > 0 ? '' : 'It has never started.';
-  for (const url of member.urls) {
+
+  // The member that serves this page asks the others, unless it has failed to and they answer this browser.
+  const relay = `${location.origin}/ui/members/${member.id}`;
+  const urls = member.id === page.home || member.urls.length === 0 ? member.urls
+    : member.urls.includes(member.url) ? [...member.urls, relay]
+    : [relay, ...member.urls];
+  for (const url of urls) {
     try {
       const metrics = digest(await get(`${url}/metrics`));
       const now = { ...metrics, at: Date.now(), health: JSON.parse(await get(`${url}/health`)).reason };
@@ -88,12 +95,13 @@ export async function readMember(member) {
         const isSameRun = member.now?.startedAt === now.startedAt;
         const history = isSameRun ? member.history.filter(one => now.at - one.at < historyMs) : [];
         Object.assign(member, { now, url, history: [...history, now], failures: 0, reason: '', isBusy: false });
+        member.isRelayed = url === relay;
         return;
       }
 
-      reason = `Another server answers at ${url}.`;
+      reason = url === relay ? reason : `Another server answers at ${url}.`;
     } catch {
-      reason = member.failures % probePolls === 0 ? await reasonOf(url) : member.reason;
+      reason = url === relay ? reason : member.failures % probePolls === 0 ? await reasonOf(url) : member.reason;
     }
   }
 

@@ -84,10 +84,16 @@ export async function pollProblems() {
 
   isBusy = true;
   try {
-    listed = JSON.parse(await get(`${url}/problems`)).problems.filter(({ code }) => !ofAbsent.includes(code))
+    const { problems, parts = [] } = JSON.parse(await get(`${url}/problems`));
+    const survives = Math.min(...parts.map(part => part.survives));
+    page.margin = parts.length === 0 || parts.some(part => part.writes !== 'accepted') ? ''
+      : survives === 0 ? 'One more failure can stop writes.'
+      : `All parts survive ${survives} more ${survives === 1 ? 'failure' : 'failures'}.`;
+    listed = problems.filter(({ code, consequence }) => !ofAbsent.includes(code) && !consequence)
       .map(({ code, severity, text, advice }) => (
         { level: levels[severity], text, advice, isOfRegions: code === 'unavailable' }));
   } catch {
+    page.margin = '';
     listed = [{ level: 'note', text: `The list of problems cannot be read from ${url}.`, advice: '' }];
   }
 

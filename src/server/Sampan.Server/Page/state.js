@@ -33,7 +33,7 @@ function showProblems(problems) {
       : problems.length > 0 ? 'The cluster accepts reads and writes.'
       : members.length === 1 ? 'The only member works.'
       : `All ${members.length} members work.`,
-    advice: `${leader?.name ?? 'A member that this browser cannot read'} leads. ${page.alarms.sentence}`.trim(),
+    advice: [page.margin, leader && `${leader.name} leads.`, page.alarms.sentence].filter(Boolean).join(' '),
   };
   const shown = problems.some(problem => problem.level === 'bad') ? problems
     : serious > 0 ? [...problems, good]

@@ -34,6 +34,7 @@ internal sealed class MemberCore
         Logs = new GuardedLogs(logs);
         Logger = Logs.CreateLogger("sampan");
         Text = new OperatorText(options.Members);
+        Resources = new MemberResources(options.Name);
 
         _declared = new SampanGroups { ReadHoldAsync = ReadHoldAsync };
         var settings = StoreSettings.Of(options, machine);
@@ -79,6 +80,9 @@ internal sealed class MemberCore
 
     /// <summary>The health of the cluster.</summary>
     public ClusterWatch Cluster { get; }
+
+    /// <summary>The inodes and connections of this member.</summary>
+    public MemberResources Resources { get; }
 
     /// <summary>The settings.</summary>
     public ServerOptions Options { get; }

@@ -57,8 +57,9 @@ internal sealed class ServerMember : IAsyncDisposable
         Groups = [.. Etcd.Groups, .. others];
         core.Declare(Groups);
         var own = new MemberProblems(core.Host, core.Options.Name, core.Syncs);
-        core.Host.Questions.Answer(Question.Report, _ => core.Cluster
-            .Describe(Parts.SelectMany(part => part.FindProblems()).Concat(own.Find()), damage.Copies).Encode());
+        core.Host.Questions.Answer(Question.Report, _ => core.Cluster.Describe(
+            [.. core.Resources.Find(), .. Parts.SelectMany(part => part.FindProblems()), .. own.Find()],
+            damage.Copies).Encode());
     }
 
     /// <summary>What the parts share.</summary>

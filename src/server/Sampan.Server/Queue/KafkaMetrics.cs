@@ -71,7 +71,7 @@ internal sealed class KafkaMetrics(TimeProvider time)
                 : call.Response.FirstError == KafkaError.None ? null
                 : call.Response.FirstError.ToString();
             Count(NameOf(api.Key), time.GetElapsedTime(begun), error);
-            Recent.Count(error);
+            Recent.Count(error, isWrite: NameOf(api.Key) is "Produce");
         }
     }
 

@@ -53,7 +53,8 @@ public static class UserFiles
                     + $"it must be one of {string.Join(", ", _options)}, with a value"));
         }
 
-        var (service, values) = (file[..^GrantSuffix.Length], given.ToLookup(one => one.Option, one => one.Value));
+        var service = file[..^GrantSuffix.Length];
+        var values = given.ToLookup(one => one.Option, one => one.Value, StringComparer.Ordinal);
         var user = values["--to"].LastOrDefault(service);
         var rights = new ServiceRights(service, values["--root"].LastOrDefault(StoreRegistry.Root).TrimEnd('/'))
         {

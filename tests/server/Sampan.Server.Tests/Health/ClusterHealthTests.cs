@@ -3,6 +3,7 @@ using Sampan.Health;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Regions.Health;
+using Sampan.Server.Alarms;
 using Sampan.Server.Health;
 
 namespace Sampan.Server.Tests.Health;
@@ -165,16 +166,18 @@ public sealed class ClusterHealthTests
             Problems = [new("a", Severity.Warning, "b", "c", "d")],
             Replicas = [Replica(EtcdGroup.Id, "2/3", applied: 9)],
             Copies = [new(new(4), LastIndex: 5, MayBeDamaged: true)],
+            Peers = [6],
         };
         var bytes = Convert.FromHexString(
-            $"017602 0107{Z} 01016101016201630164 0101{Z} 00{Z} 0A{Z} 09{Z} 0100 0102{Z} 0103{Z} 0104{Z} 05{Z} 01"
+            ($"017602 0107{Z} 01016101016201630164 0101{Z} 00{Z} 0A{Z} 09{Z} 0100 0102{Z} 0103{Z} 0104{Z} 05{Z} 01"
+                + $" 0106{Z}")
                 .Replace(" ", string.Empty, StringComparison.Ordinal));
         Assert.Equal(bytes, report.Encode());
         Assert.Equal(bytes, MemberReport.Decode([.. bytes, 42])?.Encode());
 
-        // The last list is optional.
+        // The last two lists are optional.
         var readable = Enumerable.Range(1, bytes.Length - 1).Where(end => MemberReport.Decode(bytes[..end]) != null);
-        Assert.Equal([bytes.Length - 18], readable);
+        Assert.Equal([bytes.Length - 27, bytes.Length - 9], readable);
     }
 
     [Theory]
@@ -192,6 +195,7 @@ public sealed class ClusterHealthTests
         var health = new ClusterHealth(reports, reports, placement) { Members = IdsOf("1234") };
         var problems = new ClusterProblems(health, id => $"m{id}").Find([], _ => false);
         Assert.Equal(expected, string.Join(' ', problems.Select(problem => problem.Code)));
+        Assert.Equal(voterZone is "main", problems.Any(one => ProblemAlarms.NameOf(one) is "cluster.regions"));
     }
 
     [Theory]
@@ -204,6 +208,36 @@ public sealed class ClusterHealthTests
     {
         var problems = new ClusterProblems(HealthOf(cluster, voters), id => $"m{id}").Find([], _ => isRunning);
         Assert.Equal(isReported, problems.Any(problem => problem.Code is "member_leaving"));
+    }
+
+    [Fact]
+    public void A_member_that_another_one_reaches_has_a_broken_link()
+    {
+        var report = new MemberReport { Replicas = [Replica(EtcdGroup.Id, "123", applied: 10)], Peers = [1, 2] };
+        var reports = new Dictionary<ulong, MemberReport>
+        {
+            [1] = new() { Replicas = report.Replicas, Peers = [3] },
+            [3] = MemberReport.Decode(report.Encode()) ?? MemberReport.OfEarlierRelease,
+        };
+        var health = new ClusterHealth(reports, reports, new PlacementState()) { Members = [1, 2, 3] };
+
+        var problems = new ClusterProblems(health, id => $"m{id}") { Self = 1 }
+            .Find([new Member(new(2), new(2)) { Incarnation = new(1, 2) }], _ => false);
+
+        Assert.Equal("Member m1 cannot reach member m2, although m3 can.", Assert.Single(problems).Text);
+    }
+
+    [Theory]
+    [InlineData("placement", "regions", true)]
+    [InlineData("member_behind", "c", true)]
+    [InlineData("member_behind", "b", false)]
+    [InlineData("disk_low", "b", false)]
+    public void Only_what_a_sick_member_always_causes_is_a_consequence(string code, string subject, bool follows)
+    {
+        var problem = new Problem(code, Severity.Warning, subject, "text", "advice");
+
+        Assert.False(problem.FollowsFrom([problem]));
+        Assert.Equal(follows, problem.FollowsFrom([problem, new("disk_full", Severity.Critical, "c", "", "")]));
     }
 
     private static ulong[] IdsOf(string digits) => [.. digits.Select(digit => (ulong)(digit - '0'))];

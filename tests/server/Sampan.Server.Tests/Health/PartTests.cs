@@ -61,7 +61,7 @@ public sealed class PartTests : IDisposable
     }
 
     [Fact]
-    public void Exported_values_keep_their_kind_and_a_histogram_becomes_two_counters()
+    public void Exported_values_keep_their_kind_and_a_histogram_becomes_counters()
     {
         var text = new MetricsText { Values = [] };
         text.Gauge("leader", "Leads.", 1);
@@ -71,7 +71,8 @@ public sealed class PartTests : IDisposable
 
         Assert.Equal(
             [
-                ("leader", "Leads.", false, 1), ("calls", "Calls.", true, 3), ("sync_sum", "Syncs.", true, 0.5),
+                ("leader", "Leads.", false, 1), ("calls", "Calls.", true, 3), ("sync_bucket", "Syncs.", true, 4),
+                ("sync_bucket", "Syncs.", true, 5), ("sync_sum", "Syncs.", true, 0.5),
                 ("sync_count", "Syncs.", true, 5),
             ],
             text.Values.Select(one => (one.Name, one.Help, one.IsCounter, one.Value)));

@@ -66,7 +66,7 @@ public sealed class ClusterPageTests : IDisposable
         var (store, port) = (cluster.Stores[0], new Uri(OriginOf(cluster.Stores[0])).Port);
         string[] allowed =
         [
-            OriginOf(store), OriginOf(cluster.Stores[1]), $"http://localhost:{port}",
+            OriginOf(store), OriginOf(cluster.Stores[1]), $"http://localhost:{port}", "http://localhost:8080",
             OriginOf(cluster.Stores[1]).Replace("127.0.0.1", "localhost", StringComparison.Ordinal),
         ];
         foreach (var origin in allowed)
@@ -83,7 +83,7 @@ public sealed class ClusterPageTests : IDisposable
         string[] refused =
         [
             $"http://rebound.example:{port}", $"http://10.0.0.1:{port}", $"https://127.0.0.1:{port}",
-            "http://localhost", $"http://127.0.0.1:{port}.example", $"http://localhost.example:{port}", "null",
+            $"http://127.0.0.1:{port}.example", $"http://localhost.example:{port}", "null",
             "file://", "http://[",
         ];
         foreach (var origin in refused)
@@ -93,6 +93,12 @@ public sealed class ClusterPageTests : IDisposable
             using var metrics = await SendAsync(store, HttpMethod.Get, "/metrics", origin);
             Assert.Null(AllowedBy(metrics));
         }
+
+        // Another program on the browser's machine has served this page, which calls the member's own address.
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v3/cluster/member/list");
+        request.Headers.Add("Origin", "http://localhost:8080");
+        using var foreign = await store.Http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.Forbidden, foreign.StatusCode);
     }
 
     private static string OriginOf(TestStore store) => store.Options.ClientUrls[0].TrimEnd('/');

@@ -48,6 +48,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
     public async Task A_rescue_keeps_the_offsets_of_the_last_replica_and_skips_the_lost_ones()
     {
         await StartClusterAsync(5);
+        await RunAsync("rule set --voters 3");
         await RunAsync("region pause");
         await RunAsync("topics create orders --partitions 1");
         await RunAsync("topics create sampan.delayed --partitions 1");
@@ -128,7 +129,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await StopAsync(1, 2, 3);
 
         var done = await CommandRun.OfAsync("recover", _options[0].DataPath, "--give-up-others");
-        Assert.Contains("Lost: the messages of queue regions without a replica", done.Output, StringComparison.Ordinal);
+        Assert.Contains("If a queue region has no replica on this member", done.Output, StringComparison.Ordinal);
         await StartAsync(0);
 
         await SendAsync(producer, _orders, "c");

@@ -98,6 +98,31 @@ public sealed class PageTests
         browser.Expect("#age.old", "old");
     }
 
+    [ClientFact("chromium", "chromedriver", "node")]
+    public async Task The_page_is_complete_through_a_tunnel_to_one_member()
+    {
+        const string Tunnel = """
+            const net = require('net'), [from, to] = process.argv.slice(1).map(Number);
+            net.createServer(near => require('stream').pipeline(near, net.connect(to, '127.0.0.1'), near, () => {}))
+                .listen(from, '127.0.0.1', () => console.log('listening'));
+            """;
+        await using var cluster = await LocalCluster.StartAsync(hasPage: true);
+        var port = Ports.Take(1)[0];
+        using var tunnel = new ChildProcess("node", "-e", Tunnel, $"{port}", cluster.Endpoints[0].Split(':')[1]);
+        await tunnel.LineAsync("listening");
+
+        using var browser = new Browser($"http://localhost:{port}/ui/");
+        browser.Expect("#problems", "All 3 members work.");
+        browser.Expect("#problems", "All parts survive 1 more failure.");
+        browser.Expect("#member-rows", "leader");
+        Assert.Equal(
+            true,
+            browser.Read("performance.getEntriesByType('resource').every(one => one.name.startsWith(origin))"));
+
+        await cluster.StopAsync(2);
+        browser.Expect("#problems li:first-child", "m2 does not answer, and no other member reaches it.");
+    }
+
     [ClientFact("chromium", "chromedriver")]
     public async Task Regions_are_shown_and_a_lost_copy_is_a_problem()
     {

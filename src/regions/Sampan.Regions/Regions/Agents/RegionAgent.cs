@@ -5,6 +5,8 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
+using Sampan.Placement.Queries;
+using Sampan.Placement.Rules;
 using Sampan.Placement.Schedulers;
 using Sampan.Placement.State;
 using Sampan.Placement.Steps;
@@ -24,6 +26,8 @@ namespace Sampan.Regions.Agents;
 internal sealed class RegionAgent
 #pragma warning restore CA1001
 {
+    private const int VotersOfLargeCluster = 5;
+
     private static readonly TimeSpan _creationInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan _idleInterval = TimeSpan.FromSeconds(1);
@@ -89,6 +93,11 @@ internal sealed class RegionAgent
         var state = await (isPartial
             ? new PlacementPart([]).ReadAsync(placement, stopping)
             : SurveyAsync(placement, stopping)).ConfigureAwait(false);
+        if (!await TryFoundAsync(state, placement.Status, stopping).ConfigureAwait(false))
+        {
+            return _creationInterval;
+        }
+
         var present = isPartial ? state.Regions.Keys : _host.Groups.List().Select(group => RegionNumber.Of(group.Id));
         var led = present.Where(Leads).ToList();
 
@@ -110,6 +119,31 @@ internal sealed class RegionAgent
         var hasGoals = state.Rescue > 0
             || state.Regions.Values.Any(region => region.Goal is not null || region.Creator != 0);
         return isCreating ? _creationInterval : hasGoals ? _interval : _idleInterval;
+    }
+
+    // A cluster that begins with five members survives two failures. The leader sets that rule before any member
+    // reports. Commands wait for the reports, so it cannot replace the rule of an administrator.
+    private async Task<bool> TryFoundAsync(PlacementState state, GroupStatus placement, CancellationToken stopping)
+    {
+        if (_queue is null || state.Stores.Count + state.Rules.Count > 0
+            || placement.Configuration.Voters.Length < VotersOfLargeCluster)
+        {
+            return true;
+        }
+
+        if (placement.IsLeader)
+        {
+            // A new leader may not have applied the whole log yet.
+            var stores = await _placement.ReadAsync(new ListStores(), ReadConsistency.Linearizable, stopping)
+                .ConfigureAwait(false);
+            if (stores.Length == 0)
+            {
+                var rule = new SetRule(new PlacementRule { Prefix = [], Voters = VotersOfLargeCluster });
+                await _placement.ProposeAsync(rule, term: null, stopping).ConfigureAwait(false);
+            }
+        }
+
+        return false;
     }
 
     private void BeginWork(IEnumerable<ulong> regions, PlacementState state)
