@@ -65,7 +65,7 @@ metadata:
 
 {{/* The generated passwords in Base64, by user. Each call in one rendering returns the same ones. */}}
 {{- define "sampan.generated" -}}
-{{- if not (hasKey .Release "Passwords") }}
+{{- if not (hasKey .Values "generatedPasswords") }}
   {{- $all := dict }}
   {{- if and .Values.users.enabled (not .Values.users.existingSecret) }}
     {{- range concat (list "root" "pods") (keys .Values.users.services) }}
@@ -73,9 +73,9 @@ metadata:
       {{- $_ := set $all . (($stored.data).password | default (randAlphaNum 32 | b64enc)) }}
     {{- end }}
   {{- end }}
-  {{- $_ := set .Release "Passwords" $all }}
+  {{- $_ := set .Values "generatedPasswords" $all }}
 {{- end }}
-{{- toJson .Release.Passwords }}
+{{- toJson .Values.generatedPasswords }}
 {{- end }}
 
 {{/* Takes the context and the text of a pod template, and applies podPatch. */}}

@@ -93,14 +93,15 @@ internal static class StatusCommand
             }
 
             Printing.WriteFitting(console.Output, _columns, [.. rows.Select(row => row.Cells)], _dispensable);
-            foreach (var problem in problems.Where(problem => !problem.IsConsequence))
+            var causes = Array.FindAll(problems, problem => !problem.IsConsequence);
+            foreach (var problem in causes)
             {
                 await Running.WriteLineAsync(console.Output, problem.Line);
             }
 
             if (endpoints.Where((_, i) => rows[i].HasLeader).ToArray() is [_, ..] readable)
             {
-                await StatusAlarms.WriteAsync(console.Output, readable, tls, user, problems, cancellation);
+                await StatusAlarms.WriteAsync(console.Output, readable, tls, user, causes, cancellation);
             }
         }
 

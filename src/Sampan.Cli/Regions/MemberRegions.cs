@@ -22,7 +22,8 @@ internal static class MemberRegions
         InvocationConfiguration console,
         CancellationToken cancellation)
     {
-        if (await TryDrainAsync(client, member, console.Output, cancellation) is { } obstacle)
+        var placement = await PlacementAccess.FindAsync(client, cancellation);
+        if (placement is not null && await MoveAsync(placement, member, console.Output, cancellation) is { } obstacle)
         {
             return await Running.FailAsync(console, obstacle);
         }
@@ -31,19 +32,28 @@ internal static class MemberRegions
         return 0;
     }
 
-    /// <summary>Moves all regions of a member to others. Returns null, or why that is impossible.</summary>
+    /// <summary>
+    /// Moves all regions of a member to others before its removal. Returns null, or why that is impossible. After a
+    /// failure or a cancellation, the member gets regions again.
+    /// </summary>
     public static async Task<string?> TryDrainAsync(
         SampanClient client, Member member, TextWriter output, CancellationToken cancellation)
     {
-        var placement = await PlacementAccess.FindAsync(client, cancellation);
-        var obstacle = placement is null ? null : FindObstacle(placement, member.ID);
-        if (placement is not null && obstacle is null)
+        var placement = await PlacementAccess.OpenAsync(client, cancellation);
+        var staysDrained = placement.Members.Any(one => one.Report.Store == member.ID && one.IsDraining);
+        try
         {
-            await placement.ProposeAsync(new DrainStore(member.ID, IsDraining: true), cancellation);
-            await placement.WaitUntilEmptyAsync(member.ID, output, cancellation);
+            var obstacle = await MoveAsync(placement, member, output, cancellation);
+            staysDrained |= obstacle is null;
+            return obstacle;
         }
-
-        return obstacle;
+        finally
+        {
+            if (!staysDrained)
+            {
+                await placement.ProposeAsync(new DrainStore(member.ID, IsDraining: false), CancellationToken.None);
+            }
+        }
     }
 
     /// <summary>Lets a member have regions again. Returns the exit code.</summary>
@@ -125,6 +135,23 @@ internal static class MemberRegions
         region.Report is not { } report || !report.Voters.Concat(report.Learners).Contains(member) ? 0
         : region.Goal is { Voters: { } voters } goal ? voters.Length + (goal.Learners?.Length ?? 0)
         : report.Voters.Length + report.Learners.Length;
+
+    private static async Task<string?> MoveAsync(
+        PlacementAccess placement, Member member, TextWriter output, CancellationToken cancellation)
+    {
+        if (FindObstacle(placement, member.ID) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        // Another command can begin to drain a second member at the same time.
+        await placement.ProposeAsync(new DrainStore(member.ID, IsDraining: true), cancellation);
+        return await placement.WaitUntilEmptyAsync(
+            member.ID,
+            output,
+            () => placement.Members.Count(one => one.IsDraining) > 1 ? FindObstacle(placement, member.ID) : null,
+            cancellation);
+    }
 
     // Otherwise the command would wait until another member is added.
     private static string? FindObstacle(PlacementAccess placement, ulong member)

@@ -224,11 +224,18 @@ internal sealed class PlacementAccess
     /// <summary>
     /// Waits until a member has no regions. Writes how many remain whenever that changes, and each warning.
     /// </summary>
-    public async Task WaitUntilEmptyAsync(ulong member, TextWriter output, CancellationToken cancellation)
+    /// <returns>Null, or the obstacle that has ended the wait.</returns>
+    public async Task<string?> WaitUntilEmptyAsync(
+        ulong member, TextWriter output, Func<string?> findObstacle, CancellationToken cancellation)
     {
         var (written, warned) = (0, new HashSet<string>(StringComparer.Ordinal));
         while (FindRegionsOn(member).Count() is > 0 and var count)
         {
+            if (findObstacle() is { } obstacle)
+            {
+                return obstacle;
+            }
+
             if (count != written)
             {
                 await Running.WriteLineAsync(output, $"{RegionRows.Count(count)} left on {NameOf(member)}");
@@ -244,6 +251,8 @@ internal sealed class PlacementAccess
             await Task.Delay(_interval, _time, cancellation);
             await ReadAsync(cancellation);
         }
+
+        return null;
     }
 
     // Directly after the first use of the store, its region and members have not reported yet. The wait for a member is

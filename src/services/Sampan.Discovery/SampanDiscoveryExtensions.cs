@@ -1,4 +1,5 @@
 using Grpc.Net.Client.Balancer;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -71,6 +72,7 @@ public static class SampanDiscoveryExtensions
 
         if (options.Register is { } name)
         {
+            services.AddSingleton<IStartupFilter>(new ServiceNameGuard(name));
             services.AddSingleton<InstanceLifetime>().AddSingleton(provider => Register(provider, options, name))
                 .AddHealthChecks().AddCheck<InstanceRegistration>("sampan-registration");
             services.AddSingleton(provider => new InstanceDescription(

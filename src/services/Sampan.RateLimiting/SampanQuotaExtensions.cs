@@ -56,6 +56,11 @@ public static class SampanQuotaExtensions
                 provider.GetRequiredService<EtcdConnection>().Time,
                 LoggerOf(provider))
             {
+                Sources = section is IConfigurationSection
+                    && provider.GetRequiredService<EtcdConnection>().Options.HasDefaults03
+                    && provider.GetService<IConfiguration>() is IConfigurationRoot root
+                        ? root.Providers.OfType<IReleaseChecks>()
+                        : [],
                 Policies = () => _policies.GetOrCreateValue(
                     provider.GetRequiredService<IOptions<RateLimiterOptions>>().Value),
             });

@@ -98,16 +98,7 @@ public sealed class UserFilesTests : IDisposable
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder, ("users-dir", Users))[0])
             .StartAsync();
         var (root, orders) = (await LogInAsync(store, "root", "first"), await LogInAsync(store, "orders", "second"));
-        var method = new Method<WatchRequest, WatchResponse>(
-            MethodType.DuplexStreaming,
-            "etcdserverpb.Watch",
-            "Watch",
-            Marshallers.Create(request => request.ToByteArray(), bytes => WatchRequest.Parser.ParseFrom(bytes)),
-            Marshallers.Create(response => response.ToByteArray(), bytes => WatchResponse.Parser.ParseFrom(bytes)));
-        using var watch = store.Channel.CreateCallInvoker().AsyncDuplexStreamingCall(method, null, new(orders));
-        await watch.RequestStream.WriteAsync(
-            new() { CreateRequest = new() { Key = ByteString.CopyFromUtf8("/sampan/locks/a") } });
-        Assert.True(await watch.ResponseStream.MoveNext());
+        using var watch = await WatchAsync(store, orders);
         await store.CallAsync<AuthRoleAddRequest, AuthRoleAddResponse>(new() { Name = "other" }, root);
         await PutAsync(store, "/sampan/locks/a", root);
         Assert.True(await watch.ResponseStream.MoveNext());
@@ -120,6 +111,47 @@ public sealed class UserFilesTests : IDisposable
 
         var end = await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
         Assert.Equal(StatusCode.Unavailable, end.StatusCode);
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task An_anonymous_watch_ends_when_authentication_is_enabled()
+    {
+        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        await store.PutAsync("key", "value");
+        using var watch = await WatchAsync(store, user: null);
+
+        await store.CallAsync<AuthUserAddRequest, AuthUserAddResponse>(new() { Name = "root", Password = "a" });
+        await store.CallAsync<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
+            new() { User = "root", Role = "root" });
+        await store.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
+        await PutAsync(store, "/sampan/locks/a", await LogInAsync(store, "root", "a"));
+
+        await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
+    }
+
+    [Fact]
+    public void The_copies_that_editors_leave_are_no_users()
+    {
+        Array.ForEach(["root~", "orders.grant.bak", "#root#", "root.orig", ".root.swp"], name => Write(name, "old"));
+
+        Assert.Equal(["orders", "root"], UserFiles.ReadPasswords(Users).Select(user => user.Name));
+    }
+
+    private static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(
+        TestStore store, Metadata? user)
+    {
+        var method = new Method<WatchRequest, WatchResponse>(
+            MethodType.DuplexStreaming,
+            "etcdserverpb.Watch",
+            "Watch",
+            Marshallers.Create(request => request.ToByteArray(), bytes => WatchRequest.Parser.ParseFrom(bytes)),
+            Marshallers.Create(response => response.ToByteArray(), bytes => WatchResponse.Parser.ParseFrom(bytes)));
+        var watch = store.Channel.CreateCallInvoker().AsyncDuplexStreamingCall(method, null, new(user));
+        await watch.RequestStream.WriteAsync(
+            new() { CreateRequest = new() { Key = ByteString.CopyFromUtf8("/sampan/locks/a") } });
+        Assert.True(await watch.ResponseStream.MoveNext());
+        return watch;
     }
 
     private static async Task<Metadata> LogInAsync(TestStore store, string name, string password)

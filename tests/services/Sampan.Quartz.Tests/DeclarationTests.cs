@@ -94,6 +94,60 @@ public sealed class DeclarationTests(SharedStores stores)
             defaults: defaults);
     }
 
+    [Theory]
+    [InlineData("once")]
+    [InlineData("daily")]
+    [InlineData("daily from a fixed time")]
+    public async Task With_new_defaults_a_start_repeats_no_run(string kind)
+    {
+        var address = (await stores.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
+        var (key, start) = (new TriggerKey("pay"), TimeProvider.System.GetUtcNow().AddSeconds(-1));
+        DateTimeOffset? due;
+        await using (var first = await CreateAsync())
+        {
+            await first.Scheduler.Start();
+            due = (await first.Probe.NextAsync()).NextFireTimeUtc;
+            await first.Scheduler.Shutdown(waitForJobsToComplete: true);
+        }
+
+        await using var next = await CreateAsync();
+
+        Assert.Equal(due, Assert.IsAssignableFrom<ITrigger>(await next.Scheduler.GetTrigger(key)).NextFireTimeUtc);
+
+        Task<JobProgram> CreateAsync() => JobProgram.CreateAsync(
+            address,
+            $"repeats-{kind}",
+            quartz => quartz.ScheduleJob<ProbeJob>(trigger =>
+            {
+                trigger.WithIdentity(key);
+                _ = kind is "daily" ? trigger : trigger.StartAt(start);
+                _ = kind is "once" ? trigger : trigger.WithSimpleSchedule(
+                    every => every.WithInterval(TimeSpan.FromDays(1)).RepeatForever());
+            }),
+            defaults: "0.3");
+    }
+
+    [Theory]
+    [InlineData("0.2", "0")]
+    [InlineData("0.3", "7")]
+    public async Task With_new_defaults_a_start_keeps_persistent_data(string defaults, string expected)
+    {
+        var address = (await stores.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
+        await (await CreateAsync("7")).DisposeAsync();
+
+        await using var next = await CreateAsync("0");
+
+        Assert.Equal(expected, (await next.Scheduler.GetJobDetail(new JobKey("export")))?.JobDataMap["cursor"]);
+
+        Task<JobProgram> CreateAsync(string cursor) => JobProgram.CreateAsync(
+            address,
+            $"data-{defaults}",
+            quartz => quartz.ScheduleJob<ProbeJob>(
+                trigger => trigger.WithIdentity("export").StartAt(_later),
+                job => job.WithIdentity("export").PersistJobDataAfterExecution().UsingJobData("cursor", cursor)),
+            defaults: defaults);
+    }
+
     [Fact]
     public async Task A_large_set_with_a_wrong_job_stores_nothing_and_a_later_failure_says_what_is_stored()
     {

@@ -85,7 +85,8 @@ internal sealed class Rollout(ApiClient api, string space, string name, TimeProv
             pods.Add(MemberPod.Of(pod, found, revision));
         }
 
-        if (pods.Exists(pod => pod.IsReady))
+        // A founder that starts after the record exists would be refused.
+        if (pods.Count > 0 && pods.TrueForAll(pod => pod.IsReady))
         {
             await RecordAsync(set.At("metadata"), stop).ConfigureAwait(false);
         }

@@ -49,11 +49,15 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
                 $"Check the network between {nameOf(Self)} and {name}.");
         }
 
+        // Their groups begin only while all voters run.
+        var waiting = health.Groups.Count > 1 || !health.Voters.Contains(member.Store.Value) ? string.Empty
+            : " Without it, the first use of the key-value store or the queue fails.";
         return member.Incarnation.IsBound
-            ? new("member_down", Severity.Warning, name, $"Member {name} does not answer.",
+            ? new("member_down", Severity.Warning, name, $"Member {name} does not answer.{waiting}",
                 $"Start it, or if its data is lost, run `sampan member replace {name}`.")
-            : new("member_not_started", Severity.Warning, name, $"Member {name} was added, but has not started.",
-                $"Start it, or run `sampan member remove {name}`.");
+            : new(
+                "member_not_started", Severity.Warning, name, $"Member {name} was added, but has not started.{waiting}",
+                $"Start it, or run `sampan member remove {member.Store}`.");
     }
 
     private IEnumerable<Problem> FindOfGroups()
@@ -105,7 +109,9 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
             var text = PlacementWarnings.WithoutKey(warning);
             yield return new(
                 "placement", Severity.Warning, "regions", $"{char.ToUpperInvariant(text[0])}{text[1..]}.",
-                "`sampan region list` shows all warnings.")
+                health.Placement.Rules.Any(rule => rule.Voters > Math.Max(health.Voters.Length, 3))
+                    ? "A rule wants more voters than the cluster has: add members, or lower it with `sampan rule set`."
+                    : "`sampan region list` shows all warnings.")
             { MayPass = true };
         }
     }
@@ -136,7 +142,9 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
             : new Problem(
                 "learner_incomplete", getsNone ? Severity.Warning : Severity.Note, name,
                 $"The learner {name} gets no copy of {groups}, because it is draining or a rule excludes its zone.",
-                "If it is your second site, add `--learners 1 --learner-zone ZONE` to the rules.")
+                health.Placement.Stores.GetValueOrDefault(learner) is { IsDraining: true }
+                    ? $"Remove it, or run `sampan member drain {name} --end`."
+                    : "If it is your second site, add `--learners 1 --learner-zone ZONE` to the rules.")
             { MayPass = true };
 
     private Problem DescribeUnavailable(string part, GroupHealth[] groups)
@@ -162,8 +170,8 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
             yield return new(
                 "versions", Severity.Note, "cluster",
                 $"The members run different versions: {string.Join(", ", versions)}.",
-                "Complete the upgrade. To be able to roll it back, run `sampan upgrade hold` before you upgrade the "
-                + "last member.");
+                "Complete the upgrade or the rollback. After the last member is upgraded, a rollback needs the hold of "
+                + "`sampan upgrade hold`, which `sampan upgrade status` shows.");
         }
     }
 }

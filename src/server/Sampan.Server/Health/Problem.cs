@@ -24,9 +24,13 @@ internal sealed record Problem(string Code, Severity Severity, string Subject, s
         _ => "critical",
     };
 
-    /// <summary>Whether this is what a member in trouble always causes, and the list has such a member.</summary>
-    public bool FollowsFrom(IEnumerable<Problem> all) => Severity != Severity.Critical
-        && Code is "placement" or "member_behind" or "requests_fail" or "job_failing" or "elections"
-        && all.Any(other => other.Code is "member_down" or "member_failed" or "disk_stalled" or "disk_full"
-            && (Code is not "member_behind" || string.Equals(other.Subject, Subject, StringComparison.Ordinal)));
+    /// <summary>Whether another problem of the list always causes this one.</summary>
+    public bool FollowsFrom(IEnumerable<Problem> all) => Severity != Severity.Critical && Code switch
+    {
+        "placement" or "requests_fail" or "job_failing" or "elections" =>
+            all.Any(other => other.Code is "unavailable" or "no_majority"),
+        "member_behind" => all.Any(other => other.Code is "member_failed" or "disk_stalled" or "disk_full"
+            && string.Equals(other.Subject, Subject, StringComparison.Ordinal)),
+        _ => false,
+    };
 }

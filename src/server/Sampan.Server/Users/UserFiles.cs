@@ -71,7 +71,10 @@ public static class UserFiles
         InvalidDataException Wrong(string reason) => new($"{PlainText.Name(file)}: {reason.TrimEnd('.')}");
     }
 
-    // Kubernetes keeps its own data in entries whose names begin with a dot.
+    // Kubernetes keeps its own data in entries whose names begin with a dot. Editors leave copies with old passwords.
+    private static bool IsLeftOver(string name) => name is ['.' or '#', ..] or [.., '~']
+        || Path.GetExtension(name) is ".bak" or ".old" or ".orig" or ".save" or ".tmp";
+
     private static List<(string Name, string Text)> Read(string folder, bool isGrant)
     {
         try
@@ -79,7 +82,7 @@ public static class UserFiles
             return
             [
                 .. new DirectoryInfo(folder).GetFiles()
-                    .Where(file => !file.Name.StartsWith('.')
+                    .Where(file => !IsLeftOver(file.Name)
                         && file.Name.EndsWith(GrantSuffix, StringComparison.Ordinal) == isGrant)
                     .OrderBy(file => file.Name, StringComparer.Ordinal)
                     .Select(file =>

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Users;
@@ -93,7 +94,11 @@ internal sealed class UsersPart(MemberCore member, EtcdPart etcd) : ServerPart, 
         {
             _passwords = UserFiles.ReadPasswords(Folder);
             _grants = UserFiles.ReadGrants(Folder, _passwords.Select(user => user.Name));
-            return null;
+
+            // As in etcd, a user that was added without a password never gets one.
+            var stored = etcd.Observers.Users.Current.Users;
+            return _passwords.FirstOrDefault(user => stored.GetValueOrDefault(user.Name)?.PasswordHash.IsEmpty == true)
+                is ({ } name, _) ? $"the user {PlainText.Name(name)} was added with --no-password" : null;
         }
         catch (InvalidDataException wrong)
         {

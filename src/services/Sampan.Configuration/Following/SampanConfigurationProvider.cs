@@ -7,7 +7,7 @@ using Sampan.Sections;
 namespace Sampan.Following;
 
 /// <summary>Gives the values of a <see cref="ConfigurationFollower"/> to the program.</summary>
-internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisposable
+internal sealed class SampanConfigurationProvider : ConfigurationProvider, IReleaseChecks, IDisposable
 {
     // If the cluster answers later, the record of this instance ends with its lease.
     private static readonly TimeSpan _endTimeout = TimeSpan.FromSeconds(1);
@@ -24,6 +24,7 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
     private ExceptionDispatchInfo? _failure;
     private Task? _starting;
     private IReadOnlyList<string> _secrets = [];
+    private IReadOnlyList<SectionCheck> _laterChecks = [];
 
     /// <summary>Creates a provider without values.</summary>
     /// <param name="options">The settings.</param>
@@ -62,6 +63,10 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
         _failure?.Throw();
         _hostLogger?.Start();
     }
+
+    /// <inheritdoc/>
+    public void Add(string section, Func<IEnumerable<KeyValuePair<string, string?>>, string?> findMistake) =>
+        _laterChecks = [.. _laterChecks, SectionCheck.Of(section, found => findMistake(found.AsEnumerable()))];
 
     /// <summary>Stops following the cluster, and deletes the record of this instance.</summary>
     public void Dispose()
@@ -134,7 +139,8 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
     private string? FindMistake(MergedValues merged)
     {
         var values = merged.Values;
-        if (_options.FindMistake?.Invoke(values) is var own && (own is not null || _options.Checks.Count == 0))
+        SectionCheck[] checks = [.. _options.Checks, .. _laterChecks];
+        if (_options.FindMistake?.Invoke(values) is var own && (own is not null || checks.Length == 0))
         {
             return own;
         }
@@ -145,7 +151,7 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IDisp
             provider => provider is SampanConfigurationProvider other && other._options == _options,
             _index,
             values);
-        return _options.Checks.Select(check => check.FindMistake(configuration, SecretsWith(merged)))
+        return checks.Select(check => check.FindMistake(configuration, SecretsWith(merged)))
             .FirstOrDefault(mistake => mistake is not null);
     }
 }

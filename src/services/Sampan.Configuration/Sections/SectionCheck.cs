@@ -27,6 +27,10 @@ internal sealed class SectionCheck
             return results;
         });
 
+    /// <summary>The check of a package for its own section.</summary>
+    public static SectionCheck Of(string section, Func<IConfigurationSection, string?> findMistake) =>
+        new(section, found => findMistake(found) is { } mistake ? [new ValidationResult(mistake)] : []);
+
     /// <summary>Returns the first wrong value and what is wrong with it, or null.</summary>
     /// <param name="configuration">The values.</param>
     /// <param name="secrets">The names of the values of which the result may not contain any part.</param>

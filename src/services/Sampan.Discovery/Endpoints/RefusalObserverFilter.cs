@@ -13,6 +13,17 @@ internal sealed class RefusalObserverFilter(ServiceRegistry registry) : IHttpMes
     public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
     {
         next(builder);
+        builder.AdditionalHandlers.Insert(0, new HostRecorder());
         builder.PrimaryHandler = new RefusalObserver(registry) { InnerHandler = builder.PrimaryHandler };
     };
+
+    private sealed class HostRecorder : DelegatingHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.Options.Set(RefusalObserver.HostKey, request.RequestUri?.Host ?? string.Empty);
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
 }

@@ -37,9 +37,10 @@ internal sealed class ServiceFollower : IAsyncDisposable
     private readonly Channel<bool> _refusals = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    // Guards _current, which other threads read. Only the loop writes it.
+    // Guards the next two fields, which other threads read. Only the loop writes them.
     private readonly Lock _gate = new();
     private InstanceList _current;
+    private List<KnownInstance> _unregistered = [];
     private CancellationTokenSource _replaced = new();
     private InstanceTable _table = new();
 
@@ -118,11 +119,19 @@ internal sealed class ServiceFollower : IAsyncDisposable
             instances = _current.Instances;
         }
 
-        var refused = instances.FirstOrDefault(instance => instance.Record.Uris.Values.Any(uri => Uri.Compare(
-            uri, address, UriComponents.SchemeAndServer, UriFormat.Unescaped, StringComparison.Ordinal) == 0));
+        var refused = instances.FirstOrDefault(instance => Has(instance, address));
         if (refused is not null && _calls.Refused(_calls.Of(refused), [.. instances.Select(_calls.Of)]))
         {
             _refusals.Writer.TryWrite(true);
+        }
+    }
+
+    /// <summary>Whether the address is that of an instance that gets requests although it has no record.</summary>
+    public bool IsUnregistered(Uri? address)
+    {
+        lock (_gate)
+        {
+            return _unregistered.Exists(instance => Has(instance, address));
         }
     }
 
@@ -182,6 +191,9 @@ internal sealed class ServiceFollower : IAsyncDisposable
         await _disabled.DisposeAsync().ConfigureAwait(false);
     }
 
+    private static bool Has(KnownInstance instance, Uri? address) => instance.Record.Uris.Values.Any(uri => Uri.Compare(
+        uri, address, UriComponents.SchemeAndServer, UriFormat.Unescaped, StringComparison.Ordinal) == 0);
+
     private async Task UseSavedUntilAsync(Task read, CancellationToken stop)
     {
         if (!_hasRead.Task.IsCompleted && await Task.WhenAny(read, _fallback.Task).ConfigureAwait(false) != read)
@@ -214,6 +226,12 @@ internal sealed class ServiceFollower : IAsyncDisposable
     {
         // A named zone is applied last. So all of its instances can be excluded, if other zones have as many.
         var selected = _table.Select(NamedZone is null ? _zone : null, _time.GetElapsedTime(0));
+        var unregistered = selected.FindAll(instance => !instance.IsRegistered);
+        lock (_gate)
+        {
+            _unregistered = unregistered;
+        }
+
         var reachable = _calls.HasExcluded
             ? selected.FindAll(instance => _calls.ExclusionOf(_calls.Of(instance)) is null)
             : selected;

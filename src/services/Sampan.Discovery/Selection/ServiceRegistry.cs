@@ -81,6 +81,17 @@ internal sealed class ServiceRegistry : IHealthCheck, IHostedService, IAsyncDisp
         }
     }
 
+    /// <summary>Returns the service of a host if the address is that of an instance without a record.</summary>
+    public string? FindUnregistered(string host, Uri? address)
+    {
+        lock (_gate)
+        {
+            return _services.GetValueOrDefault(host) is { } follower && follower.IsUnregistered(address)
+                ? follower.Service
+                : null;
+        }
+    }
+
     /// <summary>An instance has refused a connection. Addresses that belong to no instance are ignored.</summary>
     public void Refused(Uri? address)
     {

@@ -78,6 +78,22 @@ internal sealed class StoredJob : OwnedDocument
         }),
         Key);
 
+    /// <summary>The same job, with the values of another one in addition or instead.</summary>
+    public StoredJob WithDataOf(StoredJob other, QuartzJson json)
+    {
+        var data = OpenData(json);
+        try
+        {
+            other.OpenData(json).ToList().ForEach(entry => data[entry.Key] = entry.Value);
+        }
+        catch (JobPersistenceException)
+        {
+            // Replacing the job is how data is repaired that this version cannot read.
+        }
+
+        return With(data, json);
+    }
+
     /// <summary>Whether these values differ from the stored ones.</summary>
     public bool HasOtherData(JobDataMap data, QuartzJson json) =>
         !WriteData(Key, data, json).AsSpan().SequenceEqual(WriteData(Key, OpenData(json), json));

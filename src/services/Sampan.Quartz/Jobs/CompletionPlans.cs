@@ -18,8 +18,13 @@ internal static class CompletionPlans
     /// have replaced the job since. Null: its data is not stored.
     /// </param>
     /// <param name="now">The time.</param>
+    /// <param name="keepsTrigger">Whether a finished trigger stays, so that the next start does not repeat it.</param>
     public static bool Complete(
-        JobTransaction jobs, TriggeredJobCompleteContext ended, StoredJob? started, DateTimeOffset now)
+        JobTransaction jobs,
+        TriggeredJobCompleteContext ended,
+        StoredJob? started,
+        DateTimeOffset now,
+        bool keepsTrigger = false)
     {
         var firing = jobs.Tables.FiringsOf(ended.JobDetail.Key)
             .FirstOrDefault(firing => string.Equals(firing.Id, ended.Trigger.FireInstanceId, StringComparison.Ordinal));
@@ -35,7 +40,12 @@ internal static class CompletionPlans
             jobs.Put(job.With(ended.JobDetail.JobDataMap, jobs.Json));
         }
 
-        if (jobs.Find(ended.Trigger.Key) is { } trigger)
+        if (keepsTrigger && ended.Instruction == SchedulerInstruction.DeleteTrigger
+            && jobs.Find(ended.Trigger.Key) is { Next: null })
+        {
+            SetStatus(jobs, ended.Trigger.Key, TriggerStatus.Complete);
+        }
+        else if (jobs.Find(ended.Trigger.Key) is { } trigger)
         {
             Finish(jobs, trigger, ended, now);
         }

@@ -215,7 +215,9 @@ internal sealed partial class EtcdJobStore
                 if (!_running.IsInterrupted(id) || !RecoveryPlans.IsDue(jobs, ended[count].JobDetail.Key, id))
                 {
                     var started = keepsData ? _running.Find(id)?.Job : null;
-                    CompletionPlans.Complete(jobs, ended[count], started, _time.GetUtcNow());
+                    var keepsTrigger = _connection.Options.HasDefaults03
+                        && _scheduler.Start.Declared?.Contains(ended[count].Trigger.Key) == true;
+                    CompletionPlans.Complete(jobs, ended[count], started, _time.GetUtcNow(), keepsTrigger);
                 }
             }
 

@@ -26,7 +26,7 @@ internal sealed partial class EtcdJobStore
         await ChangeAsync(
             jobs =>
             {
-                SchedulePlans.AddJob(jobs, job, options.Replace);
+                SchedulePlans.AddJob(jobs, job, options.Replace, keepsData: KeepsProgress);
                 return true;
             },
             cancellationToken).ConfigureAwait(false);
@@ -70,8 +70,9 @@ internal sealed partial class EtcdJobStore
             jobs => SchedulePlans.ReplaceTrigger(
                 jobs,
                 triggerKey,
-                _connection.Options.HasDefaults03 && _scheduler.Start.IsDeclaring
-                    ? FiredTimes.WithMissed(trigger, jobs.Find(triggerKey), _time.GetUtcNow())
+                KeepsProgress && jobs.Find(triggerKey) is { } stored
+                    ? FiredTimes.Continue(trigger, stored.Show(jobs.Json), _time.GetUtcNow())
+                        ?? FiredTimes.WithMissed(trigger, stored, _time.GetUtcNow())
                     : trigger,
                 keepsPause: !_scheduler.Start.IsComplete),
             cancellationToken);
@@ -231,6 +232,9 @@ internal sealed partial class EtcdJobStore
     /// <inheritdoc/>
     public ValueTask<bool> DeleteCalendar(string calendarName, CancellationToken cancellationToken = default) =>
         ChangeAsync(jobs => SchedulePlans.DeleteCalendar(jobs, calendarName), cancellationToken);
+
+    // Whether the caller is a starting program, which must not undo what its jobs have done.
+    private bool KeepsProgress => _connection.Options.HasDefaults03 && _scheduler.Start.IsDeclaring;
 
     private PauseInfo PauseOf(string? reason, string? requestedBy) => new(reason, requestedBy, _time.GetUtcNow());
 

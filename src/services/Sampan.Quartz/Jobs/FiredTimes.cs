@@ -1,5 +1,6 @@
 using Quartz;
 using Quartz.Extensibility;
+using Quartz.Impl.Triggers;
 using Sampan.JobStorage;
 
 namespace Sampan.Jobs;
@@ -7,6 +8,9 @@ namespace Sampan.Jobs;
 /// <summary>Keeps a replaced trigger from firing a time again, and from losing a time that is due.</summary>
 internal static class FiredTimes
 {
+    // From the declaration of a trigger until it is stored, which includes the wait for the cluster.
+    private static readonly TimeSpan _startTime = TimeSpan.FromMinutes(10);
+
     /// <summary>
     /// Each start of a program replaces its triggers. Quartz computes the first time of the new one from now, but
     /// without fractions of a second, and the clock of this instance can be behind: so this time may have fired. Then
@@ -44,6 +48,28 @@ internal static class FiredTimes
         var copy = (IOperableTrigger)trigger.Clone();
         copy.StartTimeUtc = copy is ICronTrigger && missed < copy.StartTimeUtc ? missed : copy.StartTimeUtc;
         copy.NextFireTimeUtc = missed;
+        return copy;
+    }
+
+    /// <summary>
+    /// Returns the progress of a stored simple trigger in a declared one with the same schedule; null if they differ.
+    /// Quartz would begin again at the start time, and so fire at once. A trigger that repeats and has no start time of
+    /// its own begins now, so it continues the stored one too.
+    /// </summary>
+    public static IOperableTrigger? Continue(IOperableTrigger declared, IOperableTrigger? stored, DateTimeOffset now)
+    {
+        if (declared is not SimpleTriggerImpl next || stored is not ISimpleTrigger { PreviousFireTimeUtc: not null } old
+            || (next.RepeatInterval, next.RepeatCount, next.EndTimeUtc)
+                != (old.RepeatInterval, old.RepeatCount, old.EndTimeUtc)
+            || !(next.StartTimeUtc == old.StartTimeUtc
+                || (next.RepeatCount < 0 && next.StartTimeUtc <= now && now - next.StartTimeUtc < _startTime)))
+        {
+            return null;
+        }
+
+        var copy = (SimpleTriggerImpl)declared.Clone();
+        (copy.StartTimeUtc, copy.TimesTriggered) = (old.StartTimeUtc, old.TimesTriggered);
+        (copy.PreviousFireTimeUtc, copy.NextFireTimeUtc) = (old.PreviousFireTimeUtc, old.NextFireTimeUtc);
         return copy;
     }
 

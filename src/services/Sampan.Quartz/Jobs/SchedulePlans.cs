@@ -7,16 +7,19 @@ namespace Sampan.Jobs;
 /// <summary>Adds and deletes jobs, triggers and calendars.</summary>
 internal static class SchedulePlans
 {
-    /// <summary>Stores a job.</summary>
+    /// <summary>Stores a job. If it persists its data, the stored values can take priority over its own.</summary>
     /// <exception cref="ObjectAlreadyExistsException">It exists, and may not be replaced.</exception>
-    public static void AddJob(JobTransaction jobs, IJobDetail job, bool replace)
+    public static void AddJob(JobTransaction jobs, IJobDetail job, bool replace, bool keepsData = false)
     {
         if (!replace && jobs.Find(job.Key) is not null)
         {
             throw new ObjectAlreadyExistsException(job);
         }
 
-        jobs.Put(StoredJob.Create(jobs.Paths.Of(job.Key), job, jobs.Json));
+        var next = StoredJob.Create(jobs.Paths.Of(job.Key), job, jobs.Json);
+        jobs.Put(keepsData && next.PersistsData && jobs.Find(job.Key) is { PersistsData: true } stored
+            ? next.WithDataOf(stored, jobs.Json)
+            : next);
     }
 
     /// <summary>Stores a trigger. It is paused if its group, or that of its job, is paused.</summary>
@@ -50,7 +53,9 @@ internal static class SchedulePlans
         jobs.Put(StoredTrigger.Create(
             jobs.Paths.Of(trigger.Key),
             trigger,
-            pause is null ? TriggerStatus.Waiting : TriggerStatus.Paused,
+            trigger is { NextFireTimeUtc: null, PreviousFireTimeUtc: not null } ? TriggerStatus.Complete
+                : pause is null ? TriggerStatus.Waiting
+                : TriggerStatus.Paused,
             pause,
             jobs.Json));
     }

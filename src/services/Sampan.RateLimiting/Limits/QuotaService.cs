@@ -20,6 +20,9 @@ internal sealed class QuotaService(QuotaSet quotas, IConfiguration section, Time
     /// <summary>Returns the quotas of <c>AddQuota</c>, whose missing rules are reported at the start.</summary>
     public Func<IEnumerable<string>> Policies { get; init; } = () => [];
 
+    /// <summary>The sources that must reject a wrong rule, because the next start would fail with it.</summary>
+    public IEnumerable<IReleaseChecks> Sources { get; init; } = [];
+
     /// <summary>
     /// Joins the quotas, and waits for the first shares. The web server starts afterwards, so it rejects no request for
     /// this reason.
@@ -28,6 +31,13 @@ internal sealed class QuotaService(QuotaSet quotas, IConfiguration section, Time
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         _added.AddRange(quotas.Update(isStart: true));
+        foreach (var source in Sources)
+        {
+            var path = (section as IConfigurationSection)?.Path ?? string.Empty;
+            source.Add(path, values => QuotaSet.FindMistake(
+                new ConfigurationBuilder().AddInMemoryCollection(values).Build().GetSection(path)));
+        }
+
         foreach (var name in Policies())
         {
             quotas.Require(name);

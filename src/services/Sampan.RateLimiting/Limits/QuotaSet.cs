@@ -124,6 +124,34 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _session.DisposeAsync();
 
+    /// <summary>Returns why a program could not start with these rules, or null.</summary>
+    public static string? FindMistake(IConfigurationSection rules)
+    {
+        try
+        {
+            rules.GetChildren().ToList().ForEach(section => Read(section));
+            return null;
+        }
+        catch (OptionsValidationException wrong)
+        {
+            return wrong.Message.StartsWith($"{rules.Path}:", StringComparison.OrdinalIgnoreCase)
+                ? wrong.Message[(rules.Path.Length + 1)..]
+                : wrong.Message;
+        }
+    }
+
+    // The name is a part of keys, and .NET's configuration ignores case.
+    private static QuotaOptions Read(IConfigurationSection section)
+    {
+        var (rule, name) = (QuotaOptions.Read(section), section.Key.ToLowerInvariant());
+        return name.Length <= NameLengthMax && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-')
+            ? rule
+            : throw new OptionsValidationException(
+                name,
+                typeof(QuotaOptions),
+                [$"{section.Path}: a name has letters, digits and hyphens, at most {NameLengthMax} characters."]);
+    }
+
     private static KeyValuePair<string, object?> Tag(QuotaRateLimiter limiter) => new("sampan.quota", limiter.Name);
 
     private QuotaRateLimiter? TryFind(string name)
@@ -140,20 +168,11 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
 
     private IEnumerable<QuotaRateLimiter> Update(IConfigurationSection section)
     {
-        var rule = QuotaOptions.Read(section);
+        var rule = Read(section);
         var text = rule.ToString();
         if (!_limiters.TryGetValue(section.Key, out var known))
         {
-            // The name is a part of keys, and .NET's configuration ignores case.
             var name = section.Key.ToLowerInvariant();
-            if (name.Length > NameLengthMax || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-'))
-            {
-                throw new OptionsValidationException(
-                    name,
-                    typeof(QuotaOptions),
-                    [$"{section.Path}: a name has letters, digits and hyphens, at most {NameLengthMax} characters."]);
-            }
-
             var cluster = new QuotaCluster(name, _connection, _session, _locks, _logger);
             known = (new QuotaRateLimiter(cluster, rule), text);
             _limiters.Add(name, known);

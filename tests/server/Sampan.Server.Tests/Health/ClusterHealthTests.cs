@@ -228,16 +228,18 @@ public sealed class ClusterHealthTests
     }
 
     [Theory]
-    [InlineData("placement", "regions", true)]
-    [InlineData("member_behind", "c", true)]
-    [InlineData("member_behind", "b", false)]
-    [InlineData("disk_low", "b", false)]
-    public void Only_what_a_sick_member_always_causes_is_a_consequence(string code, string subject, bool follows)
+    [InlineData("placement", "regions", "unavailable", true)]
+    [InlineData("placement", "regions", "member_down", false)]
+    [InlineData("member_behind", "c", "disk_full", true)]
+    [InlineData("member_behind", "b", "disk_full", false)]
+    [InlineData("disk_low", "b", "unavailable", false)]
+    public void Only_what_another_problem_always_causes_is_a_consequence(
+        string code, string subject, string other, bool follows)
     {
         var problem = new Problem(code, Severity.Warning, subject, "text", "advice");
 
         Assert.False(problem.FollowsFrom([problem]));
-        Assert.Equal(follows, problem.FollowsFrom([problem, new("disk_full", Severity.Critical, "c", "", "")]));
+        Assert.Equal(follows, problem.FollowsFrom([problem, new(other, Severity.Critical, "c", "", "")]));
     }
 
     private static ulong[] IdsOf(string digits) => [.. digits.Select(digit => (ulong)(digit - '0'))];
