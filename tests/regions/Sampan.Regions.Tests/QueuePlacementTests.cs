@@ -4,6 +4,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
+using Sampan.Placement.Rules;
 using Sampan.Placement.State;
 using Sampan.Regions.Agents;
 using Sampan.TestSupport;
@@ -50,6 +51,10 @@ public sealed class QueuePlacementTests
     {
         await using var cluster = await TestCluster.StartAsync(5, groups => Declare(groups, hasKeys: true));
         var placement = cluster.Group<PlacementState>(1, RegionNumber.Placement.Value);
+
+        // Five founders begin with five voters for each region, which two lost stores would not harm.
+        await WaitAsync(placement, state => state.Stores.Count == 5);
+        await placement.ProposeAsync(new SetRule(PlacementRule.Default));
         await placement.ProposeAsync(new PauseDecisions(DateTimeOffset.MaxValue));
         await DemandAsync(cluster);
         await cluster.Store(1).KeyValues().PutAsync("a", "1");
