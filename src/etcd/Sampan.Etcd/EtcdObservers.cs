@@ -42,5 +42,5 @@ public sealed record EtcdObservers
     public IRevisionObserver Revisions => new RevisionObservers(Waits, Watches, Changes);
 
     /// <summary>The users and roles.</summary>
-    public UserDirectory Users { get; init; } = new();
+    public UserDirectory Users { get; } = new();
 }

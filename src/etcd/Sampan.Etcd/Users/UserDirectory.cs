@@ -18,8 +18,11 @@ public sealed class UserDirectory : IAuthObserver
     /// <summary>The current users and roles. While they are awaited, requests need a user, and none exists.</summary>
     public AuthState Current => _current is { IsEnabled: false } && IsRequired ? _closed : _current;
 
-    /// <summary>Whether the settings of this member require users, even before the cluster has enabled them.</summary>
-    public bool IsRequired { get; init; }
+    /// <summary>
+    /// Whether the settings of this member require users, even before the cluster has enabled them. Set it before the
+    /// first request.
+    /// </summary>
+    public bool IsRequired { get; set; }
 
     /// <summary>Whether users are required, but this member's state does not have them yet.</summary>
     public bool IsAwaited => IsRequired && !_current.IsEnabled;

@@ -45,7 +45,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         var observers = new EtcdObservers
         {
             Leases = new LeaseClock(time),
-            Users = new UserDirectory { IsRequired = member.Options.UsersPath.Length > 0 },
+            Users = { IsRequired = member.Options.UsersPath.Length > 0 },
             Hashes = member.Options.HashInterval is { } interval
                 ? new HashComparison(options.MemberId, interval, options.RequestTimeout, time)
                 : null,
