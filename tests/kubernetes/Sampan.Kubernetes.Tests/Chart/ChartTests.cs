@@ -197,7 +197,10 @@ public sealed class ChartTests
     {
         await release.LoseVolumesAsync(pods);
         await release.UntilRefusedAsync("sampan-0", "No member of the cluster answers");
-        Assert.Equal(0, (await release.HelmAsync("uninstall", "sampan", "--wait", "--cascade=foreground")).Code);
+
+        // With its default strategy, Helm 4 sometimes stops waiting for a foreground deletion, and fails.
+        var (code, said) = await release.HelmAsync("uninstall", "sampan", "--wait=legacy", "--cascade=foreground");
+        Assert.True(code == 0, said);
         await release.KubectlAsync("delete pvc,configmap -l app.kubernetes.io/instance=sampan");
     }
 
