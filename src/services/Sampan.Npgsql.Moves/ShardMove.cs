@@ -124,7 +124,8 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
         await new MoveChecks(servers[source.Server], servers[target], source, run).RunAsync(isOnline)
             .ConfigureAwait(false);
         var sizeBytes = (await servers[source.Server].ReadSizesAsync([source]).ConfigureAwait(false))[source.Name];
-        var copy = new ShardDatabase(target, source.OpenName, DatabaseState.In, MoveId.Create(run.Time.GetUtcNow()));
+        var id = await ClaimIdAsync(servers[source.Server], servers[target]).ConfigureAwait(false);
+        var copy = new ShardDatabase(target, source.OpenName, DatabaseState.In, id);
         await SayAsync("copy", $"{source} ({Amounts.Bytes(sizeBytes)}) to {copy}").ConfigureAwait(false);
         if (!isOnline && sizeBytes > LargeBytes)
         {
@@ -137,6 +138,20 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
         await DatabaseProperties.CreateAsync(servers, source, copy).ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.CopyCreated).ConfigureAwait(false);
         await CopyAsync(servers, source, copy, isNew: true).ConfigureAwait(false);
+    }
+
+    // The ID names a slot and a subscription. The move of another shard can draw the same ID in the same millisecond.
+    private async Task<string> ClaimIdAsync(DatabaseServer from, DatabaseServer to)
+    {
+        while (true)
+        {
+            var id = MoveId.Create(run.Time.GetUtcNow());
+            if (await from.TryLockAsync($"slot of move {id}", TimeSpan.Zero).ConfigureAwait(false)
+                && await to.TryLockAsync($"subscription of move {id}", TimeSpan.Zero).ConfigureAwait(false))
+            {
+                return id;
+            }
+        }
     }
 
     private async Task<ShardDatabase?> FindResumableAsync(MapServers servers, ShardState state, ShardDatabase source)

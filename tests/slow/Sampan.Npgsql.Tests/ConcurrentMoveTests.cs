@@ -52,6 +52,25 @@ public sealed class ConcurrentMoveTests(Site site)
         Assert.Equal("1", await site.A.SqlAsync(map.Database, "SELECT count(*) FROM payment"));
     }
 
+    [PostgresTheory]
+    [InlineData("a", "slot")]
+    [InlineData("b", "subscription")]
+    public async Task Moves_that_begin_in_the_same_millisecond_get_different_IDs(string server, string kind)
+    {
+        var map = await site.CreateMapAsync();
+        var run = map.Run with { Time = new StoppedDate() };
+        await using var others = await MapServers.ConnectAsync(run, await run.Document.ReadAsync(default));
+        var millisecond = MoveId.Create(run.Time.GetUtcNow())[..^1];
+        foreach (var digit in "0123456789abcdefghijklmnopqrstuvwxy")
+        {
+            Assert.True(await others[server].TryLockAsync($"{kind} of move {millisecond}{digit}", TimeSpan.Zero));
+        }
+
+        await map.MoveAsync("b", isOnline: true, run: run);
+        Assert.Equal($"{map.Database}_out_{millisecond}z", await site.A.SqlAsync(
+            "postgres", $"SELECT datname FROM pg_database WHERE starts_with(datname, '{map.Database}_out_')"));
+    }
+
     [PostgresFact]
     public async Task Many_commands_change_the_map_at_the_same_time()
     {
@@ -59,5 +78,12 @@ public sealed class ConcurrentMoveTests(Site site)
         await Task.WhenAll(Enumerable.Range(0, 24).Select(number => document.PublishAsync(
             [new(document.Setting($"Servers:s{number}"), $"Host=127.0.0.1;Port={number + 1}")], "test", default)));
         Assert.Equal(26, (await document.ReadAsync(default)).Servers.Count);
+    }
+
+    private sealed class StoppedDate : TimeProvider
+    {
+        private readonly DateTimeOffset _now = System.GetUtcNow();
+
+        public override DateTimeOffset GetUtcNow() => _now;
     }
 }
