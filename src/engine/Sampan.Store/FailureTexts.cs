@@ -21,6 +21,7 @@ internal static class FailureTexts
                 + "directories, and start them again.",
             StoreRefusedException => Sentence(translate(exception.Message)),
             StorageDamagedException => $"{Sentence(exception.Message)} {afterDamage}",
+            RaftException { InnerException: FileSystemException cause } => OfStart(cause, afterDamage, translate),
             RaftException { Code: RaftErrorCode.InvalidChange } =>
                 $"The first group cannot be created: {Sentence(exception.Message)}",
             StorageFullException or FileSystemException { Failure: FileFailure.NoSpace } =>

@@ -16,9 +16,12 @@ internal static class SmallClusters
         }));
 
     /// <summary>Checks that each failure had a message for operators.</summary>
-    public static void AssertNoUntoldFailure(this MemberCluster cluster) =>
-        Assert.Empty(string.Join('\n', cluster.Members.SelectMany(member => member.Said
-            .SkipWhile(line => !line.Contains(SmallMember.Untold, StringComparison.Ordinal)).Take(20))));
+    public static void AssertNoUntoldFailure(this MemberCluster cluster)
+    {
+        var untold = string.Join('\n', cluster.Members.SelectMany(member => member.Said
+            .SkipWhile(line => !line.Contains(SmallMember.Untold, StringComparison.Ordinal)).Take(20)));
+        Assert.True(untold is "", untold);
+    }
 
     private static int CountEnds(MemberProcess member) =>
         member.Said.Count(line => line.EndsWith($": {SmallMember.Ended}", StringComparison.Ordinal));
