@@ -118,6 +118,10 @@ internal sealed class ClusterHealth
     public bool LacksCopies(GroupHealth group) => group.Voters.Count(Members.Contains)
         < Math.Min(group.Plan.Voters, Math.Max(Voters.Length, group.Voters.Length));
 
+    /// <summary>Whether the majority of a region still counts a voter that the cluster has removed.</summary>
+    public bool CountsRemovedVoter(GroupHealth group) =>
+        group.Plan.IsRegion && !group.Voters.Concat(group.OutgoingVoters).All(Members.Contains);
+
     /// <summary>
     /// Returns the groups from which a member still has to receive data. A group that cannot commit does not count,
     /// because it would keep all members waiting.

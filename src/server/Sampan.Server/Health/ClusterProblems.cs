@@ -70,7 +70,8 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
                 yield return DescribeUnavailable(part.Key, failed);
             }
 
-            if (part.Where(group => group.Commits && health.LacksCopies(group)).ToArray() is [_, ..] few)
+            if (part.Where(group => group.Commits && (health.LacksCopies(group) || health.CountsRemovedVoter(group)))
+                .ToArray() is [_, ..] few)
             {
                 yield return new(
                     "copies_missing", Severity.Warning, part.Key, $"Copies are missing: {GroupHealth.NamesOf(few)}.",
