@@ -139,13 +139,19 @@ internal sealed class Cluster
     {
         var survey = member.Core.Cluster.Survey;
         var health = await survey.ReadAsync(default);
-        var problem = new ClusterProblems(health, member.Core.Text.NameOf).Find(survey.Members, _ => true)
+        var problems = new ClusterProblems(health, member.Core.Text.NameOf).Find(survey.Members, _ => true)
             .Where(one => one.Severity > Severity.Note).ExceptBy(_memories, one => one.Code, StringComparer.Ordinal)
-            .FirstOrDefault();
+            .ToList();
+        var problem = problems.FirstOrDefault();
         Assert.True(problem?.Code is not "keys_differ", problem?.Text);
         if (problem?.Text.Contains("it has no keys, and `sampan region rescue`", StringComparison.Ordinal) == true)
         {
             await Administrator.DecideAsync(member, new BeginRescue("the list of problems advised it"));
+        }
+
+        if (problems.Exists(one => one.Advice.Contains("lower it with `sampan rule set`", StringComparison.Ordinal)))
+        {
+            await member.Placement.ProposeAsync(new SetRule(Placement.Rules.PlacementRule.Default), null, default);
         }
 
         RefusedException.Unless(problem is null, $"{problem?.Code}: {problem?.Text}");

@@ -152,6 +152,9 @@ internal sealed class Lifetime(World world, Administrator admin)
 
     public void Rescue()
     {
+        // A rescue keeps what a survivor has applied. After a crash, that lacks the entries of its last write to the
+        // log, because only the next write saves their commit index.
+        Cluster.Do("write after the safe records", Cluster.Transfers.WriteAsync);
         var lost = world.Shuffle(Members)[..2];
         Lose(lost);
         Array.ForEach(lost, admin.Remove);

@@ -143,6 +143,17 @@ public sealed class HealthTests(Simulator simulator)
         cluster.AssertServes(members[2..]);
     });
 
+    [Fact]
+    public Task Three_of_five_founders_are_told_how_to_become_healthy() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 5).UseAllParts();
+
+        new Lifetime(world, admin).Rescue();
+
+        admin.Cluster.AwaitProblem("copies_missing");
+        admin.Cluster.AssertLikeNew();
+    });
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
