@@ -22,21 +22,20 @@ internal sealed class DefaultsOption : Option<string?>
             is { Length: > 0 } text ? text : ReadFile();
         Validators.Add(parsed =>
         {
-            if (parsed.GetValueOrDefault<string?>() is { } text && !DefaultsVersion.IsValid(text))
+            if (parsed.GetValueOrDefault<string?>() is { } text && !ReleaseDefaults.IsValid(text))
             {
                 parsed.AddError($"{(parsed.Implicit ? Variable : Name)} is '{PlainText.Name(text)}'; it must be "
-                    + $"{DefaultsVersion.Allowed}.");
+                    + $"{ReleaseDefaults.Allowed}.");
             }
         });
     }
 
-    /// <summary>Returns the value of a switch that is on with the defaults of 0.3.</summary>
-    public bool ValueOf(Option<bool> option, ParseResult parsed) => parsed.GetResult(option) is { Implicit: false }
-        ? parsed.GetValue(option)
-        : Includes03(parsed);
+    /// <summary>Returns the value of a switch that is on by default if the selected defaults have its case.</summary>
+    public bool ValueOf(Option<bool> option, DefaultCase defaultCase, ParseResult parsed) =>
+        parsed.GetResult(option) is { Implicit: false } ? parsed.GetValue(option) : Has(defaultCase, parsed);
 
-    /// <summary>Whether the command line selects the defaults of 0.3.</summary>
-    public bool Includes03(ParseResult parsed)
+    /// <summary>Whether the command line selects defaults that have a case.</summary>
+    public bool Has(DefaultCase defaultCase, ParseResult parsed)
     {
         var release = parsed.GetValue(this);
         if (_fileProblem is not null)
@@ -45,7 +44,7 @@ internal sealed class DefaultsOption : Option<string?>
             _fileProblem = null;
         }
 
-        return DefaultsVersion.Includes03(release);
+        return ReleaseDefaults.Of(release).Has(defaultCase);
     }
 
     // A command on a member's machine follows that member.

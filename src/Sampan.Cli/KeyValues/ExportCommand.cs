@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
+using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Regions;
@@ -50,8 +51,9 @@ internal static class ExportCommand
             var keys = parsed.GetValue(prefix);
             var rules = await ReadRulesAsync(client, keys, console.Error, cancellation);
             var progress = new KeyProgress(console.Error, total: 0, new BootTimeProvider());
+            var mayScan = !defaults.Has(DefaultCase.InconsistentExport, parsed);
             await using var exported = await ExportedKeys.OpenAsync(
-                client, keys, mayScan: !defaults.Includes03(parsed), console.Error, cancellation);
+                client, keys, mayScan, console.Error, cancellation);
             var lines = ListLinesAsync(exported, rules, progress);
             if (parsed.GetValue(file) is "-")
             {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Regions;
@@ -52,7 +53,7 @@ internal static class ImportCommand
             if (file.Doubt is { } doubt)
             {
                 await console.Error.WriteLineAsync(
-                    defaults.Includes03(parsed) ? throw new IOException(doubt) : doubt);
+                    defaults.Has(DefaultCase.DoubtfulImportFile, parsed) ? throw new IOException(doubt) : doubt);
             }
 
             if (file.IsComplete)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -42,7 +43,7 @@ internal static class KmsStatusCommand
             if (code == 0 && counts.Total == 0
                 && !await IsOfApiServerAsync(cluster.Connection, below, cancellation))
             {
-                code = defaults.ValueOf(strict, parsed) ? Running.Failed : code;
+                code = defaults.ValueOf(strict, DefaultCase.UnusedKmsPrefix, parsed) ? Running.Failed : code;
                 advice += " No API server uses this prefix; it must be the --etcd-prefix, followed by /secrets/.";
             }
 

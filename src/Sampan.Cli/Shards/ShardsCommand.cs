@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Documents;
@@ -338,7 +339,8 @@ internal sealed class ShardsCommand
         {
             var map = await run.Document.ReadAsync(run.Cancellation);
             var tenant = ShardsRun.ShardOf(map, parsed.GetRequiredValue(name));
-            var release = await change(run with { IsStrict = defaults?.Includes03(parsed) == true }, tenant);
+            var refusesUnsent = defaults?.Has(DefaultCase.TenantWithUnsentMessages, parsed) == true;
+            var release = await change(run with { RefusesUnsentMessages = refusesUnsent }, tenant);
             var warning = await TenantChanges.ConfirmAsync(run, release);
             await run.SayAsync($"Tenant {tenant} of {map.Name} {outcome}. {warning}".TrimEnd());
         });
@@ -493,8 +495,8 @@ internal sealed class ShardsCommand
         return run with
         {
             Subscription = parsed.GetValue(_subscription),
-            ReservesName = _defaults.ValueOf(_reserve, parsed),
-            IsStrict = _defaults.ValueOf(_strict, parsed),
+            ReservesName = _defaults.ValueOf(_reserve, DefaultCase.ReservedDatabaseName, parsed),
+            RefusesRiskyMove = _defaults.ValueOf(_strict, DefaultCase.RiskyShardMove, parsed),
         };
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -58,8 +59,8 @@ internal static class BackupSaveCommand
                 return await Running.FailAsync(console, mistake);
             }
 
-            var save = new Request(
-                path, defaults.ValueOf(messages, parsed), parsed.GetValue(messages), parsed.GetValue(keep));
+            var savesMessages = defaults.ValueOf(messages, DefaultCase.MessagesInBackup, parsed);
+            var save = new Request(path, savesMessages, parsed.GetValue(messages), parsed.GetValue(keep));
             var code = await connection.RunClientAsync(
                 parsed, client => SaveAsync(client, save, console, cancellation));
             if (parsed.GetValue(alarm) is not { } limit)

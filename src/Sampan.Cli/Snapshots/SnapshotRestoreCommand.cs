@@ -119,15 +119,24 @@ internal static class SnapshotRestoreCommand
     }
 
     // Two restores of a file with the same settings have the same IDs, so their members would accept each other.
-    private static string? FindReusedToken(Settings settings, InitialMember member) =>
-        !DefaultsVersion.IsValid(settings["defaults"]) ? settings.Wrong("defaults", DefaultsVersion.Allowed).Message
-        : HasDefaults03(settings) && member.Members.Count > 1 && !IsFlag(settings, Token)
-            ? $"--{Token} is missing. Choose a token that no earlier restore has used, such as the date and time. "
-                + "Pass it to the restore of each member, and put it into their settings."
-            : null;
+    private static string? FindReusedToken(Settings settings, InitialMember member)
+    {
+        if (!ReleaseDefaults.IsValid(settings["defaults"]))
+        {
+            return settings.Wrong("defaults", ReleaseDefaults.Allowed).Message;
+        }
 
-    private static bool HasDefaults03(Settings settings) =>
-        DefaultsVersion.IsValid(settings["defaults"]) && DefaultsVersion.Includes03(settings["defaults"]);
+        var needsToken = DefaultsOf(settings).Has(DefaultCase.RestoreWithoutToken) && member.Members.Count > 1;
+        if (needsToken && !IsFlag(settings, Token))
+        {
+            return $"--{Token} is missing. Choose a token that no earlier restore has used, such as the date and time. "
+                + "Pass it to the restore of each member, and put it into their settings.";
+        }
+
+        return null;
+    }
+
+    private static ReleaseDefaults DefaultsOf(Settings settings) => ReleaseDefaults.Of(settings["defaults"]);
 
     private static bool IsFlag(Settings settings, string name) =>
         settings.IsGiven(name) && string.Equals(settings.SourceOf(name), $"--{name}", StringComparison.Ordinal);
@@ -155,7 +164,8 @@ internal static class SnapshotRestoreCommand
             var settings = read();
             var restore = new MemberRestore(new OsFileSystem(), InitialMember.From(settings))
             {
-                RequiresSavedMembers = !from.IsOnce && HasDefaults03(settings) && !IsFlag(settings, "initial-cluster"),
+                RequiresSavedMembers = !from.IsOnce && DefaultsOf(settings).Has(DefaultCase.RestoreWithOtherMembers)
+                    && !IsFlag(settings, "initial-cluster"),
             };
             var (done, failure) = (string.Empty, DirectoryFailures.Of(from.Path, restore.Check));
 

@@ -16,8 +16,9 @@ public sealed record SampanOptions
     private bool? _strict;
 
     /// <summary>
-    /// The release whose defaults apply: <c>0.2</c> or <c>0.3</c>. With <c>0.3</c>, likely mistakes are refused instead
-    /// of logged. An option that you set yourself keeps its value. Without this setting, the defaults of 0.2 apply.
+    /// The release whose defaults apply: <c>0.2</c>, <c>0.3</c> or <c>0.4</c>. From <c>0.3</c> on, likely mistakes are
+    /// refused instead of logged. An option that you set yourself keeps its value. Without this setting, the defaults
+    /// of 0.2 apply.
     /// </summary>
     public string? Defaults { get; set; }
 
@@ -92,7 +93,8 @@ public sealed record SampanOptions
     /// </summary>
     public bool Strict
     {
-        get => _strict ?? HasDefaults03;
+        // Code asks for its own case. All cases of this option have the same release, so any of them gives the default.
+        get => IsStrictAbout(DefaultCase.RestoreWithoutGroup);
         set => _strict = value;
     }
 
@@ -107,14 +109,17 @@ public sealed record SampanOptions
     /// </summary>
     public SampanCertificates? Certificates { get; set; }
 
-    /// <summary>Whether <see cref="Defaults"/> selects the defaults of release 0.3.</summary>
-    internal bool HasDefaults03 => DefaultsVersion.Includes03(Defaults);
+    /// <summary>The defaults that <see cref="Defaults"/> selects.</summary>
+    internal ReleaseDefaults ReleaseDefaults => ReleaseDefaults.Of(Defaults);
+
+    /// <summary><see cref="Strict"/>, if the application has set it.</summary>
+    internal bool? ChosenStrict => _strict;
 
     /// <summary>Whether the host runs in the environment Development.</summary>
     internal bool IsInDevelopment { get; set; }
 
     /// <summary>Whether empty <see cref="Stores"/> are a mistake.</summary>
-    internal bool RequiresStores => _strict ?? (HasDefaults03 && !IsInDevelopment);
+    internal bool RequiresStores => _strict ?? (ReleaseDefaults.Has(DefaultCase.EmptyStores) && !IsInDevelopment);
 
     /// <summary>The full path of the data directory.</summary>
     internal string FullDataPath => FullPathOf(DataPath.Trim().Replace(
@@ -137,6 +142,9 @@ public sealed record SampanOptions
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.
     /// </summary>
     public void Validate() => OptionRules.Check(this);
+
+    /// <summary>Whether the store refuses the mistake of a case that <see cref="Strict"/> overrides.</summary>
+    internal bool IsStrictAbout(DefaultCase defaultCase) => _strict ?? ReleaseDefaults.Has(defaultCase);
 
     private static string FullPathOf(string path) =>
         Path.TrimEndingDirectorySeparator(Path.GetFullPath(FileNames.Resolve(path)));

@@ -1,5 +1,6 @@
 using System.Diagnostics.Contracts;
 using System.Globalization;
+using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan;
@@ -208,7 +209,7 @@ public sealed class KeyLock : IAsyncDisposable
     // Data can look like a lock. Only clients and clusters of release 0.1 store a lock without a time to live.
     private static async Task RefusePermanentAsync(KeyValueStore store, KeyValue? abandoned)
     {
-        if (abandoned is { ExpiresAt: null } && store.Usage.HasDefaults03
+        if (abandoned is { ExpiresAt: null } && store.Usage.Defaults.Has(DefaultCase.LockOnPermanentKey)
             && await store.IsUpgradedAsync().ConfigureAwait(false))
         {
             throw new CommandException(

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
@@ -200,7 +201,7 @@ public sealed class KeyTransaction
     {
         lock (_gate)
         {
-            if (_hasEnded || _store.Usage.HasDefaults03)
+            if (_hasEnded || _store.Usage.Defaults.Has(DefaultCase.ReadOfOwnWrite))
             {
                 return _hasEnded ? found : WithWrites(key, found);
             }

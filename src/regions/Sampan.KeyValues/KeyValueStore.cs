@@ -51,7 +51,7 @@ public sealed class KeyValueStore
     internal Action? OnConfinedWrite { get; init; }
 
     /// <summary>Refuses unsafe calls, or warns of them.</summary>
-    internal UsageChecks Usage { get; init; } = new(hasDefaults03: false, warn: null);
+    internal UsageChecks Usage { get; init; } = new(defaults: default, warn: null);
 
     /// <summary>The keys of the locks that this client renews.</summary>
     internal ConcurrentDictionary<Bytes, KeyLock> HeldLocks { get; } = new();

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Sampan.Base;
 using Sampan.Placement;
 
 namespace Sampan;
@@ -7,19 +8,19 @@ namespace Sampan;
 /// Reports calls that can silently give a wrong result. Each warning appears once, and has no key, because keys can
 /// contain personal data. Any thread.
 /// </summary>
-internal sealed class UsageChecks(bool hasDefaults03, Action<string>? warn)
+internal sealed class UsageChecks(ReleaseDefaults defaults, Action<string>? warn)
 {
     private readonly ConcurrentDictionary<string, bool> _warned = new(StringComparer.Ordinal);
 
-    /// <summary>Whether such calls are refused or corrected. Otherwise, they only cause a warning.</summary>
-    public bool HasDefaults03 => hasDefaults03;
+    /// <summary>Selects which calls are refused or corrected. The other calls only cause a warning.</summary>
+    public ReleaseDefaults Defaults => defaults;
 
     /// <summary>The function of a transaction scans or counts the keys from this one on.</summary>
     public void OnUnprotectedScan(ReadOnlySpan<byte> start)
     {
         const string Advice = "Keep the count or the list in a key that the transaction reads and writes. If the "
             + "result may be outdated, read it before the transaction, or pass ReadConsistency.Local";
-        if (hasDefaults03)
+        if (defaults.Has(DefaultCase.ScanInTransaction))
         {
             throw new InvalidOperationException(
                 $"A transaction cannot scan or count the keys from \"{KeyText.Of(start)}\" on, because it would not "
@@ -37,19 +38,20 @@ internal sealed class UsageChecks(bool hasDefaults03, Action<string>? warn)
     /// <summary>Returns whether a sequence that was restored may skip the numbers that it could repeat.</summary>
     public bool MayRaiseSequence()
     {
-        if (!hasDefaults03)
+        var mayRaise = defaults.Has(DefaultCase.RestoredSequence);
+        if (!mayRaise)
         {
             Warn("the keys were restored, recovered or imported, so a sequence can repeat numbers. Add enough to each "
                 + "sequence, or set Defaults to 0.3, which makes sequences continue at the time in microseconds");
         }
 
-        return hasDefaults03;
+        return mayRaise;
     }
 
     /// <summary>A caller changes the key of a lock that this client holds.</summary>
     public void OnWriteToLock(ReadOnlySpan<byte> key)
     {
-        if (hasDefaults03)
+        if (defaults.Has(DefaultCase.WriteToHeldLock))
         {
             throw new InvalidOperationException(
                 $"The key \"{KeyText.Of(key)}\" stores a lock that this client holds, so a write would end the lock. "

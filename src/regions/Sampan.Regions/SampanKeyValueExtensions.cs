@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Placement;
@@ -42,12 +43,12 @@ public static class SampanKeyValueExtensions
     public static KeyValueStore KeyValues(this SampanStore store)
     {
         // A transaction protects only the reads through its own client.
-        return store.Options.HasDefaults03
+        return store.Options.ReleaseDefaults.Has(DefaultCase.SharedKeyValueClient)
             && store.Host.Find(RegionNumber.ToGroup(RegionNumber.First))?.Shared is RegionStore regions
                 ? regions.EnsureClient(Create)
                 : Create();
 
-        KeyValueStore Create() => KeyValues(store.Host, store.Options.RequestTimeout, store.Options.HasDefaults03);
+        KeyValueStore Create() => KeyValues(store.Host, store.Options.RequestTimeout, store.Options.ReleaseDefaults);
     }
 
     /// <summary>
@@ -61,7 +62,8 @@ public static class SampanKeyValueExtensions
         store.Files, Path.GetFullPath(path), receive => store.Host.SendBackupAsync(receive, cancellation));
 
     /// <summary>Returns the client of <c>sampan server</c>.</summary>
-    internal static KeyValueStore KeyValues(StoreHost host, TimeSpan requestTimeout, bool hasDefaults03 = false) => new(
+    internal static KeyValueStore KeyValues(
+        StoreHost host, TimeSpan requestTimeout, ReleaseDefaults defaults = default) => new(
         new RegionDirectory(group => RegionChannel.Open(group, host), requestTimeout, host.Time)
         {
             NextRandom = host.NextRandom,
@@ -69,6 +71,6 @@ public static class SampanKeyValueExtensions
         requestTimeout,
         host.Time)
     {
-        Usage = new UsageChecks(hasDefaults03, warning => host.Events.OnRemark(warning)),
+        Usage = new UsageChecks(defaults, warning => host.Events.OnRemark(warning)),
     };
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Calls;
 using Sampan.Json;
 using Sampan.Routing;
@@ -35,7 +36,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     private readonly GrpcChannel[] _channels;
     private readonly TimeSpan _requestTimeout;
     private readonly bool _writesAcrossRegions;
-    private readonly bool _hasDefaults03;
+    private readonly ReleaseDefaults _defaults;
     private readonly TimeProvider _time;
     private readonly MemberAddresses? _members;
 
@@ -77,7 +78,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         ];
         _requestTimeout = options.RequestTimeout;
         _writesAcrossRegions = options.WritesAcrossRegions;
-        _hasDefaults03 = options.HasDefaults03;
+        _defaults = options.ReleaseDefaults;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options with { }, time) : null;
     }
@@ -89,7 +90,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         _channels = [];
         _requestTimeout = options.RequestTimeout;
         _writesAcrossRegions = options.WritesAcrossRegions;
-        _hasDefaults03 = options.HasDefaults03;
+        _defaults = options.ReleaseDefaults;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options, time) : null;
     }
@@ -123,7 +124,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
                 all.Commands,
                 all.Client._requestTimeout,
                 all.Client._time,
-                new LossPolicy(all.Client.WarnOfLoss, all.Client._hasDefaults03)),
+                new LossPolicy(all.Client.WarnOfLoss, all.Client._defaults)),
             (Client: this, Commands: commands));
         return known is RemoteGroup<TState> typed && typed.Commands == commands
             ? typed
@@ -176,7 +177,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
             Activities = _activities,
             WritesAcrossRegions = _writesAcrossRegions,
             OnConfinedWrite = WarnOnce,
-            Usage = new UsageChecks(_hasDefaults03, warning => Warn(Log.UnsafeCall, warning)),
+            Usage = new UsageChecks(_defaults, warning => Warn(Log.UnsafeCall, warning)),
         };
 
         // Two concurrent writes can both warn.

@@ -11,8 +11,9 @@ public sealed record SampanClientOptions
     private static readonly TimeSpan _timeoutMax = TimeSpan.FromMinutes(15);
 
     /// <summary>
-    /// The release whose defaults apply: <c>0.2</c> or <c>0.3</c>. With <c>0.3</c>, likely mistakes are refused instead
-    /// of logged. An option that you set yourself keeps its value. Without this setting, the defaults of 0.2 apply.
+    /// The release whose defaults apply: <c>0.2</c>, <c>0.3</c> or <c>0.4</c>. From <c>0.3</c> on, likely mistakes are
+    /// refused instead of logged. An option that you set yourself keeps its value. Without this setting, the defaults
+    /// of 0.2 apply.
     /// </summary>
     public string? Defaults { get; set; }
 
@@ -55,15 +56,15 @@ public sealed record SampanClientOptions
     /// </summary>
     public Action<GrpcChannelOptions>? Channel { get; set; }
 
-    /// <summary>Whether <see cref="Defaults"/> selects the defaults of release 0.3.</summary>
-    internal bool HasDefaults03 => DefaultsVersion.Includes03(Defaults);
+    /// <summary>The defaults that <see cref="Defaults"/> selects.</summary>
+    internal ReleaseDefaults ReleaseDefaults => ReleaseDefaults.Of(Defaults);
 
     /// <summary>
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.
     /// </summary>
     public void Validate()
     {
-        DefaultsVersion.Check(Defaults);
+        ReleaseDefaults.Check(Defaults);
         if (Addresses.Count == 0)
         {
             throw Wrong(nameof(Addresses), "empty; name the gRPC endpoint of a store, such as http://10.0.0.1:8080.");

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Io;
 using Sampan.Model;
@@ -103,12 +104,20 @@ public sealed class JoiningMember
 
         var isRenamed = !string.Equals(former.Name, _options.Name, StringComparison.Ordinal);
         var listsPeer = known.Any(IsListed);
-        var sign = isRenamed && (_options.HasDefaults03 || !listsPeer) ? $"is named {_options.Name}"
-            : !listsPeer && (_options.HasDefaults03 || Others.Any())
-                ? "lists none of the other members in --initial-cluster"
-            : (await AskAllAsync([former]).ConfigureAwait(false))[0].Members?.Store == stored.Store
-                ? "that member still runs"
-                : null;
+        string? sign = null;
+        if (isRenamed && (_options.Defaults.Has(DefaultCase.RenamedMemberCopy) || !listsPeer))
+        {
+            sign = $"is named {_options.Name}";
+        }
+        else if (!listsPeer && (_options.Defaults.Has(DefaultCase.LoneMemberCopy) || Others.Any()))
+        {
+            sign = "lists none of the other members in --initial-cluster";
+        }
+        else if ((await AskAllAsync([former]).ConfigureAwait(false))[0].Members?.Store == stored.Store)
+        {
+            sign = "that member still runs";
+        }
+
         if (sign is not null)
         {
             throw new ServerFailedException(

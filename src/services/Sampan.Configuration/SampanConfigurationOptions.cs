@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Sampan.Base;
 using Sampan.Documents;
 using Sampan.Following;
 using Sampan.Sections;
@@ -55,7 +56,7 @@ public sealed record SampanConfigurationOptions
     /// </summary>
     public bool FailsOnTlsError
     {
-        get => _failsOnTlsError ?? Cluster.HasDefaults03;
+        get => _failsOnTlsError ?? Cluster.ReleaseDefaults.Has(DefaultCase.TlsErrorAtStart);
         set => _failsOnTlsError = value;
     }
 

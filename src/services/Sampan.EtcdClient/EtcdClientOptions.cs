@@ -12,8 +12,9 @@ public sealed record EtcdClientOptions
     private static readonly TimeSpan _requestTimeoutMax = TimeSpan.FromMinutes(15);
 
     /// <summary>
-    /// The release whose defaults apply: <c>0.2</c> or <c>0.3</c>. With <c>0.3</c>, likely mistakes are refused instead
-    /// of logged. An option that you set yourself keeps its value. Without this setting, the defaults of 0.2 apply.
+    /// The release whose defaults apply: <c>0.2</c>, <c>0.3</c> or <c>0.4</c>. From <c>0.3</c> on, likely mistakes are
+    /// refused instead of logged. An option that you set yourself keeps its value. Without this setting, the defaults
+    /// of 0.2 apply.
     /// </summary>
     public string? Defaults { get; set; }
 
@@ -69,8 +70,8 @@ public sealed record EtcdClientOptions
     /// </summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Whether <see cref="Defaults"/> selects the defaults of release 0.3.</summary>
-    internal bool HasDefaults03 => DefaultsVersion.Includes03(Defaults);
+    /// <summary>The defaults that <see cref="Defaults"/> selects.</summary>
+    internal ReleaseDefaults ReleaseDefaults => ReleaseDefaults.Of(Defaults);
 
     /// <summary>Whether a file for TLS is given. Then endpoints without a scheme use https.</summary>
     internal bool HasTlsFile => CertificateFile is not null || KeyFile is not null || TrustedCaFile is not null;
@@ -80,7 +81,7 @@ public sealed record EtcdClientOptions
     /// </summary>
     public void Validate()
     {
-        DefaultsVersion.Check(Defaults);
+        ReleaseDefaults.Check(Defaults);
         var addresses = EndpointAddress.AllOf(this);
         if (HasTlsFile && !addresses.Any(address => address.Scheme is "https"))
         {

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Messaging;
 using Sampan.Outbox;
 
@@ -20,8 +21,8 @@ public sealed class MessageOutbox
     /// <summary>The logger of the package.</summary>
     internal ILogger Logger { get; }
 
-    /// <summary>Whether a doubtful message is refused instead of logged.</summary>
-    internal bool IsStrict => _relay.HasDefaults03;
+    /// <summary>The defaults that the application has selected.</summary>
+    internal ReleaseDefaults Defaults => _relay.Defaults;
 
     /// <summary>Creates the messages.</summary>
     internal MessageWriter Writer { get; }
@@ -73,7 +74,8 @@ public sealed class MessageOutbox
         }
 
         messages.ToList().ForEach(message => message.SetShard(source is ShardedSource ? name : null));
-        var table = new OutboxTable(connection, transaction, stop) { HasKeyRows = _relay.HasDefaults03 };
+        var hasKeyRows = Defaults.Has(DefaultCase.MySqlLockPerKey);
+        var table = new OutboxTable(connection, transaction, stop) { HasKeyRows = hasKeyRows };
         var schema = OutboxDialect.Of(connection) == OutboxDialect.Postgres
             ? await _relay.Schemas.FindAsync(source, name, table, stop).ConfigureAwait(false)
             : null;

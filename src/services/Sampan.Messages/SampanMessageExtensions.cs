@@ -3,6 +3,7 @@ using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Messaging;
 using Sampan.Records;
@@ -32,7 +33,9 @@ public static class SampanMessageExtensions
 
         // Otherwise, an application that only sends would notice a wrong setting at its first message.
         services.AddOptions<MessageOptions>(nameof(QueueClient)).ValidateOnStart().Configure<IServiceProvider>(
-            (options, provider) => _ = SampanSagaExtensions.HasDefaults03(provider) ? ClientOf(provider) : null);
+            (options, provider) => _ = SampanSagaExtensions.DefaultsOf(provider).Has(DefaultCase.InvalidSenderSetting)
+                ? ClientOf(provider)
+                : null);
         return services
             .AddSingleton(provider => new QueueClient(provider))
             .AddSingleton(one => new MessageWriter(ClientOf(one), one.GetRequiredService<InboxAttempts>()))
@@ -76,7 +79,9 @@ public static class SampanMessageExtensions
                     && json is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, CreateObject: null })
                 {
                     Mistakes.Report(
-                        provider, $"JSON cannot create {typeof(T).Name} for its handler. Add [JsonDerivedType].");
+                        provider,
+                        DefaultCase.AbstractMessageType,
+                        $"JSON cannot create {typeof(T).Name} for its handler. Add [JsonDerivedType].");
                 }
             }
 

@@ -2,6 +2,7 @@ using System.Data.Common;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Sampan.Base;
 using Sampan.Messaging;
 using Sampan.Outbox;
 using Sampan.Tenants;
@@ -30,9 +31,9 @@ public static class SampanOutboxExtensions
         provider.GetServices<ITenantMap>().FirstOrDefault(one => string.Equals(one.Name, map, StringComparison.Ordinal))
         ?? throw new InvalidOperationException($"The outbox needs the shard map \"{map}\"; call AddShardedNpgsql."));
 
-    /// <summary>Whether the application has selected the defaults of release 0.3.</summary>
-    internal static bool HasDefaults03(IServiceProvider provider) =>
-        SampanMessageExtensions.ClusterOf(provider).Connection.Options.HasDefaults03;
+    /// <summary>Returns the defaults that the application has selected.</summary>
+    internal static ReleaseDefaults DefaultsOf(IServiceProvider provider) =>
+        SampanMessageExtensions.ClusterOf(provider).Connection.Options.ReleaseDefaults;
 
     /// <summary>Adds databases to the outbox.</summary>
     internal static IServiceCollection AddOutboxSource(
@@ -47,7 +48,7 @@ public static class SampanOutboxExtensions
                 client.Stalls,
                 client.Logger)
             {
-                HasDefaults03 = HasDefaults03(provider),
+                Defaults = DefaultsOf(provider),
             };
         });
         services.TryAddSingleton(provider => new MessageOutbox(

@@ -52,7 +52,8 @@ internal sealed class MoveRisks(ShardsRun run)
         }
     }
 
-    private Task ReportAsync(string risk) => run.IsStrict ? throw new ShardsException(risk) : run.WarnAsync(risk);
+    private Task ReportAsync(string risk) =>
+        run.RefusesRiskyMove ? throw new ShardsException(risk) : run.WarnAsync(risk);
 
     private async Task<string[]> ReadResumedAsync()
     {

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Sampan.Base;
 using Sampan.Limits;
 
 namespace Sampan;
@@ -57,7 +58,8 @@ public static class SampanQuotaExtensions
                 LoggerOf(provider))
             {
                 Sources = section is IConfigurationSection
-                    && provider.GetRequiredService<EtcdConnection>().Options.HasDefaults03
+                    && provider.GetRequiredService<EtcdConnection>().Options.ReleaseDefaults
+                        .Has(DefaultCase.InvalidQuota)
                     && provider.GetService<IConfiguration>() is IConfigurationRoot root
                         ? root.Providers.OfType<IReleaseChecks>()
                         : [],

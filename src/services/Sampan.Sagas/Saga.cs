@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Records;
 using Sampan.Running;
@@ -111,6 +112,7 @@ public sealed class Saga<T>
         {
             Mistakes.Report(
                 _services,
+                DefaultCase.SagaWithoutIdInInbox,
                 $"The work of an inbox starts the saga {_definition.Name} without an ID, so each retry starts another "
                 + "one. Start it after the inbox call, with an ID such as the number of the order.");
         }

@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Json;
 using Sampan.Records;
@@ -109,7 +110,9 @@ public static class SampanSagaExtensions
     {
         services.AddCurrentTenant().AddHttpContextAccessor().TryAddSingleton(provider => new InboxAttempts
         {
-            Tenants = HasDefaults03(provider) ? provider.GetRequiredService<CurrentTenant>() : null,
+            Tenants = DefaultsOf(provider).Has(DefaultCase.MessageIdPerTenant)
+                ? provider.GetRequiredService<CurrentTenant>()
+                : null,
         });
         services.TryAddSingleton(provider =>
         {
@@ -166,12 +169,12 @@ public static class SampanSagaExtensions
     internal static JsonTypeInfo<T> TypeOf<T>(IServiceProvider provider) =>
         ResultType.JsonOf<T>(ResultType.OptionsOf(provider));
 
-    /// <summary>Whether the defaults of 0.3 apply. A service that sagas only call can have no cluster.</summary>
-    internal static bool HasDefaults03(IServiceProvider provider)
+    /// <summary>Returns the selected defaults. A service that sagas only call can have no cluster.</summary>
+    internal static ReleaseDefaults DefaultsOf(IServiceProvider provider)
     {
         var options = provider.GetService<EtcdSharedSession>()?.Connection.Options
             ?? new() { Defaults = provider.GetService<IConfiguration>()?["SampanServices:Defaults"] };
-        return options.HasDefaults03;
+        return options.ReleaseDefaults;
     }
 
     private static IDisposable? EnterTenant(HttpContext http)
@@ -189,7 +192,7 @@ public static class SampanSagaExtensions
     private static JsonTypeInfo<T> InputTypeOf<T>(string saga, SagaBuilder<T> builder, IServiceProvider provider)
     {
         var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
-        var refuses = builder.ChosenRefusal ?? HasDefaults03(provider);
+        var refuses = builder.ChosenRefusal ?? DefaultsOf(provider).Has(DefaultCase.PartialSagaInput);
         var reported = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
         var json = DerivedValues.Watch(TypeOf<T>(provider).Options, DerivedValues.FindLostProperty, (input, loss) =>
         {
@@ -218,13 +221,15 @@ public static class SampanSagaExtensions
                 FindLoss = input.FindLoss,
                 FindAdded = record => builder.FindAddedSteps(record, json),
                 Tenants = tenants,
-                DoubtsRefusedRetries = HasDefaults03(provider),
+                DoubtsRefusedRetries = DefaultsOf(provider).Has(DefaultCase.RefusalAfterUnknownOutcome),
                 Attempts = provider.GetRequiredService<InboxAttempts>(),
             },
             definition.TimeLimit,
             definition.KeepResults,
             provider,
-            builder.ChosenKeepResults is null && HasDefaults03(provider) ? TimeSpan.FromDays(1) : null);
+            builder.ChosenKeepResults is null && DefaultsOf(provider).Has(DefaultCase.FinishedSagaId)
+                ? TimeSpan.FromDays(1)
+                : null);
         if (definition.HasCode)
         {
             LossWarnings.ReportUnread(provider, context.Logger, $"the input of the saga {definition.Name}", json);

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Http.Resilience;
+using Sampan.Base;
 using Sampan.Calls;
 using Sampan.Connections;
 using Sampan.Hosts;
@@ -71,7 +72,7 @@ public static class SampanServicesExtensions
                 // Each service has its own circuit breaker.
                 http => http.AddStandardResilienceHandler(ResilienceRules.Apply)
                     .SelectPipelineBy(_ => ResilienceRules.BreakerOf));
-        _ = settings.SafeRetriesOnly(otherwise: cluster.HasDefaults03)
+        _ = settings.SafeRetriesOnly(otherwise: cluster.ReleaseDefaults.Has(DefaultCase.OwnResilienceHandler))
             ? builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(ResilienceRules.RetrySafely)
             : builder.Services.AddSingleton<IHttpMessageHandlerBuilderFilter, SecondHandlerWarning>();
 
@@ -92,7 +93,7 @@ public static class SampanServicesExtensions
         {
             settings.Apply(options);
             configure?.Invoke(options);
-            if (options.Cluster.HasDefaults03 && !cluster.HasDefaults03)
+            if (!cluster.ReleaseDefaults.Includes(options.Cluster.ReleaseDefaults))
             {
                 throw new ArgumentException(
                     "Cluster.Defaults reaches only the configuration; set SampanServices:Defaults.", nameof(configure));

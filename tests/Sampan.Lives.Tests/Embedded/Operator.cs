@@ -1,4 +1,5 @@
 using Sampan.Backups;
+using Sampan.Base;
 using Sampan.Io;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Model;
@@ -118,8 +119,10 @@ internal sealed class Operator(World world, Application application)
     }
 
     // With the defaults of 0.2, an empty founder does not wait for stores that are down.
-    private void Readmit() =>
-        Readmit(world.Choose(Members), restartsAll: application.Settings.HasDefaults03 && world.Random.Chance(1, 3));
+    private void Readmit() => Readmit(
+        world.Choose(Members),
+        restartsAll: application.Settings.ReleaseDefaults.Has(DefaultCase.SilentStoreAtFounding)
+            && world.Random.Chance(1, 3));
 
     private void RestartAll()
     {

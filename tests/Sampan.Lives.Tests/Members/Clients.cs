@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Grpc;
 using Sampan.Placement;
 using Sampan.Queue.Kafka;
@@ -39,7 +40,7 @@ internal sealed class Clients
         port.UseGrpc(_services, new GrpcServerOptions { ReceiveBytesMax = Core.Options.RequestBytesMax }, Core.Time);
         _grpc = port.Build();
         _kafka = new([.. KafkaRequests.Create(Core.Queue, KafkaBudgetBytes, _ => { })], Core.Time, KafkaBudgetBytes);
-        Keys = SampanKeyValueExtensions.KeyValues(Core.Host, Core.Services.RequestTimeout, hasDefaults03: true);
+        Keys = SampanKeyValueExtensions.KeyValues(Core.Host, Core.Services.RequestTimeout, ReleaseDefaults.Release03);
         var channel = RegionChannel.Open(RegionNumber.Placement, Core.Host);
         Placement = new(PlacementCommands.CreateSet(), channel, Core.Services.RequestTimeout, Core.Time);
     }

@@ -26,6 +26,8 @@ internal static class ProjectTable
                 "Embedding.Tests", "Queue.Tests", "Server.Tests",
                 "Fuzz.Tests", "KeyValues", "Queue", "Queue.Machine", "Regions", "Regions.Machine", "Regions.Tests",
                 "Server", "Transport", Workloads, "Cli", "Client", "Commands", "Embedding", "EtcdClient",
+                "AspNetCore", "Configuration", "Lives.Tests", "Messages", "Messages.EntityFrameworkCore", "Npgsql",
+                "Quartz", "RateLimiting", "Sagas", "Services",
             ],
         },
         new("Protocol", ProjectKind.Async, []) { Packages = [Protobuf, "Grpc.Tools"] },
@@ -208,7 +210,7 @@ internal static class ProjectTable
         new(
             "AspNetCore",
             ProjectKind.Async,
-            ["Answers", "Commands", "Embedding", "KeyValues", "Model", "MultiRaft.Abstractions", "Wire"],
+            ["Answers", "Base", "Commands", "Embedding", "KeyValues", "Model", "MultiRaft.Abstractions", "Wire"],
             FirstEventId: 25000)
         {
             Namespace = Embedded,
@@ -251,7 +253,7 @@ internal static class ProjectTable
             MayInject = true,
             Friends = ["Messages", "Cli", "Kubernetes", "Quartz", "Sagas", "Server", "Server.Tests", Workloads],
         },
-        new("Configuration", ProjectKind.Async, ["EtcdClient", "Io"], FirstEventId: 13000)
+        new("Configuration", ProjectKind.Async, ["Base", "EtcdClient", "Io"], FirstEventId: 13000)
         {
             Namespace = Embedded,
             Packages =
@@ -303,7 +305,7 @@ internal static class ProjectTable
         {
             IsWeb = true, MayLock = true,
         },
-        new("Quartz", ProjectKind.Async, ["Alarms", "EtcdClient"], FirstEventId: 16000)
+        new("Quartz", ProjectKind.Async, ["Alarms", "Base", "EtcdClient"], FirstEventId: 16000)
         {
             Namespace = Embedded,
             Packages = [Logging, "Microsoft.Extensions.Diagnostics.HealthChecks", "Quartz"],
@@ -319,7 +321,7 @@ internal static class ProjectTable
             MayLock = true,
             MayInject = true,
         },
-        new("Sagas", ProjectKind.Async, ["Alarms", "Commands", "EtcdClient", "KeyValues"], FirstEventId: 20000)
+        new("Sagas", ProjectKind.Async, ["Alarms", "Base", "Commands", "EtcdClient", "KeyValues"], FirstEventId: 20000)
         {
             Namespace = Embedded,
             IsWeb = true,
@@ -341,13 +343,16 @@ internal static class ProjectTable
         new(
             "Messages",
             ProjectKind.Async,
-            ["Alarms", "Commands", "EtcdClient", "KeyValues", "Sagas"],
+            ["Alarms", "Base", "Commands", "EtcdClient", "KeyValues", "Sagas"],
             FirstEventId: 24000)
         {
             Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
             Friends = ["Messages.EntityFrameworkCore"],
         },
-        new("Messages.EntityFrameworkCore", ProjectKind.Async, ["EtcdClient", "Messages", "Sagas.EntityFrameworkCore"])
+        new(
+            "Messages.EntityFrameworkCore",
+            ProjectKind.Async,
+            ["Base", "EtcdClient", "Messages", "Sagas.EntityFrameworkCore"])
         {
             Namespace = Embedded,
             Packages = ["Microsoft.EntityFrameworkCore.Relational"],

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Guard;
 using Sampan.TestSupport;
 
@@ -52,7 +53,8 @@ public sealed class ReplayTests
     [InlineData(true, true, "Late")]
     public void A_random_command_stops_only_a_store_with_the_new_defaults(bool isNew, bool isAccepted, string level)
     {
-        var rules = new GuardRules { Build = 1, HasDefaults03 = isNew, AcceptsChanges = isAccepted };
+        var defaults = isNew ? ReleaseDefaults.Release03 : ReleaseDefaults.Release02;
+        var rules = new GuardRules { Build = 1, Defaults = defaults, AcceptsChanges = isAccepted };
         var replica = new GuardedReplica<Account>(SetOf<Lottery>(), rules, Crash(new Lottery()));
         replica.Run(new Lottery());
         Assert.Equal(level, $"{replica.Trust.State.Level}");

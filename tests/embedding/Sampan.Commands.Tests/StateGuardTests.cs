@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json.Serialization;
+using Sampan.Base;
 using Sampan.Guard;
 using Sampan.Json;
 using Sampan.Machine;
@@ -35,7 +36,8 @@ public sealed class StateGuardTests
     [InlineData("derived", "$.Last loses its type Gift")]
     public void A_large_state_that_JSON_would_change_stays_in_the_log(string edit, string problem)
     {
-        var strict = new GuardedReplica<Shop>(new CommandSet<Shop>().Command<Edit>("edit"), new() { IsStrict = true });
+        var strict = new GuardedReplica<Shop>(
+            new CommandSet<Shop>().Command<Edit>("edit"), new() { ChosenStrict = true });
         foreach (var replica in new[] { _shop, strict })
         {
             replica.Run(new Edit("large"));
@@ -110,13 +112,14 @@ public sealed class StateGuardTests
         earlier.Install(snapshot);
         Assert.Single(ReportsOf<Renamed>(new MemorySnapshot(earlier)));
         Assert.Throws<InvalidDataException>(
-            () => ReportsOf<Renamed>(new MemorySnapshot(earlier), new() { IsStrict = true }));
+            () => ReportsOf<Renamed>(new MemorySnapshot(earlier), new() { ChosenStrict = true }));
     }
 
     [Fact]
     public void The_new_defaults_drop_data_only_if_the_operator_accepts_it()
     {
-        var (snapshot, rules) = (SnapshotOf(new Named("tea")), new GuardRules { HasDefaults03 = true, Build = 0xabc });
+        var snapshot = SnapshotOf(new Named("tea"));
+        var rules = new GuardRules { Defaults = ReleaseDefaults.Release03, Build = 0xabc };
         Assert.EndsWith(
             "set the option AcceptChanges to 00000abc.",
             Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(snapshot, rules)).Message);
@@ -130,13 +133,14 @@ public sealed class StateGuardTests
     {
         var snapshot = SnapshotOf(new Counts { All = { ["tea"] = 1, ["TEA"] = 2 } });
         Assert.StartsWith("Loading the snapshot changes $.Value[*].All.", Assert.Single(ReportsOf<Merged>(snapshot)));
-        Assert.Throws<InvalidDataException>(() => ReportsOf<Merged>(snapshot, new() { HasDefaults03 = true }));
+        Assert.Throws<InvalidDataException>(
+            () => ReportsOf<Merged>(snapshot, new() { Defaults = ReleaseDefaults.Release03 }));
     }
 
     [Fact]
     public void An_inserted_member_of_an_enum_changes_no_stored_value()
     {
-        var names = new GuardRules { Losses = new(_ => { }, RefusesByDefault: true) };
+        var names = new GuardRules { Losses = new(_ => { }, ReleaseDefaults.Release03) };
         var replica = new GuardedReplica<Of<List<Later.Side>>>(new());
         replica.Machine.Install(SnapshotOf(Earlier.Side.Sell, names));
         Assert.Equal([Later.Side.Sell], replica.State.Value);
@@ -152,7 +156,8 @@ public sealed class StateGuardTests
     public void A_renamed_property_of_a_command_is_reported_or_stops_a_strict_store()
     {
         var command = RequestFormat.EncodeCommand("edit"u8, """{"Sort":"deep"}"""u8);
-        var strict = new GuardedReplica<Shop>(new CommandSet<Shop>().Command<Edit>("edit"), new() { IsStrict = true });
+        var strict = new GuardedReplica<Shop>(
+            new CommandSet<Shop>().Command<Edit>("edit"), new() { ChosenStrict = true });
         _shop.Run(command);
         Assert.Contains("\"edit\" with Edit.Sort instead of Kind", Assert.Single(_shop.Reports));
         Assert.Contains("Nothing is lost", Assert.Throws<InvalidDataException>(() => strict.Run(command)).Message);

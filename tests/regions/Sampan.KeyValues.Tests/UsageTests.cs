@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Testing;
@@ -181,6 +182,7 @@ public sealed class UsageTests
     private KeyValueStore NewStore(bool isStrict)
     {
         SynchronizationContext.SetSynchronizationContext(null);
-        return new(_regions, TimeSpan.FromSeconds(5), _time) { Usage = new UsageChecks(isStrict, _warnings.Add) };
+        var defaults = isStrict ? ReleaseDefaults.Release03 : ReleaseDefaults.Release02;
+        return new(_regions, TimeSpan.FromSeconds(5), _time) { Usage = new UsageChecks(defaults, _warnings.Add) };
     }
 }

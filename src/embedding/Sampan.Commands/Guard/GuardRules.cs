@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Json;
 
 namespace Sampan.Guard;
@@ -25,11 +26,11 @@ internal sealed record GuardRules
     /// <summary>Whether the replica existed before the store started.</summary>
     public bool IsRecovered { get; init; }
 
-    /// <summary>Whether the store is strict.</summary>
-    public bool IsStrict { get; init; }
+    /// <summary>The option <c>Strict</c> of the store, if the application has set it.</summary>
+    public bool? ChosenStrict { get; init; }
 
-    /// <summary>Whether the defaults of release 0.3 apply.</summary>
-    public bool HasDefaults03 { get; init; }
+    /// <summary>The defaults of the store.</summary>
+    public ReleaseDefaults Defaults { get; init; }
 
     /// <summary>Whether the operator accepts what this build changes in the stored state.</summary>
     public bool AcceptsChanges { get; init; }
@@ -45,4 +46,7 @@ internal sealed record GuardRules
 
     /// <summary>The end of a sentence that says how to accept a change.</summary>
     public string HowToAccept => $"set the option AcceptChanges to {Build:x8}";
+
+    /// <summary>Whether the store refuses the mistake of a case that the option <c>Strict</c> overrides.</summary>
+    public bool IsStrictAbout(DefaultCase defaultCase) => ChosenStrict ?? Defaults.Has(defaultCase);
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Sampan.Base;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
@@ -214,7 +215,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         const string Remedy = "If you renamed the property, keep its stored name with [JsonPropertyName], and restart "
             + "the store.";
         var found = $"The log has a command \"{type.Text}\" with {name} instead of {added}";
-        if (_rules.IsStrict && !_rules.AcceptsChanges)
+        if (_rules.IsStrictAbout(DefaultCase.RenamedCommandProperty) && !_rules.AcceptsChanges)
         {
             throw new InvalidDataException(
                 $"{found}. Nothing is lost. {Remedy} To apply it without that value, {_rules.HowToAccept}.");
@@ -259,7 +260,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         var (json, layout, _) = _keeper.Inspect();
         if (_keeper.Objection is { } loss)
         {
-            if (!isBackup || _rules.IsStrict || json is null)
+            if (!isBackup || _rules.IsStrictAbout(DefaultCase.InexactBackup) || json is null)
             {
                 return null;
             }

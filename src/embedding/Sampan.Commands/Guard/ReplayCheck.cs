@@ -209,7 +209,7 @@ internal sealed class ReplayCheck
     private void Differ(string what, IReplayedState state, bool isHarmless)
     {
         var reason = $"The replay of the commands up to entry {Last.Index} gives {what} than before the restart.";
-        var isTolerated = _rules.AcceptsChanges || (!_rules.HasDefaults03
+        var isTolerated = _rules.AcceptsChanges || (!_rules.Defaults.Has(DefaultCase.NondeterministicReplay)
             && (_record.Differs || (isHarmless && !_isNewBuild) || !(state.IsRepeatable() ?? _isNewBuild)));
         if (isTolerated)
         {

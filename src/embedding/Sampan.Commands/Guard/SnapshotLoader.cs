@@ -1,4 +1,5 @@
 using System.Buffers;
+using Sampan.Base;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
@@ -27,7 +28,7 @@ internal sealed class SnapshotLoader<TState>(
             Refuse(
                 $"Loading the snapshot changes {path}",
                 "Look for a setter, constructor, converter or comparer that has changed or depends on the culture.",
-                rules.HasDefaults03);
+                rules.Defaults.Has(DefaultCase.ChangedSnapshotData));
         }
 
         return (state, isReplayed);
@@ -108,7 +109,9 @@ internal sealed class SnapshotLoader<TState>(
                     : $"The snapshot has {name}, but the class has {added} instead",
                 "If you renamed the property, keep its stored name with [JsonPropertyName]. To discard the data, keep "
                 + "the old property and mark it with [JsonIgnore].",
-                added is null ? rules.HasDefaults03 && scan.HasUnknownData : rules.IsStrict || hasHistory);
+                added is null
+                    ? rules.Defaults.Has(DefaultCase.ChangedSnapshotData) && scan.HasUnknownData
+                    : rules.IsStrictAbout(DefaultCase.RenamedStateProperty) || hasHistory);
         }
 
         return digest;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Sampan.Base;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
@@ -60,9 +61,20 @@ internal sealed class StateKeeper<TState>(
     public bool IsLarge => SizeBytes > SmallBytes;
 
     /// <summary>Whether the replicas should reload. An overdue reload accepts a loss, to shorten the log.</summary>
-    public ReloadNeed Need => Loss is null ? (Earlier.NeedsReload ? ReloadNeed.Due : ReloadNeed.None)
-        : !_isUnsavable && _inexactBytes >= OverdueBytes && !rules.IsStrict ? ReloadNeed.Overdue
-        : ReloadNeed.None;
+    public ReloadNeed Need
+    {
+        get
+        {
+            if (Loss is null)
+            {
+                return Earlier.NeedsReload ? ReloadNeed.Due : ReloadNeed.None;
+            }
+
+            var isOverdue = !_isUnsavable && _inexactBytes >= OverdueBytes
+                && !rules.IsStrictAbout(DefaultCase.UnrestorableState);
+            return isOverdue ? ReloadNeed.Overdue : ReloadNeed.None;
+        }
+    }
 
     /// <summary>Why a snapshot could not restore the state; null if it probably can.</summary>
     public string? Objection => History is null ? Loss : null;

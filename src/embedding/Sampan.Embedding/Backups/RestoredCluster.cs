@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Io;
 using Sampan.Storage.Recovery;
@@ -63,7 +64,7 @@ internal static class RestoredCluster
 
         var mistake = $"{options.FullDataPath} was restored without a backup of group {string.Join(", ", missing)}. "
             + "Restore all stores again, with the files of all groups.";
-        if (options.Strict)
+        if (options.IsStrictAbout(DefaultCase.RestoreWithoutGroup))
         {
             throw new SampanException($"{mistake} To begin with an empty group, start once with Strict = false.");
         }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft;
 using Sampan.Store;
@@ -36,7 +37,7 @@ internal static class EmbeddedSettings
                 SnapshotGrowthPercent = 400,
             },
             Port = options.Stores.Count == 0 ? null : PortOf(options),
-            RemembersExclusion = options.HasDefaults03,
+            RemembersExclusion = options.ReleaseDefaults.Has(DefaultCase.RememberedExclusion),
             DataPath = options.FullDataPath,
             SegmentBytes = Math.Max(SegmentBytes, StoreBuilder.SegmentBytesOf(options.GroupsMax)),
         };

@@ -21,7 +21,7 @@ internal static class OptionRules
     /// <summary>Throws an <see cref="ArgumentException"/> for the first setting that breaks a rule.</summary>
     public static void Check(SampanOptions options)
     {
-        DefaultsVersion.Check(options.Defaults);
+        ReleaseDefaults.Check(options.Defaults);
         Require(options.Cluster.Trim().Length > 0, nameof(options.Cluster), options.Cluster, "a name");
         Require(options.Store > 0, nameof(options.Store), $"{options.Store}", "above 0");
         CheckStores(options);

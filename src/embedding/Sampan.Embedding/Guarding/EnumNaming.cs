@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Health;
 using Sampan.Io;
@@ -17,14 +18,15 @@ internal sealed class EnumNaming(StoreHost host, SampanOptions options, IFileSys
     public bool IsOn => _isOn;
 
     /// <summary>Reads the earlier decision, when the data directory is open.</summary>
-    public void Open() => _isOn = options.HasDefaults03 && (options.Stores.Count <= 1 || files.FileExists(_path));
+    public void Open() => _isOn = options.ReleaseDefaults.Has(DefaultCase.EnumNames)
+        && (options.Stores.Count <= 1 || files.FileExists(_path));
 
     /// <summary>
     /// Asks the other stores, until a majority knows the names and no store is of an earlier release.
     /// </summary>
     public async Task AskAsync(CancellationToken stopping)
     {
-        if (_isOn || !options.HasDefaults03)
+        if (_isOn || !options.ReleaseDefaults.Has(DefaultCase.EnumNames))
         {
             return;
         }

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Guard;
 using Sampan.Health;
@@ -68,7 +69,8 @@ internal sealed class ReplicaComparison(StoreHost host, SampanOptions options)
     // A repair is useless if the replica differs again, and impossible while JSON cannot restore the state.
     private void Differ(GuardedGroup group, StateCheck check, string text, bool isOutvoted, bool isComplete)
     {
-        if (isOutvoted && (options.HasDefaults03 || (!group.WasRepaired && group.Trust.State.Loss is null)))
+        var mayHelp = !group.WasRepaired && group.Trust.State.Loss is null;
+        if (isOutvoted && (mayHelp || options.ReleaseDefaults.Has(DefaultCase.RepeatedDivergence)))
         {
             group.Report($"{text} This store stops serving the group, and takes the state of the majority.");
             group.Schedule.EndComparisons();

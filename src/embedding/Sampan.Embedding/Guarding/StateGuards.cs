@@ -39,7 +39,7 @@ internal sealed class StateGuards : IDisposable
         Enums = new EnumNaming(host, options, environment.Files);
         Budget = new DigestBudget(host.Time);
         Memory = new StateMemory(environment.Heap, host.Time, Warn);
-        Losses = new LossPolicy(Warn, options.HasDefaults03) { NamesEnums = () => Enums.IsOn };
+        Losses = new LossPolicy(Warn, options.ReleaseDefaults) { NamesEnums = () => Enums.IsOn };
         _rules = new(() => RulesOf(BuildId.Of(types()), environment));
         host.Questions.Answer(Question.Digest, Answer);
 
@@ -186,8 +186,8 @@ internal sealed class StateGuards : IDisposable
         Store = _options.Store,
         Build = build,
         BootTicks = (environment.Time.GetUtcNow() - environment.Time.GetElapsedTime(0)).UtcTicks,
-        IsStrict = _options.Strict,
-        HasDefaults03 = _options.HasDefaults03,
+        ChosenStrict = _options.ChosenStrict,
+        Defaults = _options.ReleaseDefaults,
         AcceptsChanges = BuildId.TryParse(_options.AcceptChanges) == build,
         Losses = Losses,
         FreeBytes = () => environment.Heap.Read() is var (limit, used, _) ? limit - used : 0,

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Guard;
 using Sampan.MultiRaft.Abstractions;
@@ -138,7 +139,8 @@ internal sealed class StateVerification(
         {
             Trust(state);
         }
-        else if (group.Rules.AcceptsChanges || (worst == TrustLevel.Unverified && !group.Rules.IsStrict))
+        else if (group.Rules.AcceptsChanges
+            || (worst == TrustLevel.Unverified && !group.Rules.IsStrictAbout(DefaultCase.UnverifiedReplay)))
         {
             group.Trust.Note($"{state.Reason} The store continues, although it cannot verify its state.");
             Trust(state);

@@ -121,9 +121,10 @@ internal sealed class GroupCreation(StoreHost host, SampanOptions options)
                 $"store {owner} already has group {group}. Add or readmit store {options.Store} to it");
         }
 
+        var waitsForSilentStores = probes && options.ReleaseDefaults.Has(DefaultCase.SilentStoreAtFounding);
         foreach (var (store, hasGroups) in others.Zip(haveGroups).Where(one => !answers.ContainsKey(one.First)))
         {
-            if (hasGroups ?? (voters.Length > 1 ? members.Contains(store) : probes && options.HasDefaults03))
+            if (hasGroups ?? (voters.Length > 1 ? members.Contains(store) : waitsForSilentStores))
             {
                 throw new RaftException(
                     RaftErrorCode.Unavailable,

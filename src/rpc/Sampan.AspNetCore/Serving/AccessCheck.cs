@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Sampan.Base;
 
 namespace Sampan.Serving;
 
@@ -31,7 +32,7 @@ internal sealed class AccessCheck(IServiceProvider services)
             return;
         }
 
-        var isStrict = services.GetRequiredService<SampanStore>().Options.Strict;
+        var isStrict = services.GetRequiredService<SampanStore>().Options.IsStrictAbout(DefaultCase.UndecidedAccess);
         endpoint.RequestDelegate = isStrict ? RefuseAsync : endpoint.RequestDelegate;
         if (!_hasWarned)
         {

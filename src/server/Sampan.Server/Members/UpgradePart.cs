@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.GroupAccess;
@@ -22,7 +23,7 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
         http => http.Request is { Method: "GET", Path.Value: "/features" } ? AnswerAsync(http) : next(http);
 
     /// <inheritdoc/>
-    public override IEnumerable<StoreJob> DeclareJobs() => member.Options.HasDefaults03
+    public override IEnumerable<StoreJob> DeclareJobs() => member.Options.Defaults.Has(DefaultCase.AutomaticUpgradeHold)
         ? [StoreJob.Every(TimeSpan.FromMilliseconds(500), "hold back new formats", HoldAsync)]
         : [];
 

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Net;
+using Sampan.Base;
 using Sampan.Etcd.Runtime.Maintenance;
 using Sampan.Io;
 using Sampan.Transport.Tls;
@@ -157,8 +158,8 @@ public sealed record ServerOptions
     /// <summary>Whether the member compacts the history when the quota or the memory limit is near.</summary>
     internal bool CompactsNearLimit { get; init; } = true;
 
-    /// <summary>Whether the defaults of release 0.3 apply.</summary>
-    internal bool HasDefaults03 { get; init; }
+    /// <summary>The defaults that the member has selected.</summary>
+    internal ReleaseDefaults Defaults { get; init; }
 
     /// <summary>The origins of the web pages that may use the JSON API; <c>*</c> for all.</summary>
     public IReadOnlyList<string> Origins { get; init; } = [];
@@ -285,7 +286,7 @@ public sealed record ServerOptions
                 is var hashes && hashes > TimeSpan.Zero ? hashes : null,
             Retention = RetentionSettings.Read(settings),
             CompactsNearLimit = !settings.IsGiven("auto-compaction-retention"),
-            HasDefaults03 = settings.HasDefaults03,
+            Defaults = settings.Defaults,
             Jwt = JwtSettings.Read(settings),
             IgnoredVariables = settings.Ignored,
             QuotaBytes = quota == 0 ? MemoryBudget.OfProcess().QuotaBytes : quota < 0 ? long.MaxValue : quota,
@@ -497,7 +498,7 @@ public sealed record ServerOptions
         KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
         KafkaRequiresReplicas = settings.IsGiven(KafkaSettings.RequireReplicas)
             ? reader.Switch(KafkaSettings.RequireReplicas)
-            : settings.HasDefaults03,
+            : settings.Defaults.Has(DefaultCase.TooFewReplicas),
         KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
         KafkaRebalanceDelay =
             TimeSpan.FromMilliseconds(reader.Milliseconds(KafkaSettings.RebalanceDelay, 0, 60_000)),

@@ -38,7 +38,7 @@ public sealed class Settings
         new()
         {
             Name = "defaults", Default = "0.2",
-            Help = $"The release whose defaults apply: {DefaultsVersion.Allowed}. Later ones are safer.",
+            Help = $"The release whose defaults apply: {ReleaseDefaults.Allowed}. Later ones are safer.",
         },
         new()
         {
@@ -317,10 +317,10 @@ public sealed class Settings
             StringComparer.Ordinal))
         { Ignored = Ignored };
 
-    /// <summary>Whether the defaults of release 0.3 apply. Throws <see cref="SettingException"/>.</summary>
-    internal bool HasDefaults03 => DefaultsVersion.IsValid(this["defaults"])
-        ? DefaultsVersion.Includes03(this["defaults"])
-        : throw Wrong("defaults", DefaultsVersion.Allowed);
+    /// <summary>The defaults that the settings select. Throws <see cref="SettingException"/>.</summary>
+    internal ReleaseDefaults Defaults => ReleaseDefaults.IsValid(this["defaults"])
+        ? ReleaseDefaults.Of(this["defaults"])
+        : throw Wrong("defaults", ReleaseDefaults.Allowed);
 
     /// <summary>Returns the value of a setting, or its default.</summary>
     public string this[string name] => _given.TryGetValue(name, out var given)

@@ -175,7 +175,8 @@ internal sealed class ServerMember : IAsyncDisposable
 
         await Task.Delay(_dialTime, Core.Time, cancellation).ConfigureAwait(false);
         if (store.LastCaller is { HoldsNothing: false } caller
-            && (caller.ClusterId == Core.Options.ClusterId || Core.Options.HasDefaults03))
+            && (caller.ClusterId == Core.Options.ClusterId
+                || Core.Options.Defaults.Has(DefaultCase.FounderDialedByOtherCluster)))
         {
             // The members stop dialing when this one is replaced, and a service manager would try again.
             await Core.Host.Exclusion.RecordAsync().ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Etcd;
 using Sampan.Etcd.Machine;
@@ -142,7 +143,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         {
             var history = new HistoryWatch(
                 groups, Packages, options.QuotaBytes, _member.Memory, Observers.Memory, _member.Logger,
-                options.HasDefaults03);
+                options.Defaults.Has(DefaultCase.HistoryNearQuota));
             yield return StoreJob.Every(HistoryWatch.Interval, "limit the history", history.CheckAsync);
         }
 

@@ -22,7 +22,7 @@ internal sealed class HistoryWatch(
     MemoryBudget budget,
     MemoryAlarm memory,
     ILogger logger,
-    bool hasDefaults03)
+    bool compactsNearAnyQuota)
 {
     /// <summary>The interval between two checks. The free part of a default quota lasts longer.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -33,7 +33,7 @@ internal sealed class HistoryWatch(
     // A quota that the administrator has chosen refuses puts as in etcd. Then only the memory counts, of which the
     // process needs some for other purposes.
     private readonly long _limitBytes = quotaBytes == budget.QuotaBytes ? quotaBytes
-        : Math.Min(budget.UsedBytesMax / 4 * 3, hasDefaults03 ? quotaBytes : long.MaxValue);
+        : Math.Min(budget.UsedBytesMax / 4 * 3, compactsNearAnyQuota ? quotaBytes : long.MaxValue);
 
     /// <summary>Returns when the history is small enough. One caller at a time.</summary>
     public async Task CheckAsync(CancellationToken stopping)
@@ -61,7 +61,7 @@ internal sealed class HistoryWatch(
 
     // A small history stays, because watchers need it, and its loss would gain little.
     private bool IsTooLarge(HistorySize size) =>
-        ((hasDefaults03 || packages.WereSeen)
+        ((compactsNearAnyQuota || packages.WereSeen)
             && size.DataBytes >= BeginShare * _limitBytes && size.HistoryBytes > _limitBytes / 20)
         || (memory.IsActive && size.HistoryBytes > budget.UsedBytesMax / 20);
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft;
@@ -29,7 +30,7 @@ internal static class StoreSettings
             AdvertisedAddress = AddressOf(options),
             Peers = PeersOf(options, static _ => true),
         },
-        RemembersExclusion = options.HasDefaults03,
+        RemembersExclusion = options.Defaults.Has(DefaultCase.RememberedExclusion),
         DataPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataPath)),
         SegmentBytes = options.SegmentBytes,
     };

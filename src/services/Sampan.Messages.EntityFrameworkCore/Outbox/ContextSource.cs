@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Base;
 
 namespace Sampan.Outbox;
 
@@ -23,7 +24,7 @@ internal sealed class ContextSource<TContext> : IOutboxSource
         {
             tracker.Check();
         }
-        else if (SampanOutboxExtensions.HasDefaults03(services))
+        else if (SampanOutboxExtensions.DefaultsOf(services).Has(DefaultCase.ContextWithoutOutbox))
         {
             // Otherwise only Send throws, because the application may use nothing but MessageOutbox.
             throw OutboxTracker.Missing(context);

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Base;
 
 namespace Sampan.Outbox;
 
@@ -59,12 +60,17 @@ internal sealed class TransactionEvents(IServiceProvider services)
         {
             var mistake = $"An earlier attempt, which may not have committed, has saved {missing}, but its retry has "
                 + "not. Begin the retried code with ChangeTracker.Clear(), and create all entities and messages in it.";
-            Messaging.Log.Incomplete(
-                Outbox.Logger, Outbox.IsStrict ? throw new InvalidOperationException(mistake) : mistake);
+            var isRefused = Outbox.Defaults.Has(DefaultCase.IncompleteOutboxRetry);
+            Messaging.Log.Incomplete(Outbox.Logger, isRefused ? throw new InvalidOperationException(mistake) : mistake);
         }
 
         var left = MessagesOf(eventData)?.Unstored ?? OpenOf(eventData)?.Messages.FirstOrDefault(one => one.NeedsSave);
-        return left is null || !Outbox.IsStrict ? result : throw new InvalidOperationException(
+        if (left is null || !Outbox.Defaults.Has(DefaultCase.UnsavedOutboxMessage))
+        {
+            return result;
+        }
+
+        throw new InvalidOperationException(
             $"A message for {left.Message.Topic} is not saved, so the transaction was not committed. Call SaveChanges "
             + "between Send and the commit, or discard the message with ChangeTracker.Clear().");
     }

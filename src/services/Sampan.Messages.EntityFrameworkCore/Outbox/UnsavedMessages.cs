@@ -1,6 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Sampan.Base;
 using Sampan.Messaging;
 
 namespace Sampan.Outbox;
@@ -103,9 +104,11 @@ internal sealed class UnsavedMessages(DbContext context)
                     ?? throw Unclear(messages[0]),
             };
 
+            var isStrict = outbox.Defaults.Has(DefaultCase.DoubtfulOutboxMessage);
+
             // An entity that was reloaded and changed again can have another change than the message describes.
             // A strict commit saves all messages, so one that has outlasted a transaction was rolled back with it.
-            var isDoubtful = keeps is null || (RolledBack.IsStale && IsInOwnTransaction) || (outbox.IsStrict
+            var isDoubtful = keeps is null || (RolledBack.IsStale && IsInOwnTransaction) || (isStrict
                 && (group.Key.Attempt is { HasReset: true }
                     || (Current is null && group.Any(entry => entry.PrecedesTransaction))));
             if (keeps == false)
@@ -115,7 +118,7 @@ internal sealed class UnsavedMessages(DbContext context)
             else if (group.FirstOrDefault(entry => isDoubtful || IsDoubtful(entry))?.Message is { } message)
             {
                 // Correct applications rely on the save, such as one that gives up only an unrelated change.
-                Messaging.Log.Doubtful(outbox.Logger, outbox.IsStrict ? throw Doubtful(message) : message.Topic);
+                Messaging.Log.Doubtful(outbox.Logger, isStrict ? throw Doubtful(message) : message.Topic);
             }
         }
 

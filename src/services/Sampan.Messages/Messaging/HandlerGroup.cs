@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Confluent.Kafka;
+using Sampan.Base;
 
 namespace Sampan.Messaging;
 
@@ -48,7 +49,7 @@ internal sealed class HandlerGroup(QueueClient client, HandlerSettings settings)
         }
 
         var type = names is [var own, ..] ? PlainText.Name(own) : null;
-        if (_calls.Count > 1 || (type is not null && client.HasDefaults03))
+        if (_calls.Count > 1 || (type is not null && client.Defaults.Has(DefaultCase.OtherMessageType)))
         {
             return Task.FromException(new RejectedMessageException(
                 $"The message has {(type is null ? "no type" : $"the type {type}")}, but the handlers read "

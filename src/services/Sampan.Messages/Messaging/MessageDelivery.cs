@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Tenants;
 
 namespace Sampan.Messaging;
@@ -174,7 +175,7 @@ internal sealed class MessageDelivery(
                         return;
                     }
 
-                    copy = client.HasDefaults03
+                    copy = client.Defaults.Has(DefaultCase.OversizedDeadLetter)
                         ? throw new KafkaException(new Error(
                             ErrorCode.MsgSizeTooLarge, "raise its max.message.bytes with `sampan topics set`"))
                         : MessageHeaders.ReferTo(received, error);

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Sampan.Base;
 using Sampan.Connections;
 
 namespace Sampan.Messaging;
@@ -48,7 +49,8 @@ internal sealed class QueueClient : IDisposable
         if (cluster.Root is not "/sampan" && Prefix.Length == 0)
         {
             // A prefix that is derived from the root would silently abandon the topics of an existing service.
-            if (HasDefaults03 && provider.GetService<IConfiguration>()?[PrefixSetting] is null)
+            if (Defaults.Has(DefaultCase.MissingTopicPrefix)
+                && provider.GetService<IConfiguration>()?[PrefixSetting] is null)
             {
                 throw new InvalidOperationException(
                     $"The Root is {cluster.Root}, but {PrefixSetting} is missing, so all environments would share "
@@ -90,8 +92,8 @@ internal sealed class QueueClient : IDisposable
     /// <summary>The largest batch that the sender is configured for.</summary>
     public int MessageBytesMax { get; private set; }
 
-    /// <inheritdoc cref="EtcdClientOptions.HasDefaults03"/>
-    public bool HasDefaults03 => _cluster.Options.HasDefaults03;
+    /// <inheritdoc cref="EtcdClientOptions.ReleaseDefaults"/>
+    public ReleaseDefaults Defaults => _cluster.Options.ReleaseDefaults;
 
     public CurrentTenant Tenants { get; }
 

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Connections;
 using Sampan.Messaging;
 
@@ -44,8 +45,8 @@ internal sealed class OutboxRelay(
     /// <summary>The databases of the application.</summary>
     public IReadOnlyList<IOutboxSource> Sources => sources;
 
-    /// <summary>Whether the application has selected the defaults of release 0.3.</summary>
-    public bool HasDefaults03 { get; init; }
+    /// <summary>The defaults that the application has selected.</summary>
+    public ReleaseDefaults Defaults { get; init; }
 
     /// <summary>The schemas of the tables, which each sweep reads again.</summary>
     public OutboxSchemas Schemas { get; } = new();
@@ -136,7 +137,7 @@ internal sealed class OutboxRelay(
                 Expect(source, name, []);
             }
 
-            if (HasDefaults03 && OutboxDialect.Of(connection) == OutboxDialect.MySql)
+            if (Defaults.Has(DefaultCase.MySqlLockPerKey) && OutboxDialect.Of(connection) == OutboxDialect.MySql)
             {
                 var cleaning = MySqlKeys.CleanAsync(connection, limit.Token);
                 if (await Failures.OfAsync(cleaning).ConfigureAwait(false) is DbException failure

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Quartz;
 using Quartz.Extensibility;
 using Quartz.Impl;
+using Sampan.Base;
 using Sampan.JobStorage;
 
 namespace Sampan.Jobs;
@@ -26,7 +27,7 @@ internal sealed partial class EtcdJobStore
         await ChangeAsync(
             jobs =>
             {
-                SchedulePlans.AddJob(jobs, job, options.Replace, keepsData: KeepsProgress);
+                SchedulePlans.AddJob(jobs, job, options.Replace, keepsData: KeepsProgress(DefaultCase.RedeclaredJob));
                 return true;
             },
             cancellationToken).ConfigureAwait(false);
@@ -70,10 +71,7 @@ internal sealed partial class EtcdJobStore
             jobs => SchedulePlans.ReplaceTrigger(
                 jobs,
                 triggerKey,
-                KeepsProgress && jobs.Find(triggerKey) is { } stored
-                    ? FiredTimes.Continue(trigger, stored.Show(jobs.Json), _time.GetUtcNow())
-                        ?? FiredTimes.WithMissed(trigger, stored, _time.GetUtcNow())
-                    : trigger,
+                WithProgress(jobs, triggerKey, trigger),
                 keepsPause: !_scheduler.Start.IsComplete),
             cancellationToken);
 
@@ -234,7 +232,22 @@ internal sealed partial class EtcdJobStore
         ChangeAsync(jobs => SchedulePlans.DeleteCalendar(jobs, calendarName), cancellationToken);
 
     // Whether the caller is a starting program, which must not undo what its jobs have done.
-    private bool KeepsProgress => _connection.Options.HasDefaults03 && _scheduler.Start.IsDeclaring;
+    private bool KeepsProgress(DefaultCase defaultCase) =>
+        _connection.Options.ReleaseDefaults.Has(defaultCase) && _scheduler.Start.IsDeclaring;
+
+    // Returns the trigger to store in place of the one with this key.
+    private IOperableTrigger WithProgress(JobTransaction jobs, TriggerKey key, IOperableTrigger trigger)
+    {
+        if (KeepsProgress(DefaultCase.RedeclaredJob) && jobs.Find(key) is { } stored
+            && FiredTimes.Continue(trigger, stored.Show(jobs.Json), _time.GetUtcNow()) is { } continued)
+        {
+            return continued;
+        }
+
+        return KeepsProgress(DefaultCase.MissedJob)
+            ? FiredTimes.WithMissed(trigger, jobs.Find(key), _time.GetUtcNow())
+            : trigger;
+    }
 
     private PauseInfo PauseOf(string? reason, string? requestedBy) => new(reason, requestedBy, _time.GetUtcNow());
 

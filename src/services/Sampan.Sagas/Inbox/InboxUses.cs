@@ -1,3 +1,5 @@
+using Sampan.Base;
+
 namespace Sampan.Inbox;
 
 /// <summary>
@@ -21,10 +23,12 @@ internal sealed class InboxUses(IServiceProvider services)
     public bool IsOpen { get; set; }
 
     /// <summary>Whether a refusal needs the undo of its step, because a failed commit can have succeeded.</summary>
-    public bool NeedsUndo => IsOpen && SampanSagaExtensions.HasDefaults03(services);
+    public bool NeedsUndo => IsOpen
+        && SampanSagaExtensions.DefaultsOf(services).Has(DefaultCase.RefusalAfterUnknownOutcome);
 
     /// <summary>Returns whether a success that the code reports now must count as an error.</summary>
-    public bool HidesFailure() => IsOpen && Mistakes.IsRefused(services, Unfinished);
+    public bool HidesFailure() =>
+        IsOpen && Mistakes.IsRefused(services, DefaultCase.SuccessAfterInboxError, Unfinished);
 
     /// <summary>Adds a use that the inbox has answered as done. Throws or logs if it is a second one.</summary>
     /// <param name="call">The call.</param>
@@ -46,6 +50,7 @@ internal sealed class InboxUses(IServiceProvider services)
 
         Mistakes.Report(
             services,
+            DefaultCase.SecondInboxUse,
             $"The inbox was called twice for {PlainText.Line(call.Key)}, and has skipped the second delegate as a "
             + "duplicate. Do all work for a database in one call.");
     }

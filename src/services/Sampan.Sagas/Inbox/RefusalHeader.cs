@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Sampan.Base;
 using Sampan.Plan;
 
 namespace Sampan.Inbox;
@@ -78,7 +79,7 @@ internal sealed class RefusalHeader(HttpContext request)
             response.Headers[EarlyName] = "true";
         }
         else if (_last.IsDone && (response.StatusCode == 422 || grpc is Aborted or FailedPrecondition)
-            && Mistakes.IsRefused(request.RequestServices, Dispute))
+            && Mistakes.IsRefused(request.RequestServices, DefaultCase.RefusalAfterDone, Dispute))
         {
             response.Headers[DisputedName] = "true";
         }
@@ -104,7 +105,8 @@ internal sealed class RefusalHeader(HttpContext request)
         var isGrpc = response.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
         var isRefusal = _last?.Code == StatusCodes.Status422UnprocessableEntity;
         if (_last is not { IsDone: false } answer || (answer.WasChecked
-            && (!isRefusal || (isGrpc && !SampanSagaExtensions.HasDefaults03(request.RequestServices)))))
+            && (!isRefusal || (isGrpc
+                && !SampanSagaExtensions.DefaultsOf(request.RequestServices).Has(DefaultCase.CheckedGrpcRefusal)))))
         {
             return Task.CompletedTask;
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Infrastructure;
+using Sampan.Base;
 
 namespace Sampan.Inbox;
 
@@ -36,6 +37,7 @@ internal static class WorkResult
         {
             Mistakes.Report(
                 uses.Services,
+                DefaultCase.FailureAsInboxResult,
                 $"The work of {PlainText.Line(call.Key)} returns a failure as a {value?.GetType().Name}, but the inbox "
                 + "records all work that returns as done. To refuse the call, throw a SagaRefusedException.");
         }

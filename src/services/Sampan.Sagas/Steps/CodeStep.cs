@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Plan;
 
@@ -30,7 +31,7 @@ internal sealed class CodeStep<
             : OutcomeOf(running.Exception?.GetBaseException());
 
         if (outcome.Result == CallResult.Refused && inbox is { IsDone: true } && call.Uses is { } uses
-            && Mistakes.IsRefused(uses.Services, RefusalHeader.Dispute))
+            && Mistakes.IsRefused(uses.Services, DefaultCase.RefusalAfterDone, RefusalHeader.Dispute))
         {
             return new CallOutcome(CallResult.Disputed, RefusalHeader.Dispute);
         }

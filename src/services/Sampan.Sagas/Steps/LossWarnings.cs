@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Json;
 
 namespace Sampan.Steps;
@@ -19,7 +20,7 @@ internal static class LossWarnings
     {
         foreach (var loss in UnreadValues.Find(type))
         {
-            if (SampanSagaExtensions.HasDefaults03(provider))
+            if (SampanSagaExtensions.DefaultsOf(provider).Has(DefaultCase.UnreadableJsonValue))
             {
                 throw new InvalidOperationException($"In {subject}, JSON loses {loss}");
             }

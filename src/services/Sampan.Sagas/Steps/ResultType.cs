@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Sampan.Base;
 using Sampan.Records;
 
 namespace Sampan.Steps;
@@ -38,6 +39,7 @@ internal sealed record ResultType(Func<JsonElement, JsonElement> Read, Func<Json
             {
                 Inbox.Mistakes.Report(
                     provider,
+                    DefaultCase.AnswerWithoutResult,
                     $"The answer of {step} lacks the properties of {typeof(TResult).Name}. Return the answer of the "
                     + "inbox itself, without Ok(...) or an envelope.");
             }

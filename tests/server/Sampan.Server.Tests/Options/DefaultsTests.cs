@@ -1,4 +1,5 @@
 using System.Text;
+using Sampan.Base;
 using Sampan.Cli.Tests;
 using Sampan.Health;
 using Sampan.TestClusters;
@@ -18,6 +19,7 @@ public sealed class DefaultsTests : IDisposable
     {
         Assert.False(TestStore.From().KafkaRequiresReplicas);
         Assert.True(TestStore.From(("defaults", "0.3")).KafkaRequiresReplicas);
+        Assert.True(TestStore.From(("defaults", "0.4")).KafkaRequiresReplicas);
         Assert.False(TestStore.From(("defaults", "0.3"), ("kafka-require-replicas", "false")).KafkaRequiresReplicas);
     }
 
@@ -25,7 +27,7 @@ public sealed class DefaultsTests : IDisposable
     [InlineData("server")]
     [InlineData("backup save file")]
     public async Task An_unknown_release_is_refused(string command) => Assert.Contains(
-        "--defaults is '3'; it must be 0.2 or 0.3.",
+        "--defaults is '3'; it must be 0.2, 0.3 or 0.4.",
         (await CommandRun.OfAsync([.. command.Split(' '), "--defaults=3"])).Error);
 
     [Fact]
@@ -52,7 +54,7 @@ public sealed class DefaultsTests : IDisposable
     public async Task A_member_that_meets_an_earlier_release_holds_the_new_formats_back()
     {
         var options = TestStore.OptionsOf(2, _folder, ("defaults", "0.3"));
-        await using var old = new TestStore(options[0] with { HasDefaults03 = false });
+        await using var old = new TestStore(options[0] with { Defaults = ReleaseDefaults.Release02 });
         await using var upgraded = new TestStore(options[1]);
         var known = string.Join(',', Feature.All.SkipLast(2).Select(feature => feature.Name));
         old.Server.Host.Questions.Answer(Question.Features, _ => Encoding.UTF8.GetBytes(known));

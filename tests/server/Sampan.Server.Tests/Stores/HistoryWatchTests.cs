@@ -21,7 +21,7 @@ public sealed class HistoryWatchTests : IDisposable
     [InlineData(400_000_000, null, "key", true, true)]
     [InlineData(24_000_000, "the memory is short", "key", true)]
     public async Task Only_the_older_history_is_compacted_near_a_limit(
-        long memoryBytes, string? reason, string key, bool isCompacted, bool hasDefaults03 = false)
+        long memoryBytes, string? reason, string key, bool isCompacted, bool isAnyQuota = false)
     {
         var options = TestStore.OptionsOf(1, _folder, ("quota-backend-bytes", "1000000"))[0];
         await using var store = await new TestStore(options).StartAsync();
@@ -30,8 +30,8 @@ public sealed class HistoryWatchTests : IDisposable
         Assert.NotNull(groups);
         await store.PutAsync(key, "{}");
         var (packages, memory) = (store.Server.Member.Etcd.Packages, new MemoryAlarm { Reason = reason });
-        var quota = hasDefaults03 ? options.QuotaBytes : budget.QuotaBytes;
-        var watch = new HistoryWatch(groups, packages, quota, budget, memory, logs.CreateLogger("a"), hasDefaults03);
+        var quota = isAnyQuota ? options.QuotaBytes : budget.QuotaBytes;
+        var watch = new HistoryWatch(groups, packages, quota, budget, memory, logs.CreateLogger("a"), isAnyQuota);
         var read = new RangeRequest { Key = ByteString.CopyFromUtf8("key") };
         for (var i = 0; i < (isCompacted ? 30 : 16); i++)
         {

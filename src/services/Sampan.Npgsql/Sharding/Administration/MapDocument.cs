@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Documents;
 
 namespace Sampan.Sharding.Administration;
@@ -16,8 +17,8 @@ internal sealed class MapDocument(ClusterAccess cluster, string name, ReleaseCac
     /// <summary>The name with the root of its keys, which differs between the environments of a cluster.</summary>
     public string Path => $"{cluster.Connection.Root}/{name}";
 
-    /// <summary>Whether the connection to the cluster selects the defaults of release 0.3.</summary>
-    public bool HasDefaults03 => cluster.Connection.Options.HasDefaults03;
+    /// <summary>The defaults that the connection to the cluster selects.</summary>
+    public ReleaseDefaults Defaults => cluster.Connection.Options.ReleaseDefaults;
 
     /// <summary>Reads the releases and the instances.</summary>
     public DocumentReader Reader => new(cluster.Connection, ShardMap.DocumentOf(name), _releases);

@@ -26,7 +26,10 @@ internal sealed record ShardsRun(
     public bool ReservesName { get; init; }
 
     /// <summary>Whether a move that would begin with a warning is refused.</summary>
-    public bool IsStrict { get; init; }
+    public bool RefusesRiskyMove { get; init; }
+
+    /// <summary>Whether a removal fails for unsent messages, regardless of the defaults of the connection.</summary>
+    public bool RefusesUnsentMessages { get; init; }
 
     /// <summary>How long the command waits for another one. A killed one can still have a statement running.</summary>
     public TimeSpan LockTimeout { get; init; } = TimeSpan.FromSeconds(10);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Base;
 
 namespace Sampan.Sharding.Administration;
 
@@ -16,7 +17,7 @@ internal static class UnsentMessages
             await run.PauseAsync(250).ConfigureAwait(false);
         }
 
-        if (rows > 0 && (run.IsStrict || run.Document.HasDefaults03))
+        if (rows > 0 && (run.RefusesUnsentMessages || run.Document.Defaults.Has(DefaultCase.TenantWithUnsentMessages)))
         {
             throw new ShardsException(
                 $"Tenant {tenant} is suspended but not removed, because {database} has unsent messages: {rows}. Retry "
