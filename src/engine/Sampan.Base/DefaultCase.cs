@@ -18,6 +18,9 @@ internal enum DefaultCase
     /// <summary>A message of another type than that of the only handler becomes a dead letter.</summary>
     OtherMessageType,
 
+    /// <summary>Every handler whose type matches a message gets it, and not only the most specific one.</summary>
+    SeveralMatchingHandlers,
+
     /// <summary>A release of the configuration with an invalid quota is rejected.</summary>
     InvalidQuota,
 
@@ -54,7 +57,7 @@ internal enum DefaultCase
     /// <summary>The second use of the same inbox in one call throws.</summary>
     SecondInboxUse,
 
-    /// <summary>An inbox call throws if its work returns a value that reports a failure.</summary>
+    /// <summary>An inbox call throws if its work returns false or an HTTP error.</summary>
     FailureAsInboxResult,
 
     /// <summary>A saga waits for an operator if a step refuses after its inbox has recorded it as done.</summary>

@@ -12,6 +12,7 @@ internal static class DefaultCaseTable
             { DefaultCase.MissingTopicPrefix, ReleaseDefaults.Release03 },
             { DefaultCase.InvalidSenderSetting, ReleaseDefaults.Release03 },
             { DefaultCase.OtherMessageType, ReleaseDefaults.Release03 },
+            { DefaultCase.SeveralMatchingHandlers, ReleaseDefaults.Release04 },
             { DefaultCase.InvalidQuota, ReleaseDefaults.Release03 },
             { DefaultCase.RedeclaredJob, ReleaseDefaults.Release03 },
             { DefaultCase.OversizedDeadLetter, ReleaseDefaults.Release03 },

@@ -70,7 +70,7 @@ public static class SampanKeyValueExtensions
         },
         requestTimeout,
         host.Time)
-    {
-        Usage = new UsageChecks(defaults, warning => host.Events.OnRemark(warning)),
-    };
+        {
+            Usage = new UsageChecks(defaults, warning => host.Events.OnRemark(warning)),
+        };
 }

@@ -35,12 +35,16 @@ public sealed class CurrentTenant
     /// <summary>The tenant that was restored or entered.</summary>
     internal Tenant? Entered => _entered.Value?.Tenant;
 
+    /// <summary>Whether the application has chosen the tenant of the calling code with <see cref="Enter"/>.</summary>
+    internal bool IsChosen => _entered.Value is { IsChosen: true } entry && entry.Overrides(ReadSource());
+
     /// <summary>
     /// Makes the calling code work for a tenant, or for none, until the result is disposed. Use it in background jobs,
     /// and to reach the saga of another tenant.
     /// </summary>
     /// <exception cref="ArgumentException">The name is blank, or has more than 200 characters.</exception>
-    public IDisposable Enter(string? tenant) => Restore(tenant is null ? null : Describe(tenant));
+    public IDisposable Enter(string? tenant) => _entered.Value =
+        new Entry(_entered, _entered.Value, tenant is null ? null : Describe(tenant), ReadSource()) { IsChosen = true };
 
     /// <summary>Enters a stored tenant, with its identity.</summary>
     internal IDisposable Restore(Tenant? tenant) =>
@@ -103,7 +107,8 @@ public sealed class CurrentTenant
         }
     }
 
-    private Tenant Describe(string tenant) => tenant.Length > Tenant.NameLengthMax || string.IsNullOrWhiteSpace(tenant)
+    /// <summary>Returns the tenant that has a name now.</summary>
+    internal Tenant Describe(string tenant) => tenant.Length > Tenant.NameLengthMax || string.IsNullOrWhiteSpace(tenant)
         ? throw new ArgumentException(
             $"The tenant is \"{PlainText.Name(tenant)}\"; it must have 1 to {Tenant.NameLengthMax} characters.",
             nameof(tenant))
@@ -131,6 +136,8 @@ public sealed class CurrentTenant
     private sealed record Entry(AsyncLocal<Entry?> Holder, Entry? Outer, Tenant? Tenant, string? Before) : IDisposable
     {
         public bool IsVisit { get; init; }
+
+        public bool IsChosen { get; init; }
 
         // If the function returns another name later, the application has chosen that tenant itself.
         public bool Overrides(string? own) => own is null || string.Equals(own, Before, StringComparison.Ordinal);

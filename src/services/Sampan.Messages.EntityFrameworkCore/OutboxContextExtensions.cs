@@ -3,8 +3,8 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Sampan.Base;
 using Sampan.Outbox;
-using Sampan.Tenants;
 
 namespace Sampan;
 
@@ -17,7 +17,8 @@ public static class OutboxContextExtensions
     public static IServiceCollection AddOutbox<TContext>(this IServiceCollection services)
         where TContext : DbContext
     {
-        if (services.Any(service => service.ServiceType == typeof(ContextSource<TContext>)))
+        if (services.Any(service => service.ServiceType == typeof(OutboxContext)
+            && Equals(service.ImplementationInstance, new OutboxContext(typeof(TContext)))))
         {
             return services;
         }
@@ -25,13 +26,12 @@ public static class OutboxContextExtensions
         services.TryAddSingleton(provider => new TransactionEvents(provider));
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton(typeof(IDbContextOptionsConfiguration<>), typeof(OutboxConfiguration<>)));
+        services.AddOptions<MessageOptions>(typeof(TContext).FullName).ValidateOnStart()
+            .Configure<IServiceProvider>((_, provider) => Check<TContext>(provider));
         return services
-            .AddSingleton(provider => new ContextSource<TContext>(provider))
             .AddSingleton(new OutboxContext(typeof(TContext)))
-            .AddOutboxSource(provider =>
-                provider.GetServices<ShardedContext>().FirstOrDefault(one => one.Type == typeof(TContext)) is { } shards
-                    ? SourceOf<TContext>(provider, shards.Map)
-                    : provider.GetRequiredService<ContextSource<TContext>>());
+            .AddMessageOutbox()
+            .AddOutboxSource(typeof(TContext), ContextSource<TContext>.Create);
     }
 
     /// <summary>
@@ -56,8 +56,33 @@ public static class OutboxContextExtensions
         tracker.Add(topic, value, key, options ?? new MessageOptions());
     }
 
+    private static void Check<TContext>(IServiceProvider provider)
+        where TContext : DbContext
+    {
+        var source = provider.GetRequiredKeyedService<IOutboxSource>(typeof(TContext));
+        if (source is ShardedSource)
+        {
+            CheckSharded<TContext>(provider);
+            return;
+        }
+
+        using var scope = provider.CreateScope();
+        var context = scope.ServiceProvider.GetRequiredService<TContext>();
+        source.DialectOf(context.Database.GetDbConnection());
+        source.Refresh();
+        if (OutboxTracker.Of(context) is { } tracker)
+        {
+            tracker.Check();
+        }
+        else if (SampanSagaExtensions.DefaultsOf(provider).Has(DefaultCase.ContextWithoutOutbox))
+        {
+            // Otherwise only Send throws, because the application may use nothing but MessageOutbox.
+            throw OutboxTracker.Missing(context);
+        }
+    }
+
     // The constructor of a sharded context can need a tenant, so an empty context with its provider is checked.
-    private static IOutboxSource SourceOf<TContext>(IServiceProvider provider, string map)
+    private static void CheckSharded<TContext>(IServiceProvider provider)
         where TContext : DbContext
     {
         using var scope = provider.CreateScope();
@@ -69,6 +94,5 @@ public static class OutboxContextExtensions
         OutboxTracker.AddTo(options);
         using var empty = new DbContext(options.Options);
         (OutboxTracker.Of(empty) ?? throw OutboxTracker.Missing(empty)).Check();
-        return SampanOutboxExtensions.SourceOf(provider, map);
     }
 }

@@ -2,7 +2,8 @@ namespace Sampan;
 
 /// <summary>
 /// Handles the messages of a topic. Each call has its own scope of dependency injection. Messages with the same key are
-/// handled one after the other, and all other messages concurrently.
+/// handled one after the other, and all other messages concurrently. A handler that changes a database should have a
+/// <see cref="TransactionalAttribute{TDatabase}"/>.
 /// </summary>
 /// <typeparam name="T">The type that the JSON of a message is read as.</typeparam>
 public interface IMessageHandler<T>

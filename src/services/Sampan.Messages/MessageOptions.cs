@@ -9,10 +9,13 @@ public sealed record MessageOptions
     private const int HeaderBytesMax = 32_000;
 
     /// <summary>
-    /// The ID, with up to 200 characters; by default a new one. A handler with <c>RunOnceAsync</c> handles only the
+    /// The ID, with up to 200 characters; by default a new one. A transactional handler handles only the
     /// first message with an ID. If the message has a tenant, its ID is <c>TENANT/ID</c>.
     /// </summary>
     public string? Id { get; init; }
+
+    /// <summary>The tenant for which the handlers work; by default, the <see cref="CurrentTenant"/>.</summary>
+    public string? Tenant { get; init; }
 
     /// <summary>Headers, which are stored as UTF-8. Names that begin with <c>sampan-</c> are reserved.</summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
@@ -35,6 +38,11 @@ public sealed record MessageOptions
         if (Id is not null && !MessageHeaders.IsId(Id))
         {
             throw Wrong(nameof(Id), $"\"{PlainText.Name(Id)}\"; it must have 1 to 200 printable characters");
+        }
+
+        if (Tenant is not null && (string.IsNullOrWhiteSpace(Tenant) || Tenant.Length > Tenants.Tenant.NameLengthMax))
+        {
+            throw Wrong(nameof(Tenant), $"\"{PlainText.Name(Tenant)}\"; it must have 1 to 200 characters");
         }
 
         if (Delay < TimeSpan.Zero)

@@ -48,52 +48,7 @@ public sealed class MessageOutbox
     internal async Task StoreAsync(
         DbTransaction transaction, IReadOnlyList<OutgoingMessage> messages, CancellationToken stop)
     {
-        var connection = transaction.Connection ?? throw new InvalidOperationException("The transaction has ended.");
-        var (source, name) = Find(connection);
-        if (name is null)
-        {
-            await Detached.RunAsync(() =>
-            {
-                _relay.Sources.ToList().ForEach(one => one.Refresh());
-                return Task.CompletedTask;
-            }).ConfigureAwait(false);
-            (source, name) = Find(connection);
-        }
-
-        if (name is null)
-        {
-            throw new InvalidOperationException(
-                $"No outbox was added for the database {connection.Database} at {connection.DataSource}, so its "
-                + "messages would never be sent. Call AddOutbox for it, or AddShardedOutbox for its shard map.");
-        }
-
-        // The calling code can work for another tenant, or for none.
-        if (source.TenantOf(name, connection) is { } owner)
-        {
-            messages.ToList().ForEach(message => message.SetTenant(owner));
-        }
-
-        messages.ToList().ForEach(message => message.SetShard(source is ShardedSource ? name : null));
-        var hasKeyRows = Defaults.Has(DefaultCase.MySqlLockPerKey);
-        var table = new OutboxTable(connection, transaction, stop) { HasKeyRows = hasKeyRows };
-        var schema = OutboxDialect.Of(connection) == OutboxDialect.Postgres
-            ? await _relay.Schemas.FindAsync(source, name, table, stop).ConfigureAwait(false)
-            : null;
-        try
-        {
-            await table.InsertAsync(messages, schema).ConfigureAwait(false);
-        }
-        catch (DbException failure)
-            when (OutboxDialect.Of(connection).IsMissingSql is null && OutboxDialect.IsTableMissing(failure))
-        {
-            await source.UseAsync(name, other => new OutboxTable(other, transaction: null, stop).CreateAsync(), stop)
-                .ConfigureAwait(false);
-            await table.InsertAsync(messages, schema).ConfigureAwait(false);
-        }
-
-        _relay.Expect(source, name, messages.Select(message => message.Id));
+        var expect = await new OutboxStore(_relay).InsertAsync(transaction, messages, stop).ConfigureAwait(false);
+        expect();
     }
-
-    private (IOutboxSource Source, string? Name) Find(DbConnection connection) =>
-        _relay.Sources.Select(one => (one, one.Find(connection))).FirstOrDefault(found => found.Item2 is not null);
 }

@@ -1,6 +1,9 @@
 using System.Diagnostics;
 using Confluent.Kafka;
+using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messaging;
+using Sampan.SqlTransactions;
+using Sampan.Transactional;
 
 namespace Sampan;
 
@@ -8,14 +11,24 @@ namespace Sampan;
 /// Sends values as JSON messages. Get it from dependency injection; any thread can use it. A call returns when a
 /// majority of the members has the message on disk. It retries for up to 30 seconds without storing the message twice,
 /// and then throws a <see cref="KafkaException"/>. After an exception or a cancellation, the message may still be
-/// stored.
+/// stored. In transactional code, a call joins the transaction instead, as with <see cref="IOutbox"/>.
 /// </summary>
 public sealed class MessageSender
 {
-    private readonly QueueClient _client;
     private readonly MessageWriter _writer;
+    private readonly CurrentTransaction _transaction;
+    private readonly RecordedMessages? _recorded;
 
-    internal MessageSender(QueueClient client, MessageWriter writer) => (_client, _writer) = (client, writer);
+    // A test has no cluster.
+    private readonly QueueClient? _client;
+
+    internal MessageSender(IServiceProvider services)
+    {
+        _recorded = services.GetService<RecordedMessages>();
+        _client = _recorded is null ? services.GetRequiredService<QueueClient>() : null;
+        _writer = services.GetRequiredService<MessageWriter>();
+        _transaction = services.GetRequiredService<CurrentTransaction>();
+    }
 
     /// <summary>Sends a message. The topic is created if it does not exist.</summary>
     /// <param name="topic">The topic.</param>
@@ -45,6 +58,18 @@ public sealed class MessageSender
     /// <param name="stop">Ends the wait for the acknowledgment.</param>
     public async Task SendAsync<T>(string topic, T value, string? key, MessageOptions options, CancellationToken stop)
     {
+        if (_transaction.Value is { } transaction
+            && await _writer.TryJoinAsync(transaction, topic, value, key, options).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        if (_client is null)
+        {
+            _recorded?.Add([_writer.Write(topic, value, key, options)]);
+            return;
+        }
+
         using var activity = _client.Activities.StartActivity($"send {topic}", ActivityKind.Producer);
         var message = _writer.Write(topic, value, key, options);
         activity?.SetTag("messaging.system", "kafka").SetTag("messaging.destination.name", message.Topic);

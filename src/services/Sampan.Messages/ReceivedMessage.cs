@@ -36,6 +36,7 @@ public sealed class ReceivedMessage<T>(T value)
         Tenant = Tenant,
         IdOwner = Tenant is { IsUser: false } ? Tenant : null,
         Answered = answer => LastAnswer = answer,
+        FindObstacle = ClaimInbox,
     };
 
     /// <summary>The tenant of the sender. Each tenant has its own IDs, but users share them.</summary>
@@ -45,7 +46,10 @@ public sealed class ReceivedMessage<T>(T value)
     internal SagaAnswer? LastAnswer { get; private set; }
 
     /// <summary>Is told when the work of the inbox begins.</summary>
-    internal Inbox.InboxAttempts? Attempts { get; init; }
+    internal Inbox.InboxAttempts? Attempts { get; set; }
+
+    /// <inheritdoc cref="SagaCall.FindObstacle"/>
+    internal Func<string?>? ClaimInbox { get; set; }
 
     /// <inheritdoc cref="SagaCall.Uses"/>
     internal Inbox.InboxUses? Uses { get; set; }

@@ -3,6 +3,7 @@ using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Messaging;
@@ -21,25 +22,16 @@ public static class SampanMessageExtensions
     /// <summary>Adds the <see cref="MessageSender"/>.</summary>
     public static IServiceCollection AddMessageSender(this IServiceCollection services)
     {
-        if (services.Any(service => service.ServiceType == typeof(QueueClient)))
-        {
-            return services;
-        }
-
-        KafkaLibrary.PreferPackaged();
-        SampanSagaExtensions.AddWorkContext(services);
-        services.TryAddSingleton(provider => new Stalls(ClusterOf(provider).Connection.Time));
-        services.AddHealthChecks().AddCheck<Stalls>("sampan-messages");
-
         // Otherwise, an application that only sends would notice a wrong setting at its first message.
-        services.AddOptions<MessageOptions>(nameof(QueueClient)).ValidateOnStart().Configure<IServiceProvider>(
-            (options, provider) => _ = SampanSagaExtensions.DefaultsOf(provider).Has(DefaultCase.InvalidSenderSetting)
-                ? ClientOf(provider)
-                : null);
-        return services
-            .AddSingleton(provider => new QueueClient(provider))
-            .AddSingleton(one => new MessageWriter(ClientOf(one), one.GetRequiredService<InboxAttempts>()))
-            .AddSingleton(one => new MessageSender(ClientOf(one), one.GetRequiredService<MessageWriter>()));
+        services.AddMessaging().AddOptions<MessageOptions>(nameof(QueueClient)).ValidateOnStart()
+            .Configure<IServiceProvider>((options, provider) =>
+            {
+                if (SampanSagaExtensions.DefaultsOf(provider).Has(DefaultCase.InvalidSenderSetting))
+                {
+                    ClientOf(provider);
+                }
+            });
+        return services;
     }
 
     /// <summary>
@@ -56,7 +48,8 @@ public static class SampanMessageExtensions
     /// <summary>
     /// Adds a handler for the messages of a topic, and the <see cref="MessageSender"/>. The instances of the service
     /// share the partitions. A new consumer group begins with the oldest message. The topic is created if it does not
-    /// exist. If a topic has several handlers in one group, each message goes to the handler of its type.
+    /// exist. If a topic has several handlers in one group, each message goes to the handlers of its type. A handler
+    /// with a <see cref="TransactionalAttribute{TDatabase}"/> runs in a transaction, once for each message.
     /// </summary>
     /// <typeparam name="T">The type that the JSON of a message is read as.</typeparam>
     /// <typeparam name="THandler">The handler. Its parameters come from dependency injection.</typeparam>
@@ -64,7 +57,7 @@ public static class SampanMessageExtensions
         where THandler : IMessageHandler<T>
     {
         var builder = new MessageHandlerBuilder(TopicNames.Check(topic, nameof(topic)), typeof(T));
-        services.AddStallAlarms().AddHostedService(provider => new GroupClaim(
+        services.AddMessageSender().AddStallAlarms().AddHostedService(provider => new GroupClaim(
             ClientOf(provider),
             ClusterOf(provider),
             () => provider.GetServices<MessageHandlerBuilder>().Select(one => Complete(one, provider).Group)
@@ -85,21 +78,15 @@ public static class SampanMessageExtensions
                 }
             }
 
-            var scopes = provider.GetRequiredService<IServiceScopeFactory>();
-            var call = new HandlerCall<T, THandler>(scopes, client.Json, settings)
-            {
-                Attempts = provider.GetRequiredService<InboxAttempts>(),
-            };
-            return new Handler(builder, settings, typeof(T), call.CallAsync);
+            return new Handler(builder, settings, new HandlerCall<T, THandler>(provider, client.Json, settings));
         });
         services.AddSingleton(provider => CreateConsumer(builder, provider));
         return builder;
     }
 
     /// <summary>
-    /// Adds a step that sends the input of the saga as a message. It cannot be undone. After a step that commits a
-    /// database transaction with <c>SagaCall.RunOnceAsync</c>, the message is sent exactly if the transaction
-    /// has committed. If the step is repeated, the copies of the message have the same ID.
+    /// Adds a step that sends the input of the saga as a message. It cannot be undone. If the step is repeated,
+    /// the copies of the message have the same ID.
     /// </summary>
     /// <param name="saga">The saga. The application must also call <see cref="AddMessageSender"/>.</param>
     /// <param name="topic">The topic.</param>
@@ -121,10 +108,53 @@ public static class SampanMessageExtensions
             isCode: true);
     }
 
-    /// <summary>Adds the sender, and the alarms for handlers and outboxes that make no progress.</summary>
-    internal static IServiceCollection AddStallAlarms(this IServiceCollection services) =>
-        services.AddMessageSender().AddHostedService(
-            provider => new StallAlarms(ClientOf(provider).Stalls, ClusterOf(provider), ClientOf(provider).Logger));
+    /// <summary>
+    /// Adds what senders, handlers and outboxes share. Nothing connects to a cluster before it is used.
+    /// </summary>
+    internal static IServiceCollection AddMessaging(this IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(QueueClient)))
+        {
+            return services;
+        }
+
+        KafkaLibrary.PreferPackaged();
+        SampanSagaExtensions.AddWorkContext(services);
+        services.AddLogging().TryAddSingleton(provider => new Stalls(SampanSagaExtensions.TimeOf(provider)));
+        services.AddHealthChecks().AddCheck<Stalls>("sampan-messages");
+        return services
+            .AddSingleton(provider => new MessageFormat(provider))
+            .AddSingleton(provider => new QueueClient(provider))
+            .AddSingleton(provider => new MessageWriter(
+                provider.GetRequiredService<MessageFormat>(),
+                provider.GetRequiredService<CurrentTenant>(),
+                provider.GetRequiredService<InboxAttempts>(),
+                MessageFormat.BatchBytesOf(provider)))
+            .AddSingleton(provider => new MessageSender(provider));
+    }
+
+    /// <summary>Adds the alarms for handlers and outboxes that make no progress.</summary>
+    internal static IServiceCollection AddStallAlarms(this IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(StallAlarms)))
+        {
+            return services;
+        }
+
+        return services.AddMessaging()
+            .AddSingleton(provider => new StallAlarms(
+                provider.GetRequiredService<Stalls>(), ClusterOf(provider), LoggerOf(provider)))
+            .AddClusterService<StallAlarms>();
+    }
+
+    /// <summary>Runs a registered service in the background, if the application has a cluster.</summary>
+    internal static IServiceCollection AddClusterService<TService>(this IServiceCollection services)
+        where TService : IHostedService => services.AddSingleton<IHostedService>(provider =>
+        provider.GetService<EtcdSharedSession>() is null ? new NoService() : provider.GetRequiredService<TService>());
+
+    /// <summary>Returns the logger of the package.</summary>
+    internal static ILogger LoggerOf(IServiceProvider provider) =>
+        provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Messages");
 
     /// <summary>Returns the connection, or throws if the application has none.</summary>
     internal static EtcdSharedSession ClusterOf(IServiceProvider provider) =>
@@ -142,20 +172,22 @@ public static class SampanMessageExtensions
             .Where(one => (one.Settings.Topic, one.Settings.Group) == (settings.Topic, settings.Group)).ToList();
         if (handlers[^1].Builder != builder)
         {
-            return new NoConsumer();
+            return new NoService();
         }
 
-        if (handlers.Count > 1 && handlers.Find(one => !one.Settings.IsRaw && !MessageTypes.IsAnyJson(one.Type)
-            && !MessageTypes.IsNamed(one.Type, ClientOf(provider).Json)) is { } unnamed)
+        if (handlers.DistinctBy(one => one.Type).Count() > 1 && handlers.Find(IsUnnamed) is { } unnamed)
         {
             throw new InvalidOperationException(
                 $"The handler of {MessageTypes.NameOf(unnamed.Type)} cannot share the group of \"{settings.Topic}\" "
                 + "with other handlers, because its messages have no type. Send a class or a record instead.");
         }
 
-        var group = new HandlerGroup(ClientOf(provider), settings);
-        handlers.ForEach(handler => group.Add(handler.Type, handler.Call));
+        var group = new HandlerGroup(provider, ClientOf(provider), settings);
+        handlers.ForEach(handler => group.Add(handler.Call));
         return new TopicConsumer(ClientOf(provider), ClusterOf(provider), settings, group.CallAsync);
+
+        bool IsUnnamed(Handler one) => !one.Settings.IsRaw && !MessageTypes.IsAnyJson(one.Type)
+            && !MessageTypes.IsNamed(one.Type, ClientOf(provider).Json);
     }
 
     private static HandlerSettings Complete(MessageHandlerBuilder builder, IServiceProvider provider) =>
@@ -164,10 +196,12 @@ public static class SampanMessageExtensions
             provider.GetServices<MessageHandlerBuilder>().Select(other => other.Settings),
             ClientOf(provider).Prefix);
 
-    private sealed record Handler(
-        MessageHandlerBuilder Builder, HandlerSettings Settings, Type Type, HandlerGroup.Call Call);
+    private sealed record Handler(MessageHandlerBuilder Builder, HandlerSettings Settings, IHandlerCall Call)
+    {
+        public Type Type => Call.Message;
+    }
 
-    private sealed class NoConsumer : BackgroundService
+    private sealed class NoService : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
     }

@@ -2,10 +2,10 @@ using System.Data.Common;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Sampan.Base;
 using Sampan.Messaging;
 using Sampan.Outbox;
 using Sampan.Tenants;
+using Sampan.Transactional;
 
 namespace Sampan;
 
@@ -19,47 +19,76 @@ public static class SampanOutboxExtensions
         this IServiceCollection services, Func<IServiceProvider, DbConnection> connect)
     {
         ArgumentNullException.ThrowIfNull(connect);
-        return services.AddOutboxSource(provider => new SingleSource(provider, connect));
+        return services.AddMessageOutbox().AddSingleton<IOutboxSource>(
+            provider => SingleSource.CreateChecked(provider, connect));
     }
 
     /// <summary>Adds an outbox in each database of a shard map that <c>AddShardedNpgsql</c> has added.</summary>
     public static IServiceCollection AddShardedOutbox(this IServiceCollection services, string map) =>
-        services.AddOutboxSource(provider => SourceOf(provider, map));
+        services.AddMessageOutbox().AddSingleton<IOutboxSource>(provider => new ShardedSource(MapOf(provider, map)));
 
-    /// <summary>Returns the databases of a shard map.</summary>
-    internal static IOutboxSource SourceOf(IServiceProvider provider, string map) => new ShardedSource(
+    /// <summary>Returns a shard map.</summary>
+    internal static ITenantMap MapOf(IServiceProvider provider, string map) =>
         provider.GetServices<ITenantMap>().FirstOrDefault(one => string.Equals(one.Name, map, StringComparison.Ordinal))
-        ?? throw new InvalidOperationException($"The outbox needs the shard map \"{map}\"; call AddShardedNpgsql."));
+        ?? throw new InvalidOperationException($"The outbox needs the shard map \"{map}\"; call AddShardedNpgsql.");
 
-    /// <summary>Returns the defaults that the application has selected.</summary>
-    internal static ReleaseDefaults DefaultsOf(IServiceProvider provider) =>
-        SampanMessageExtensions.ClusterOf(provider).Connection.Options.ReleaseDefaults;
-
-    /// <summary>Adds databases to the outbox.</summary>
-    internal static IServiceCollection AddOutboxSource(
-        this IServiceCollection services, Func<IServiceProvider, IOutboxSource> source)
+    /// <summary>Adds the <see cref="MessageOutbox"/>, which needs a cluster at the start.</summary>
+    internal static IServiceCollection AddMessageOutbox(this IServiceCollection services)
     {
-        services.AddStallAlarms().AddSingleton(source).TryAddSingleton(provider =>
-        {
-            var client = provider.GetRequiredService<QueueClient>();
-            return new OutboxRelay(
-                [.. provider.GetServices<IOutboxSource>()],
-                (message, stop) => SendAsync(client, message, stop),
-                client.Stalls,
-                client.Logger)
-            {
-                Defaults = DefaultsOf(provider),
-            };
-        });
-        services.TryAddSingleton(provider => new MessageOutbox(
+        services.AddMessageSender().AddRelay().TryAddSingleton(provider => new MessageOutbox(
             provider.GetRequiredService<OutboxRelay>(),
             provider.GetRequiredService<MessageWriter>(),
             provider.GetRequiredService<QueueClient>().Logger));
-        return services.AddHostedService(provider => provider.GetRequiredService<OutboxRelay>());
+        services.AddOptions<MessageOptions>(nameof(MessageOutbox)).ValidateOnStart()
+            .Configure<MessageOutbox>((_, _) => { });
+        return services;
     }
 
-    private static async Task SendAsync(QueueClient client, OutgoingMessage message, CancellationToken stop)
+    /// <summary>Adds the outbox of a database, unless the type has one. The source is a keyed service.</summary>
+    internal static IServiceCollection AddOutboxSource(
+        this IServiceCollection services, Type database, Func<IServiceProvider, IOutboxSource> source)
     {
+        if (!services.Any(one => one.ServiceType == typeof(IOutboxSource) && Equals(one.ServiceKey, database)))
+        {
+            services.AddKeyedSingleton(database, (provider, _) => source(provider))
+                .AddSingleton(provider => provider.GetRequiredKeyedService<IOutboxSource>(database));
+        }
+
+        return services.AddRelay();
+    }
+
+    // A service whose steps send nothing needs neither a cluster nor its queue, so the relay connects at its first row.
+    private static IServiceCollection AddRelay(this IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(OutboxRelay)))
+        {
+            return services;
+        }
+
+        return services.AddStallAlarms()
+            .AddSingleton(provider => new OutboxRelay(
+                [.. provider.GetServices<IOutboxSource>()],
+                (message, stop) => SendAsync(provider, message, stop),
+                provider.GetRequiredService<Stalls>(),
+                SampanMessageExtensions.LoggerOf(provider))
+            {
+                Defaults = SampanSagaExtensions.DefaultsOf(provider),
+            })
+            .AddSingleton(provider => new OutboxStore(provider.GetRequiredService<OutboxRelay>()))
+            .AddClusterService<OutboxRelay>();
+    }
+
+    private static async Task SendAsync(IServiceProvider provider, OutgoingMessage message, CancellationToken stop)
+    {
+        if (message.ReadOrder() is { } order)
+        {
+            var saga = provider.GetKeyedService<SagaOrderRunner>(order.Name) ?? throw new InvalidOperationException(
+                $"this application does not have the saga {PlainText.Name(order.Name)}");
+            await saga.ExecuteAsync(order, stop).ConfigureAwait(false);
+            return;
+        }
+
+        var client = provider.GetRequiredService<QueueClient>();
         try
         {
             await client.SendAsync(message.Topic, message.ToKafka(), message.Delay, stop).ConfigureAwait(false);

@@ -71,7 +71,8 @@ public static class ShardedDbContextExtensions
             var shards = scope.GetRequiredKeyedService<ShardedDataSource>(name);
             var (current, map) = (scope.GetRequiredService<CurrentTenant>(), new TenantMap(shards));
             var context = Create<TContext>(scope);
-            interceptor.Bind(new ShardBinding(context, shards, () => current.KeyOf(map, () => key(scope))));
+            var caller = CallerScope.Of(scope);
+            interceptor.Bind(new ShardBinding(context, shards, () => current.KeyOf(map, () => key(caller))));
             return context;
         }));
         return builder;

@@ -13,12 +13,13 @@ public static class SagaCallExtensions
     private const int ConflictsMax = 10;
 
     // Contexts are short-lived, so only the process can remember the conflicts of a database.
-    private static readonly AttemptQueues _queues = new(patience: TimeSpan.FromSeconds(2));
+    private static readonly AttemptQueues _queues = new(AttemptQueues.Patience);
 
     /// <summary>
     /// Runs a step and saves its changes, unless an earlier call has done so or the step has been undone. If the work
     /// throws a <see cref="SagaRefusedException"/>, the step is refused for good. Other exceptions roll everything
-    /// back, and the saga calls again. After a conflict with another saga or a connection failure, the work can run
+    /// back, and the saga calls again. After a conflict with another transaction, this method throws, and the whole
+    /// step or handler is called again in a new scope. For other callers, and after a connection failure, the work runs
     /// again, in a new transaction and with a context that tracks nothing.
     /// </summary>
     public static Task<SagaAnswer> RunOnceAsync(this SagaCall call, DbContext context, Func<Task> work) =>
@@ -91,28 +92,29 @@ public static class SagaCallExtensions
         var attempts = new InboxCall(call, dialect, result);
         var database = context.Database.GetConnectionString() ?? string.Empty;
         var conflicts = 0;
-        var queue = await _queues.EnterAsync(database).ConfigureAwait(false);
-        try
+        using var ticket = await _queues.EnterAsync(database, hasOneWriter: false, CancellationToken.None)
+            .ConfigureAwait(false);
+        while (true)
         {
-            while (true)
+            try
             {
-                try
+                if (await TryAsync(attempts, dialect, context, work).ConfigureAwait(false) is { } answer)
                 {
-                    if (await TryAsync(attempts, dialect, context, work).ConfigureAwait(false) is { } answer)
-                    {
-                        return attempts.Report(answer);
-                    }
-                }
-                catch (Exception failure) when (IsConflict(failure, dialect) && ++conflicts < ConflictsMax)
-                {
-                    // Another request has changed the same row. The work reads it again.
-                    await _queues.RetryAsync(queue).ConfigureAwait(false);
+                    return attempts.Report(answer);
                 }
             }
-        }
-        finally
-        {
-            _queues.Leave(queue);
+            catch (Exception failure) when (IsConflict(failure, dialect) && ++conflicts < ConflictsMax)
+            {
+                if (attempts.HasWorked && call.Uses is { } uses
+                    && await uses.TryRepeatAsync(failure).ConfigureAwait(false))
+                {
+                    ticket.GiveUp();
+                    uses.RequireNoConflict();
+                }
+
+                // Another request has changed the same row. The work reads it again.
+                await ticket.RetryAsync(CancellationToken.None).ConfigureAwait(false);
+            }
         }
     }
 

@@ -18,7 +18,6 @@ public sealed record InboxDialect
         NowSql = "current_timestamp",
         IsTableMissing = failure => failure.SqlState is "42P01"
             || failure.Message.Contains("no such table: sampan_inbox", StringComparison.Ordinal),
-        ContextIsolation = IsolationLevel.RepeatableRead,
     };
 
     /// <summary>MySQL and MariaDB, with the driver MySqlConnector.</summary>
@@ -37,10 +36,11 @@ public sealed record InboxDialect
         InsertSql =
             "insert ignore into sampan_inbox (saga, step, state, time) values (@saga, @step, @state, utc_timestamp())",
         NowSql = "utc_timestamp()",
-        IsTableMissing = failure => failure.SqlState is "42S02",
 
-        // With innodb_snapshot_isolation, MariaDB reports a conflict as error 1020, which has no SQL state of its own.
-        IsConflict = failure => failure.SqlState is "40001" || failure.Data["Server Error Code"] is 1020,
+        // Oracle's driver reports no SQL state, so the numbers of the errors are compared too. With
+        // innodb_snapshot_isolation, MariaDB reports a conflict as error 1020, which has no SQL state of its own.
+        IsTableMissing = failure => failure.SqlState is "42S02" || failure.Data["Server Error Code"] is 1146,
+        IsConflict = failure => failure.SqlState is "40001" || failure.Data["Server Error Code"] is 1020 or 1213,
         KeyBytesMax = 750,
     };
 
@@ -66,8 +66,8 @@ public sealed record InboxDialect
     public Func<DbException, bool> IsConflict { get; init; } = failure => failure.SqlState is "40001" or "40P01";
 
     /// <summary>
-    /// The isolation level with Entity Framework Core. It must prevent lost updates, which REPEATABLE READ does in
-    /// PostgreSQL but not in MySQL.
+    /// The isolation level with Entity Framework Core. At REPEATABLE READ, the inbox's own insert would fix the
+    /// snapshot before the application gets its locks, so the application could read outdated rows.
     /// </summary>
     public IsolationLevel ContextIsolation { get; init; } = IsolationLevel.Serializable;
 

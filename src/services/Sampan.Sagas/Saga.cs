@@ -3,7 +3,7 @@ using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Records;
 using Sampan.Running;
-using Sampan.Steps;
+using Sampan.Transactional;
 
 namespace Sampan;
 
@@ -17,22 +17,22 @@ public sealed class Saga<T>
     private readonly SagaContext _context;
     private readonly IServiceProvider _services;
     private readonly SagaStarter _starter;
-    private readonly SagaDefinition _definition;
-    private readonly SagaInput<T> _input;
-    private readonly Func<T, IReadOnlyList<SagaStepRecord>> _select;
+    private readonly SagaOrders<T> _orders;
+    private readonly CurrentTransaction _transaction;
 
-    internal Saga(
-        SagaContext context,
-        SagaHost host,
-        SagaDefinition definition,
-        SagaInput<T> input,
-        Func<T, IReadOnlyList<SagaStepRecord>> select,
-        IServiceProvider services)
+    internal Saga(SagaContext context, SagaHost host, SagaOrders<T> orders, IServiceProvider services)
     {
-        (_context, Host, _definition, _input, _select) = (context, host, definition, input, select);
+        _context = context;
+        _orders = orders;
         _services = services;
+        _transaction = services.GetRequiredService<CurrentTransaction>();
         _starter = new SagaStarter(context, host) { Tenants = services.GetRequiredService<CurrentTenant>() };
+        Host = host;
+        Runner = new SagaOrderRunner(context, _starter, services.GetRequiredService<EtcdSharedSession>().Connection);
     }
+
+    /// <summary>Executes the starts and signals of the outbox.</summary>
+    internal SagaOrderRunner Runner { get; }
 
     /// <summary>Executes the sagas in this process.</summary>
     internal SagaHost Host { get; }
@@ -45,7 +45,7 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> RunAsync(T input, CancellationToken cancellation = default) =>
-        _starter.RunAsync(StepsOf(input), _input.Write(input), NoId(), cancellation);
+        RunAsync(_orders.Describe(input), NoId(), cancellation);
 
     /// <summary>
     /// The same with an ID of the caller, such as the number of an order. If the ID is known, no other saga starts, and
@@ -57,14 +57,17 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> RunAsync(T input, string id, CancellationToken cancellation = default) =>
-        _starter.RunAsync(StepsOf(input), _input.Write(input), SagaStarter.Checked(id), cancellation);
+        RunAsync(_orders.Describe(input), SagaStarter.Checked(id), cancellation);
 
-    /// <summary>Starts a saga, and returns when the cluster has stored it.</summary>
+    /// <summary>
+    /// Starts a saga, and returns when the cluster has stored it. In transactional code, it returns at once, and the
+    /// saga starts if and only if the transaction commits.
+    /// </summary>
     /// <exception cref="EtcdException">
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> StartAsync(T input, CancellationToken cancellation = default) =>
-        _starter.StartAsync(StepsOf(input), _input.Write(input), NoId(), cancellation);
+        StartAsync(_orders.Describe(input), NoId(), cancellation);
 
     /// <summary>The same with an ID of the caller, such as the number of an order.</summary>
     /// <exception cref="ArgumentException">The ID is not allowed.</exception>
@@ -73,7 +76,7 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> StartAsync(T input, string id, CancellationToken cancellation = default) =>
-        _starter.StartAsync(StepsOf(input), _input.Write(input), SagaStarter.Checked(id), cancellation);
+        StartAsync(_orders.Describe(input), SagaStarter.Checked(id), cancellation);
 
     /// <summary>
     /// Returns how far a saga is; null if it is unknown. Results are kept for <see cref="SagaBuilder{T}.KeepResults"/>.
@@ -94,7 +97,7 @@ public sealed class Saga<T>
     /// <exception cref="ArgumentException">The ID is not allowed, or no step with this name waits.</exception>
     /// <exception cref="EtcdException">The cluster did not answer, or refused it. The signal can be stored.</exception>
     public Task<SignalOutcome> SignalAsync(string id, string step, CancellationToken cancellation = default) =>
-        SendAsync(id, step, refusal: null, cancellation);
+        SendAsync(_orders.Signal(id, step, refusal: null), cancellation);
 
     /// <summary>Like <see cref="SignalAsync"/>, but the signal refuses the step, so the saga is undone.</summary>
     /// <exception cref="ArgumentException">The ID, the step or the reason is not allowed.</exception>
@@ -103,44 +106,47 @@ public sealed class Saga<T>
         string id, string step, string reason, CancellationToken cancellation = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
-        return SendAsync(id, step, PlainText.Line(reason), cancellation);
+        return SendAsync(_orders.Signal(id, step, reason), cancellation);
     }
 
     private string? NoId()
     {
-        if (_services.GetRequiredService<InboxAttempts>().IsRunning)
+        if (_transaction.Value is null && _services.GetRequiredService<InboxAttempts>().IsRunning)
         {
             Mistakes.Report(
                 _services,
                 DefaultCase.SagaWithoutIdInInbox,
-                $"The work of an inbox starts the saga {_definition.Name} without an ID, so each retry starts another "
+                $"The work of an inbox starts the saga {_orders.Name} without an ID, so each retry starts another "
                 + "one. Start it after the inbox call, with an ID such as the number of the order.");
         }
 
         return null;
     }
 
-    private IReadOnlyList<SagaStepRecord> StepsOf(T input) =>
-        _select(input ?? throw new ArgumentNullException(nameof(input)));
-
-    private Task<SignalOutcome> SendAsync(string id, string step, string? refusal, CancellationToken cancellation)
+    private async Task<SagaResult> RunAsync(SagaRecord record, string? id, CancellationToken stop)
     {
-        var waits = _definition.Steps.Where(one => one.Record.Wait is not null).Select(one => one.Record.Name).ToList();
-        if (!waits.Contains(step, StringComparer.Ordinal))
-        {
-            throw new ArgumentException(
-                $"The step is \"{PlainText.Name(step)}\"; it must be one that waits for a signal. The saga "
-                + $"\"{_context.Keys.Name}\" has {string.Join(", ", waits.DefaultIfEmpty("none"))}.",
-                nameof(step));
-        }
-
-        var signal = new SagaSignal { Refusal = refusal, At = _context.Time.GetUtcNow() };
-        return SendAsync(SagaStarter.Checked(id), step, signal, cancellation);
+        await _transaction.RequireNoneAsync(
+            $"The saga {_orders.Name} cannot run inside a transaction, which may still roll back. Call StartAsync, "
+            + "which starts it after the commit.").ConfigureAwait(false);
+        return await _starter.RunAsync(record, id, stop).ConfigureAwait(false);
     }
 
-    private async Task<SignalOutcome> SendAsync(string id, string step, SagaSignal signal, CancellationToken stop) =>
-        await _starter.FindAsync(id, stop).ConfigureAwait(false) is { Uuid: { } uuid } found
-            ? await new SignalSender(_context.Cluster, _context.Keys)
-                .SendAsync(found.Key, step, signal with { Uuid = uuid }, stop).ConfigureAwait(false)
-            : SignalOutcome.NotFound;
+    private async Task<SagaResult> StartAsync(SagaRecord record, string? id, CancellationToken stop)
+    {
+        var order = new SagaOrder { Name = _orders.Name, Id = id, Start = record };
+        if (_transaction.Value is { } transaction && await transaction.TryAddAsync(order).ConfigureAwait(false))
+        {
+            return new SagaResult(order.ShownId, SagaState.Running);
+        }
+
+        return await _starter.StartAsync(record, id, stop).ConfigureAwait(false);
+    }
+
+    private async Task<SignalOutcome> SendAsync(SagaOrder signal, CancellationToken stop)
+    {
+        await _transaction.RequireNoneAsync(
+            $"Inside a transaction, a signal for the saga {_orders.Name} has no outcome yet. Send it with IOutbox, "
+            + "which delivers it after the commit.").ConfigureAwait(false);
+        return await Runner.SignalAsync(signal, stop).ConfigureAwait(false) ?? SignalOutcome.NotFound;
+    }
 }

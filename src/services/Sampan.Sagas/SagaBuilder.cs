@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using Microsoft.Extensions.DependencyInjection;
 using Sampan.Plan;
 using Sampan.Records;
 using Sampan.Steps;
@@ -93,7 +92,8 @@ public sealed partial class SagaBuilder<T>
 
     /// <summary>
     /// A step that is code of this program. Its parameters come from dependency injection. It can be undone if it is an
-    /// <see cref="IUndoableStep{T}"/>, and it is a reservation if it is an <see cref="IConfirmableStep{T}"/>.
+    /// <see cref="IUndoableStep{T}"/>, and it is a reservation if it is an <see cref="IConfirmableStep{T}"/>. With a
+    /// <see cref="TransactionalAttribute{TDatabase}"/>, it runs in a transaction, behind the inbox.
     /// </summary>
     /// <typeparam name="TStep">The class.</typeparam>
     /// <param name="name">The name, unique in the saga.</param>
@@ -104,9 +104,7 @@ public sealed partial class SagaBuilder<T>
         var hasConfirm = typeof(IConfirmableStep<T>).IsAssignableFrom(typeof(TStep));
         return Add(
             new SagaStepRecord { Name = name, Undo = typeof(IUndoableStep<T>).IsAssignableFrom(typeof(TStep)) },
-            provider => new CodeStep<T, TStep>(
-                provider.GetRequiredService<IServiceScopeFactory>(),
-                SampanSagaExtensions.TypeOf<T>(provider)),
+            provider => new CodeStep<T, TStep>(provider, SampanSagaExtensions.TypeOf<T>(provider)),
             isCode: true)
             .Change(nameof(Step), step => step with { HasConfirm = hasConfirm });
     }

@@ -22,6 +22,10 @@ public sealed class SagaCall
     /// <summary>The header with the tenant of a saga or a message.</summary>
     internal const string TenantHeaderName = "sampan-tenant";
 
+    /// <summary>The error of a transactional class that calls the inbox itself.</summary>
+    internal const string AlreadyInInbox =
+        "This class has [Transactional], so it already runs in the transaction of the inbox. Remove RunOnceAsync.";
+
     private const string Undo = "undo";
     private const string Final = "final";
 
@@ -75,7 +79,10 @@ public sealed class SagaCall
     internal Action<SagaAnswer>? Answered { private get; set; }
 
     /// <summary>Whether this call confirms a reservation.</summary>
-    internal bool IsConfirm { get; init; }
+    internal bool IsConfirm => !IsUndo && Step.EndsWith(".confirm", StringComparison.Ordinal);
+
+    /// <summary>Whether this is the delivery of a message, which has no result.</summary>
+    internal bool IsMessage { get; init; }
 
     /// <summary>The JSON options of the application; null for the defaults of ASP.NET Core.</summary>
     internal JsonSerializerOptions? Json { get; set; }
@@ -92,6 +99,9 @@ public sealed class SagaCall
     /// <summary>The tenant within which the ID is unique; null if it is unique among all tenants.</summary>
     internal Tenants.Tenant? IdOwner { get; init; }
 
+    /// <summary>Is called when the application uses the inbox. Returns why it must not; null if it may.</summary>
+    internal Func<string?>? FindObstacle { private get; set; }
+
     /// <summary>Why the request is not the call of a saga; null if it is.</summary>
     private string? Problem { get; }
 
@@ -102,12 +112,14 @@ public sealed class SagaCall
     public static ValueTask<SagaCall> BindAsync(HttpContext httpContext)
     {
         ArgumentNullException.ThrowIfNull(httpContext);
-        var call = Read(httpContext.Request.Headers[HeaderName].ToString());
-        call.Json = LossWarnings.ForResults(httpContext.RequestServices);
+        var call = Read(httpContext);
         call.Attempts = httpContext.RequestServices?.GetService<InboxAttempts>();
-        call.Tenant = Tenants.Tenant.Parse(httpContext.Request.Headers[TenantHeaderName]);
-        call.Uses = httpContext.Features.Get<InboxUses>()
-            ?? (httpContext.RequestServices is { } services ? new InboxUses(services) : null);
+        call.Uses = httpContext.Features.Get<InboxUses>();
+        if (call.Uses is null && httpContext.RequestServices is { } services)
+        {
+            call.Uses = new InboxUses(services) { TryAbandonAsync = () => ConflictHeader.TryAnswerAsync(httpContext) };
+        }
+
         httpContext.Features.Set(call.Uses);
         call.Answered = RefusalHeader.Of(httpContext).Report;
         return ValueTask.FromResult(call);
@@ -186,9 +198,7 @@ public sealed class SagaCall
         call.KeyPrefix = prefix is { Length: 0 }
             ? throw new ArgumentException("The prefix is empty; use one such as \"bank/inbox/\".", nameof(prefix))
             : prefix ?? KeyPrefix;
-        call.KeepKeys = keep < KeyInbox.KeepMin || keep > TimeSpan.FromDays(3650)
-            ? throw new ArgumentOutOfRangeException(nameof(keep), $"The time is {keep}; it must be 30 to 3,650 days.")
-            : keep ?? KeepKeys;
+        call.KeepKeys = KeyInbox.CheckRetention(keep ?? KeepKeys, nameof(keep));
         return call;
     }
 
@@ -198,6 +208,23 @@ public sealed class SagaCall
         ArgumentNullException.ThrowIfNull(dialect);
         var call = (SagaCall)MemberwiseClone();
         call.Dialect = dialect;
+        return call;
+    }
+
+    /// <summary>Reads the headers of a request.</summary>
+    internal static SagaCall Read(HttpContext request)
+    {
+        var call = Parse(request.Request.Headers[HeaderName].ToString());
+        call.Json = LossWarnings.ForResults(request.RequestServices);
+        call.Tenant = Tenants.Tenant.Parse(request.Request.Headers[TenantHeaderName]);
+        return call;
+    }
+
+    /// <summary>Returns the copy for a transactional step, whose methods for the inbox throw.</summary>
+    internal SagaCall WithoutInbox()
+    {
+        var call = (SagaCall)MemberwiseClone();
+        call.FindObstacle = () => AlreadyInInbox;
         return call;
     }
 
@@ -212,6 +239,12 @@ public sealed class SagaCall
     /// <summary>Notes that the inbox is used, and returns <see cref="FindMistake"/>.</summary>
     internal string? Begin(bool isUndo)
     {
+        if (FindObstacle?.Invoke() is { } obstacle)
+        {
+            throw new InvalidOperationException(obstacle);
+        }
+
+        Uses?.RequireNoConflict();
         Uses?.IsOpen = true;
         return FindMistake(isUndo);
     }
@@ -238,7 +271,7 @@ public sealed class SagaCall
             long.Parse(uuid.ToString("N").AsSpan(0, 12), NumberStyles.HexNumber, CultureInfo.InvariantCulture))
         : null;
 
-    private static SagaCall Read(string header)
+    private static SagaCall Parse(string header)
     {
         var parts = header.Trim().Trim('"').Split('/');
         if (parts.Length is 2 or 3 && Guid.TryParse(parts[0], out _) && parts[1].Length > 0)

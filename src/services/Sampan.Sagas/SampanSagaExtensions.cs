@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -15,6 +16,7 @@ using Sampan.Records;
 using Sampan.Running;
 using Sampan.Steps;
 using Sampan.Tenants;
+using Sampan.Transactional;
 
 namespace Sampan;
 
@@ -73,7 +75,9 @@ public static class SampanSagaExtensions
         }
 
         services.AddSingleton(definition);
+        services.AddSingleton(provider => CreateOrders(definition, builder, provider));
         services.AddSingleton(provider => Create(definition, builder, provider));
+        services.AddKeyedSingleton(name, (provider, _) => provider.GetRequiredService<Saga<T>>().Runner);
         return services.AddSingleton<IHostedService>(provider => provider.GetRequiredService<Saga<T>>().Host);
     }
 
@@ -108,6 +112,7 @@ public static class SampanSagaExtensions
     /// <summary>Adds what passes from a request to its sagas and messages.</summary>
     internal static void AddWorkContext(IServiceCollection services)
     {
+        services.TryAddSingleton<CurrentTransaction>();
         services.AddCurrentTenant().AddHttpContextAccessor().TryAddSingleton(provider => new InboxAttempts
         {
             Tenants = DefaultsOf(provider).Has(DefaultCase.MessageIdPerTenant)
@@ -177,6 +182,13 @@ public static class SampanSagaExtensions
         return options.ReleaseDefaults;
     }
 
+    /// <summary>Returns the clock of the application.</summary>
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "Without a cluster, nothing else provides a clock.")]
+    internal static TimeProvider TimeOf(IServiceProvider provider) =>
+        provider.GetService<EtcdSharedSession>()?.Connection.Time
+        ?? provider.GetService<TimeProvider>()
+        ?? TimeProvider.System;
+
     private static IDisposable? EnterTenant(HttpContext http)
     {
         var tenants = http.RequestServices.GetService<CurrentTenant>() ?? throw new InvalidOperationException(
@@ -209,10 +221,19 @@ public static class SampanSagaExtensions
         return ResultType.JsonOf<T>(json);
     }
 
+    private static SagaOrders<T> CreateOrders<T>(
+        SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider) => new(
+        definition,
+        new SagaInput<T>(definition.Name, InputTypeOf(definition.Name, builder, provider), definition.HasCode),
+        builder.CreateSelection(provider),
+        provider.GetRequiredService<CurrentTenant>(),
+        TimeOf(provider));
+
     private static Saga<T> Create<T>(SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider)
     {
-        var json = InputTypeOf(definition.Name, builder, provider);
-        var input = new SagaInput<T>(definition.Name, json, definition.HasCode);
+        var orders = provider.GetRequiredService<SagaOrders<T>>();
+        var input = orders.Input;
+        var json = input.Type;
         var tenants = provider.GetRequiredService<CurrentTenant>();
         var (context, host) = CreateHost(
             definition.Name,
@@ -235,6 +256,6 @@ public static class SampanSagaExtensions
             LossWarnings.ReportUnread(provider, context.Logger, $"the input of the saga {definition.Name}", json);
         }
 
-        return new Saga<T>(context, host, definition, input, builder.CreateSelection(provider), provider);
+        return new Saga<T>(context, host, orders, provider);
     }
 }

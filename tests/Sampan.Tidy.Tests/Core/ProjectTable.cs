@@ -327,7 +327,10 @@ internal static class ProjectTable
             IsWeb = true,
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Messages", "Sagas.Dtm", "Sagas.EntityFrameworkCore", Workloads],
+            Friends =
+            [
+                "Cli", "Messages", "Messages.EntityFrameworkCore", "Sagas.Dtm", "Sagas.EntityFrameworkCore", Workloads,
+            ],
         },
         new("Sagas.Dtm", ProjectKind.Async, ["EtcdClient", "Sagas"])
         {
@@ -338,7 +341,6 @@ internal static class ProjectTable
             Namespace = Embedded,
             Packages = ["Microsoft.EntityFrameworkCore.Relational"],
             IsWeb = true,
-            MayLock = true,
         },
         new(
             "Messages",
@@ -352,7 +354,7 @@ internal static class ProjectTable
         new(
             "Messages.EntityFrameworkCore",
             ProjectKind.Async,
-            ["Base", "EtcdClient", "Messages", "Sagas.EntityFrameworkCore"])
+            ["Base", "EtcdClient", "Messages", "Sagas", "Sagas.EntityFrameworkCore"])
         {
             Namespace = Embedded,
             Packages = ["Microsoft.EntityFrameworkCore.Relational"],

@@ -71,7 +71,7 @@ public sealed class BacklogTests
         var backlog = new Backlog((_, _) => acknowledged.Task, _time, default);
         await backlog.BeginAsync(table);
 
-        await table.ExecuteAsync("drop table sampan_outbox");
+        await table.Sql.ExecuteAsync("drop table sampan_outbox");
         await table.InsertAsync([Create("orders", "ann", id)], schema: null);
         acknowledged.SetResult();
         await new RelayPass(backlog, _time, default).RunAsync(database).WaitAsync(MessageApp.Limit);
@@ -92,7 +92,7 @@ public sealed class BacklogTests
             default);
         await new RelayPass(backlog, _time, default).RunAsync(database);
 
-        await table.ExecuteAsync("drop table sampan_outbox");
+        await table.Sql.ExecuteAsync("drop table sampan_outbox");
         await table.InsertAsync([Create("orders", "ann", "first"), Create("orders", "ann", "second")], schema: null);
         var pass = new RelayPass(backlog, _time, default);
         await pass.RunAsync(database);

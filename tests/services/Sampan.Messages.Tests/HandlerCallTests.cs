@@ -41,11 +41,12 @@ public sealed class HandlerCallTests(SharedQueue queue) : IClassFixture<SharedQu
     {
         await using var app = await MessageApp.StartAsync(queue, services => services.AddMessageSender());
         var call = new HandlerCall<Refund, Refunds>(
-            app.Services.GetRequiredService<IServiceScopeFactory>(),
+            app.Services,
             app.Services.GetRequiredService<QueueClient>().Json,
             new HandlerSettings("refunds"));
         var received = new ConsumeResult<byte[]?, byte[]?> { Message = new() { Value = Encoding.UTF8.GetBytes(json) } };
-        return await Record.ExceptionAsync(() => call.CallAsync(received, 1, CancellationToken.None));
+        var delivery = new Delivery(app.Services, received, "refunds.shop", attempt: 1);
+        return await Record.ExceptionAsync(() => delivery.CallAsync([call], CancellationToken.None));
     }
 
     private sealed class Refund

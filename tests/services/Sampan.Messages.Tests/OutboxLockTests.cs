@@ -93,19 +93,47 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
     }
 
     [PostgresFact]
-    public Task Another_instance_sends_if_the_relay_freezes_in_PostgreSQL() => FreezeAsync(Access.PostgresContext);
-
-    [MariaDbTheory]
-    [InlineData(Access.MySqlContext)]
-    public Task Another_instance_sends_if_the_relay_freezes_in_MariaDB(Access access) => FreezeAsync(access);
-
-    private static Task<int> SaveKeysAsync(BankContext context, string topic, int first, int count)
+    public async Task Two_imports_that_send_one_key_at_a_time_both_commit()
     {
-        Enumerable.Range(first, count).ToList().ForEach(number => context.Send(topic, number, key: $"{number}"));
-        return context.SaveChangesAsync();
+        var bank = await databases.CreateAsync(Access.PostgresContext);
+        await OutboxApp.TakeAsync(bank);
+        await using var app = OutboxApp.Create(queue, bank);
+        var meeting = new Transactional.Meeting();
+
+        await Task.WhenAll(ImportAsync(0), ImportAsync(1000));
+
+        Assert.Equal(200, (await OutboxApp.TakeAsync(bank)).Count);
+
+        Task ImportAsync(int first) => app.UseAsync(async context =>
+        {
+            await using var transaction = await context.Database.BeginTransactionAsync();
+            await SaveKeysAsync(context, "orders", first, 60);
+            await meeting.JoinAsync();
+            for (var key = 60; key < 100; key++)
+            {
+                await SaveKeysAsync(context, "orders", first + key, 1);
+            }
+
+            await transaction.CommitAsync();
+        });
     }
 
-    private async Task FreezeAsync(Access access)
+    [Theory]
+    [OnDatabases(Only = "MariaDbContext")]
+    public async Task The_lock_of_the_relay_has_the_name_that_earlier_releases_compute(Access access)
+    {
+        var bank = await databases.CreateAsync(access);
+        await using var connection = bank.Connect();
+        await connection.OpenAsync();
+
+        Assert.True(await new RelayLock(SqlDialect.MySql).TryAcquireAsync(new Sql(connection, null, default)));
+
+        Assert.Equal("0", await bank.ReadAsync("select get_lock(concat('sampan_outbox.', md5(database())), 0)"));
+    }
+
+    [Theory]
+    [OnDatabases(Only = "PostgresContext MariaDbContext")]
+    public async Task Another_instance_sends_if_the_relay_freezes(Access access)
     {
         var bank = await databases.CreateAsync(access);
         await using var writer = OutboxApp.Create(queue, bank);
@@ -113,13 +141,19 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
         var frozen = bank.Connect();
         await frozen.OpenAsync();
         var transaction = access == Access.PostgresContext ? await frozen.BeginTransactionAsync() : null;
-        var table = new OutboxTable(frozen, transaction, default);
-        Assert.Equal(1, await table.ExecuteAsync($"{OutboxDialect.Of(frozen).TryLockRelaySql}"));
+        var sql = new Sql(frozen, transaction, default);
+        Assert.True(await new RelayLock(BuiltInDialects.Of(frozen)).TryAcquireAsync(sql));
 
         await using var other = await MessageApp.StartAsync(queue, services => services.AddOutbox(_ => bank.Connect()));
 
         await Poll.UntilAsync(async () => await bank.ReadAsync("select 1 from sampan_outbox") is null);
-        await Assert.ThrowsAnyAsync<Exception>(() => table.ExecuteAsync("select 1"));
+        await Assert.ThrowsAnyAsync<Exception>(() => sql.ExecuteAsync("select 1"));
         await frozen.DisposeAsync();
+    }
+
+    private static Task<int> SaveKeysAsync(BankContext context, string topic, int first, int count)
+    {
+        Enumerable.Range(first, count).ToList().ForEach(number => context.Send(topic, number, key: $"{number}"));
+        return context.SaveChangesAsync();
     }
 }

@@ -7,18 +7,22 @@ using Sampan.TestSupport;
 
 namespace Sampan.Messages.Tests;
 
-/// <summary>Purpose: in MariaDB, a transaction waits only for its own keys, and finds its tables.</summary>
+/// <summary>Purpose: in MariaDB and MySQL, a transaction waits only for its own keys, and finds its tables.</summary>
 [Collection(DatabaseCollection.Name)]
 [Trait("Level", "Slow")]
 public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : IClassFixture<SharedQueue>
 {
+    private const string Both = "MariaDbContext MySqlContext";
+
+    // MySQL raises this to its minimum of one second.
     private const string NoWait = "set session innodb_lock_wait_timeout = 0";
 
-    [MariaDbTheory]
-    [InlineData(300)]
-    public async Task Transactions_with_different_keys_do_not_wait(int keys)
+    [Theory]
+    [OnDatabases(300, Only = Both)]
+    public async Task Transactions_with_different_keys_do_not_wait(
+        Access access, int keys)
     {
-        var bank = await databases.CreateAsync(Access.MySqlContext);
+        var bank = await databases.CreateAsync(access);
         await OutboxApp.TakeAsync(bank);
         await using var app = OutboxApp.Create(queue, bank, "0.3");
 
@@ -42,16 +46,17 @@ public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : I
         Assert.Equal(2 * keys, (await OutboxApp.TakeAsync(bank)).Count);
     }
 
-    [MariaDbTheory]
-    [InlineData("0.2", "0.3", true)]
-    [InlineData("0.3", "0.2", true)]
-    [InlineData("0.3", "0.3", true)]
-    [InlineData("0.2", "0.2", false)]
-    [InlineData("0.2", "0.3", false)]
-    [InlineData("0.3", "0.3", false)]
-    public async Task A_key_waits_for_either_kind_of_lock_also_in_new_tables(string first, string second, bool exist)
+    [Theory]
+    [OnDatabases("0.2", "0.3", true, Only = Both)]
+    [OnDatabases("0.3", "0.2", true, Only = Both)]
+    [OnDatabases("0.3", "0.3", true, Only = Both)]
+    [OnDatabases("0.2", "0.2", false, Only = Both)]
+    [OnDatabases("0.2", "0.3", false, Only = Both)]
+    [OnDatabases("0.3", "0.3", false, Only = Both)]
+    public async Task A_key_waits_for_either_kind_of_lock_also_in_new_tables(
+        Access access, string first, string second, bool exist)
     {
-        var bank = await databases.CreateAsync(Access.MySqlContext);
+        var bank = await databases.CreateAsync(access);
         await (exist ? OutboxApp.TakeAsync(bank) : Task.CompletedTask);
         await using var holder = OutboxApp.Create(queue, bank, first);
         await using var waiter = OutboxApp.Create(queue, bank, second);
@@ -72,13 +77,15 @@ public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : I
         Assert.Equal(["first", "again", "second"], (await OutboxApp.TakeAsync(bank)).Select(one => one.Text));
     }
 
-    [MariaDbTheory]
-    [InlineData(10_500)]
-    public async Task The_sweep_deletes_the_rows_of_keys_that_no_transaction_holds(int keys)
+    [Theory]
+    [OnDatabases(10_500, Only = Both)]
+    public async Task The_sweep_deletes_the_rows_of_keys_that_no_transaction_holds(
+        Access access, int keys)
     {
-        var bank = await databases.CreateAsync(Access.MySqlContext);
+        var bank = await databases.CreateAsync(access);
         await OutboxApp.TakeAsync(bank);
-        await bank.ExecuteAsync($"insert into sampan_outbox_keys select 2000 + seq from seq_1_to_{keys}");
+        await bank.ExecuteAsync(
+            $"insert into sampan_outbox_keys values ({string.Join("),(", Enumerable.Range(2001, keys))})");
         await using var app = OutboxApp.Create(queue, bank, "0.3");
         await using var holder = bank.CreateContext();
         await BeginAsync(holder);
@@ -90,12 +97,13 @@ public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : I
         await app.GetRequiredService<OutboxRelay>().StopAsync(default);
     }
 
-    [MariaDbTheory]
-    [InlineData("0.2")]
-    [InlineData("0.3")]
-    public async Task Concurrent_first_messages_create_the_tables(string defaults)
+    [Theory]
+    [OnDatabases("0.2", Only = Both)]
+    [OnDatabases("0.3", Only = Both)]
+    public async Task Concurrent_first_messages_create_the_tables(
+        Access access, string defaults)
     {
-        var bank = await databases.CreateAsync(Access.MySqlContext);
+        var bank = await databases.CreateAsync(access);
         await using var app = OutboxApp.Create(queue, bank, defaults);
 
         await Task.WhenAll(Enumerable.Range(0, 8).Select(key => app.UseAsync(one => one.SaveAsync("paid", $"{key}"))));

@@ -43,7 +43,7 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
         await _database.OpenAsync();
         var table = new OutboxTable(_database, transaction: null, default);
         await table.CreateAsync();
-        await table.ExecuteAsync($"insert into sampan_outbox (topic, message) values ('orders', '{Stored}')");
+        await table.Sql.ExecuteAsync($"insert into sampan_outbox (topic, message) values ('orders', '{Stored}')");
         var (stalls, isUp, sent) = (new Stalls(_time), false, (OutgoingMessage?)null);
         using var relay = new OutboxRelay(
             [this],

@@ -2,6 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Sampan.Outbox;
 using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 using Sampan.TestSupport.Levels;
@@ -37,8 +38,10 @@ public sealed class OutboxSetupTests(Databases databases, SharedQueue queue) : I
             .BuildServiceProvider();
         await using var plain = OutboxApp.Add(queue, "0.3").AddScoped(_ => bank.CreateContext()).BuildServiceProvider();
 
-        Assert.Contains("EF Core 10", Assert.Throws<NotSupportedException>(deaf.GetService<OutboxRelay>).Message);
-        Assert.Contains("no outbox", Assert.Throws<InvalidOperationException>(plain.GetService<OutboxRelay>).Message);
+        Assert.Contains("EF Core 10", Assert.Throws<NotSupportedException>(() => Start(deaf)).Message);
+        Assert.Contains("no outbox", Assert.Throws<InvalidOperationException>(() => Start(plain)).Message);
+
+        static void Start(IServiceProvider app) => app.GetRequiredService<IStartupValidator>().Validate();
     }
 
     [Fact]
@@ -90,7 +93,7 @@ public sealed class OutboxSetupTests(Databases databases, SharedQueue queue) : I
         Assert.Null(await table.ReadBoundsAsync());
 
         // An error would have aborted the transaction.
-        Assert.Equal(1, await table.ExecuteAsync("select 1"));
+        Assert.Equal(1, await table.Sql.ReadNumberAsync("select 1"));
     }
 
     private sealed class DeafContext(DbContextOptions<DeafContext> options, ChangeTracker other) : DbContext(options)

@@ -199,11 +199,12 @@ public sealed class RefusalTests(Databases databases, SharedQueue queue) : IClas
         Assert.Equal(Reason, (await RunAsync(() => refusal)).Reason);
         Assert.Equal(Reason, (await Bank.NewCall().RunOnceWithResultAsync(context, () => refusal)).Reason);
         Assert.Equal(200, (await RunAsync(() => Task.FromResult(new { IsSuccess = true }))).Status);
+        Assert.Equal(200, (await RunAsync(() => Task.FromResult(new { Succeeded = false }))).Status);
+        Assert.Single(shop.Log.All, line => line.Contains("returns a failure", StringComparison.Ordinal));
         await Assert.AllAsync(
             (Func<Task>[])
             [
                 () => Task.FromResult(false),
-                () => Task.FromResult(new { IsSuccess = false }),
                 () => Task.FromResult(Results.BadRequest()),
                 () => shop.Services.GetRequiredService<Saga<int>>().StartAsync(30),
             ],

@@ -7,9 +7,8 @@ namespace Sampan.Sagas.EntityFrameworkCore.Tests;
 [Trait("Level", "Slow")]
 public sealed class MySqlTests(Databases databases)
 {
-    [MariaDbTheory]
-    [InlineData(Access.MySqlConnection)]
-    [InlineData(Access.MySqlContext)]
+    [Theory]
+    [OnDatabases(Only = "MariaDb MySql")]
     public async Task Many_sagas_change_one_account(Access access)
     {
         var bank = await databases.CreateAsync(access);
@@ -18,13 +17,12 @@ public sealed class MySqlTests(Databases databases)
         Assert.Equal("-8900", await bank.ReadBalanceAsync());
     }
 
-    [MariaDbTheory]
-    [InlineData(Access.MySqlConnection)]
-    [InlineData(Access.MySqlContext)]
+    [Theory]
+    [OnDatabases(Only = "MariaDb MySql")]
     public async Task Calls_that_wait_for_a_failing_call_survive_their_deadlock(Access access)
     {
-        const string Waits = "select variable_value from information_schema.global_status "
-            + "where variable_name = 'innodb_row_lock_current_waits'";
+        const string Waits =
+            "select `count` from information_schema.innodb_metrics where name = 'lock_row_lock_current_waits'";
         var (bank, call) = (await databases.CreateAsync(access), Bank.NewCall());
         Task<SagaAnswer>[] others = [];
         await Assert.ThrowsAsync<IOException>(() => bank.CallAsync(call, async () =>
@@ -42,8 +40,8 @@ public sealed class MySqlTests(Databases databases)
         Assert.Equal("70", await bank.ReadBalanceAsync());
     }
 
-    [MariaDbTheory]
-    [InlineData(Access.MySqlConnection)]
+    [Theory]
+    [OnDatabases(Only = "MariaDbConnection MySqlConnection")]
     public async Task Keys_are_compared_exactly_and_never_cut(Access access)
     {
         var bank = await databases.CreateAsync(access);

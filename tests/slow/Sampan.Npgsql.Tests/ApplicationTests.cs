@@ -60,11 +60,14 @@ public sealed class ApplicationTests(Site site) : IDisposable
             0, await SampanAsync(cluster, "sagas", "signal", "--name=pay", "--step=approval", "--user=root:pw"));
         await SeenAsync(_log.WhenAsync("belongs to a removed tenant"));
 
-        // A message belongs to the tenant whose database stores it.
+        // With an entered tenant and the database of another one, the code must say whose message it is.
         using (app.Services.GetRequiredService<CurrentTenant>().Enter("globex"))
         {
             await using var books = all.CreateDbContext("acme");
             books.Send("payments", 7, key: null);
+            await Assert.ThrowsAsync<InvalidOperationException>(() => books.SaveChangesAsync());
+            books.ChangeTracker.Clear();
+            books.Send("payments", 7, key: null, new() { Tenant = "acme" });
             await books.SaveChangesAsync();
             Assert.Equal("acme 7", await NextAsync());
             var current = app.Services.GetRequiredService<CurrentTenant>();

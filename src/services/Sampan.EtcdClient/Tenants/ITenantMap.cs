@@ -17,6 +17,9 @@ internal interface ITenantMap
     /// <summary>Returns the tenant that has a name now. An unknown one has no identity.</summary>
     Tenant Describe(string name);
 
+    /// <summary>Returns the shard of a tenant or a user. Throws if the tenant is unknown or suspended.</summary>
+    string ShardOf(string key) => key;
+
     /// <summary>Whether the tenant with this name is suspended.</summary>
     bool IsSuspended(string name);
 

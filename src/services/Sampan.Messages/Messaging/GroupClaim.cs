@@ -80,7 +80,7 @@ internal sealed class GroupClaim(
                 .Where(other => other.Lease != 0 && !string.Equals(other.Text, Root, StringComparison.Ordinal))
                 .Select(other => $"The consumer group {group} is used with the Root {Root} and with the Root "
                     + $"{PlainText.Name(other.Text)}, so each environment takes messages of the other. Set "
-                    + $"{QueueClient.PrefixSetting} in one of them, for example to \"staging-\".").FirstOrDefault();
+                    + $"{MessageFormat.PrefixSetting} in one of them, for example to \"staging-\".").FirstOrDefault();
         }
 
         _claimedLease = lease;

@@ -4,8 +4,8 @@ using Sampan.Base;
 
 namespace Sampan.Messaging;
 
-/// <summary>The handlers of one topic in one consumer group. Each message goes to one of them. Any thread.</summary>
-internal sealed class HandlerGroup(QueueClient client, HandlerSettings settings)
+/// <summary>The handlers of one topic in one consumer group. Any thread.</summary>
+internal sealed class HandlerGroup(IServiceProvider services, QueueClient client, HandlerSettings settings)
 {
     // Any client can invent types.
     private const int ReportedMax = 100;
@@ -13,57 +13,102 @@ internal sealed class HandlerGroup(QueueClient client, HandlerSettings settings)
     // The handler of a type without a name, such as JsonElement, gets the messages that no other handler gets.
     private const string Others = "";
 
-    private readonly Dictionary<string, Call> _calls = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Call> _callsOfDerived = new(StringComparer.Ordinal);
+    private readonly List<Entry> _entries = [];
     private readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
 
-    /// <summary>Calls a handler once.</summary>
-    public delegate Task Call(ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken stop);
+    private bool CallsAll => client.Defaults.Has(DefaultCase.SeveralMatchingHandlers);
 
-    /// <summary>Adds a handler before the first message. Throws if another one would get the same messages.</summary>
-    public void Add(Type type, Call call)
+    /// <summary>
+    /// Adds a handler before the first message. Throws if it cannot share the group with another one.
+    /// </summary>
+    public void Add(IHandlerCall handler)
     {
-        if (!_calls.TryAdd(MessageTypes.IsNamed(type, client.Json) ? MessageTypes.NameOf(type) : Others, call))
+        var type = handler.Message;
+        var name = MessageTypes.IsNamed(type, client.Json) ? MessageTypes.NameOf(type) : Others;
+        foreach (var other in _entries)
         {
-            throw new InvalidOperationException(
-                $"Two handlers of \"{settings.Topic}\" in the consumer group \"{settings.Group}\" would get the "
-                + $"messages for {MessageTypes.NameOf(type)}. To call both, add .Group(\"NAME\") to one of them.");
+            if (string.Equals(other.Name, name, StringComparison.Ordinal))
+            {
+                RequireSameMessages(other.Handler, handler, name);
+            }
+
+            var read = other.Handler.Message;
+            var isRelated = read.IsAssignableFrom(type) || type.IsAssignableFrom(read);
+            var sharesMessages = isRelated && (name is Others) == (other.Name is Others);
+            if (sharesMessages && other.Handler.Transaction is not null && handler.Transaction is not null)
+            {
+                HandlerChoice.TransactionOf([other.Handler, handler]);
+            }
         }
 
-        foreach (var derived in MessageTypes.DerivedOf(type, client.Json).Where(_ => type.IsInterface))
+        var derived = type.IsInterface ? MessageTypes.DerivedOf(type, client.Json).Select(MessageTypes.NameOf) : [];
+        _entries.Add(new Entry(handler, name, [.. derived]));
+    }
+
+    /// <summary>Calls the handlers of a message's type, or rejects the message.</summary>
+    public async Task CallAsync(ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken stop)
+    {
+        var handlers = HandlerChoice.Select(FindMatching(MessageTypes.Read(received.Message)), CallsAll);
+        await new Delivery(services, received, settings.Name, attempt).CallAsync(handlers, stop).ConfigureAwait(false);
+    }
+
+    private void RequireSameMessages(IHandlerCall first, IHandlerCall second, string name)
+    {
+        var group = $"\"{settings.Topic}\" in the consumer group \"{settings.Group}\"";
+        if (name is not Others && first.Message != second.Message)
         {
-            _callsOfDerived.TryAdd(MessageTypes.NameOf(derived), call);
+            throw new InvalidOperationException(
+                $"The handlers of {group} read {first.Message.FullName} and {second.Message.FullName}, whose messages "
+                + $"have the same name {name}. Give one class another name with [MessageType(\"NAME\")].");
+        }
+
+        if (first.Handler == second.Handler || HandlerChoice.Select([first, second], CallsAll).Count < 2)
+        {
+            throw new InvalidOperationException(
+                $"Two handlers of {group} would get the messages for {MessageTypes.NameOf(second.Message)}. To call "
+                + "both, add .Group(\"NAME\") to one of them.");
         }
     }
 
-    /// <summary>Calls the handler of a message's type, or rejects the message.</summary>
-    public Task CallAsync(ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken stop)
+    private List<IHandlerCall> FindMatching(string[] names)
     {
-        var names = MessageTypes.Read(received.Message);
-        var call = names.Append(Others)
-            .Select(name => _calls.GetValueOrDefault(name) ?? _callsOfDerived.GetValueOrDefault(name))
-            .FirstOrDefault(found => found is not null);
-        if (call is not null)
+        // A handler of a class precedes one of an interface that lists the class.
+        var matching = names
+            .SelectMany(name => Named(name).Concat(
+                _entries.Where(one => one.Derived.Contains(name, StringComparer.Ordinal)).Select(one => one.Handler)))
+            .Distinct().ToList();
+        if (matching.Count > 0)
         {
-            return call(received, attempt, stop);
+            return matching;
         }
 
-        var type = names is [var own, ..] ? PlainText.Name(own) : null;
-        if (_calls.Count > 1 || (type is not null && client.Defaults.Has(DefaultCase.OtherMessageType)))
+        var others = Named(Others).ToList();
+        return others.Count > 0 ? others : FindForUnknown(names is [var own, ..] ? PlainText.Name(own) : null);
+    }
+
+    private List<IHandlerCall> FindForUnknown(string? type)
+    {
+        var handled = _entries.Select(one => one.Name).Distinct(StringComparer.Ordinal).ToList();
+        if (handled.Count > 1 || (type is not null && client.Defaults.Has(DefaultCase.OtherMessageType)))
         {
-            return Task.FromException(new RejectedMessageException(
+            throw new RejectedMessageException(
                 $"The message has {(type is null ? "no type" : $"the type {type}")}, but the handlers read "
-                + $"{string.Join(", ", _calls.Keys)}. Add a handler of JsonElement for all other messages."));
+                + $"{string.Join(", ", handled)}. Add a handler of JsonElement for all other messages.");
         }
 
         // With the defaults of 0.2, the sender and the only handler can have different names for the same class.
-        var only = _calls.Single();
         if (type is not null && !_reported.ContainsKey(type) && _reported.Count < ReportedMax
             && _reported.TryAdd(type, value: true))
         {
-            Log.OtherType(client.Logger, type, settings.Topic, only.Key);
+            Log.OtherType(client.Logger, type, settings.Topic, handled[0]);
         }
 
-        return only.Value(received, attempt, stop);
+        return [.. Named(handled[0])];
     }
+
+    private IEnumerable<IHandlerCall> Named(string name) =>
+        _entries.Where(one => string.Equals(one.Name, name, StringComparison.Ordinal)).Select(one => one.Handler);
+
+    // Derived has the names of the classes that implement the handler's interface.
+    private sealed record Entry(IHandlerCall Handler, string Name, string[] Derived);
 }

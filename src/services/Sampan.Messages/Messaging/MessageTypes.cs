@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -37,11 +38,23 @@ internal static class MessageTypes
     public static bool IsAnyJson(Type type) =>
         type == typeof(object) || (Nullable.GetUnderlyingType(type) ?? type).Assembly == typeof(JsonElement).Assembly;
 
-    /// <summary>Returns a name such as <c>Placed</c>, <c>Order.Placed</c> or <c>Changed[Order]</c>.</summary>
-    public static string NameOf(Type type) => Nullable.GetUnderlyingType(type) is { } inner
-        ? NameOf(inner)
-        : (type.DeclaringType is { } outer ? $"{NameOf(outer)}." : null) + type.Name.Split('`')[0]
-            + (type.GenericTypeArguments is [_, ..] parts ? $"[{string.Join(',', parts.Select(NameOf))}]" : null);
+    /// <summary>
+    /// Returns the name that the type states, or one such as <c>Placed</c>, <c>Order.Placed</c> or
+    /// <c>Changed[Order]</c>.
+    /// </summary>
+    public static string NameOf(Type type)
+    {
+        if (Nullable.GetUnderlyingType(type) is { } inner)
+        {
+            return NameOf(inner);
+        }
+
+        var name = StatedNameOf(type) ?? OwnNameOf(type);
+        return type.GenericTypeArguments is [_, ..] parts ? $"{name}[{string.Join(',', parts.Select(NameOf))}]" : name;
+    }
+
+    /// <summary>Whether a type has a <see cref="MessageTypeAttribute"/>.</summary>
+    public static bool HasStatedName(Type type) => StatedNameOf(type) is not null;
 
     /// <summary>Returns the types that <c>[JsonDerivedType]</c> declares for a type.</summary>
     public static IEnumerable<Type> DerivedOf(Type type, JsonSerializerOptions json) =>
@@ -64,5 +77,25 @@ internal static class MessageTypes
 
         return JsonElement.Parse(text) is { ValueKind: JsonValueKind.Object } value
             && !value.TryGetProperty(options.TypeDiscriminatorPropertyName, out _) ? derived : declared;
+    }
+
+    private static string OwnNameOf(Type type) =>
+        (type.DeclaringType is { } outer ? $"{OwnNameOf(outer)}." : null) + type.Name.Split('`')[0];
+
+    private static string? StatedNameOf(Type type)
+    {
+        if (type.GetCustomAttribute<MessageTypeAttribute>(inherit: false) is not { } stated)
+        {
+            return null;
+        }
+
+        if (stated.Name is null || !MessageHeaders.IsId(stated.Name) || stated.Name.Any(char.IsWhiteSpace))
+        {
+            throw new InvalidOperationException(
+                $"[MessageType] of {type.Name} is \"{PlainText.Name($"{stated.Name}")}\"; it must have 1 to 200 "
+                + "characters, without spaces.");
+        }
+
+        return stated.Name;
     }
 }

@@ -1,24 +1,56 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using Sampan.Inbox;
 using Sampan.Json;
+using Sampan.SqlTransactions;
 using Sampan.Tenants;
+using Sampan.Transactional;
 
 namespace Sampan.Messaging;
 
 /// <summary>Turns values into messages with the tenant and the trace of the calling code. Any thread.</summary>
-internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
+internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants, InboxAttempts attempts, int batchBytes)
 {
     // The rest of the cluster's limit of 1 MiB is left for the headers of retries and dead letters.
     private const int BytesMax = 1_000_000;
     private const int ReserveBytes = (1 << 20) - BytesMax;
 
-    private readonly LosslessJson _json = new(client.Json);
+    // An application can derive the names of its topics from its data.
+    private const int ClassesMax = 10_000;
+
+    private readonly LosslessJson _json = new(format.Json);
+
+    // The class that transactions have sent with each name.
+    private readonly ConcurrentDictionary<(string Topic, string Name), Type> _classes = [];
+
+    /// <summary>
+    /// Adds a message to a transaction. Returns false if the calling task has outlived the transaction, and the
+    /// transaction has committed.
+    /// </summary>
+    public Task<bool> TryJoinAsync<T>(
+        RunningTransaction transaction, string topic, T value, string? key, MessageOptions options)
+    {
+        if (transaction is not PendingOutbox outbox)
+        {
+            return transaction.RefuseAsync();
+        }
+
+        var message = Write(topic, value, key, options);
+        if (message.TenantChoice == TenantChoice.Entered)
+        {
+            // The entered tenant has also selected the database, so a different one was entered for this message.
+            message.TenantChoice = TenantChoice.Stated;
+        }
+
+        RequireOwnName(message.Topic, DerivedValues.ClassOf(value));
+        return outbox.TryAddAsync(message);
+    }
 
     /// <summary>Returns the message, or throws an <see cref="ArgumentException"/> for a wrong argument.</summary>
     public OutgoingMessage Write<T>(string topic, T value, string? key, MessageOptions options)
     {
-        topic = TopicNames.Check(client.Prefix + TopicNames.Check(topic, nameof(topic)), nameof(topic));
+        topic = TopicNames.Check(format.Prefix + TopicNames.Check(topic, nameof(topic)), nameof(topic));
         ArgumentNullException.ThrowIfNull(options);
         options.Validate();
         var bytes = value is null ? null : !options.IsRaw ? _json.Write(value) : value switch
@@ -29,7 +61,7 @@ internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
                 $"The raw value is a {value.GetType().Name}; it must be a byte[] or a string.", nameof(value)),
         };
         var size = Encoding.UTF8.GetByteCount(key ?? string.Empty) + (bytes?.Length ?? 0);
-        var limit = options.Delay is null ? Math.Max(BytesMax, client.MessageBytesMax - ReserveBytes) : BytesMax;
+        var limit = options.Delay is null ? Math.Max(BytesMax, batchBytes - ReserveBytes) : BytesMax;
         if (size > limit)
         {
             var advice = options.Delay is null
@@ -41,7 +73,7 @@ internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
         }
 
         var headers = options.Headers?.ToDictionary(StringComparer.Ordinal) ?? new(StringComparer.Ordinal);
-        Add(MessageHeaders.Type, MessageTypes.HeaderOf(DerivedValues.ClassOf(value), client.Json));
+        Add(MessageHeaders.Type, MessageTypes.HeaderOf(DerivedValues.ClassOf(value), format.Json));
         Add(MessageHeaders.TraceParent, Activity.Current?.Id);
         Add(MessageHeaders.Baggage, Baggage.ReadCurrent());
         var derived = options.Id is null ? attempts.NextId(topic, key, bytes) : null;
@@ -55,8 +87,10 @@ internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
             Value = bytes,
             Headers = headers,
             Delay = options.Delay,
+            IsRaw = options.IsRaw,
+            TenantChoice = ChoiceOf(options),
         };
-        if (client.Tenants.Find() is { } tenant)
+        if ((options.Tenant is { } stated ? tenants.Describe(stated) : tenants.Find()) is { } tenant)
         {
             message.SetTenant(tenant);
         }
@@ -64,5 +98,37 @@ internal sealed class MessageWriter(QueueClient client, InboxAttempts attempts)
         return message;
 
         void Add(string name, string? text) => _ = text is not null && headers.TryAdd(name, text);
+    }
+
+    private TenantChoice ChoiceOf(MessageOptions options)
+    {
+        if (options.Tenant is not null)
+        {
+            return TenantChoice.Stated;
+        }
+
+        return tenants.IsChosen ? TenantChoice.Entered : TenantChoice.Inherited;
+    }
+
+    // A handler of one class would also get the messages of the other, and handle the same event twice.
+    private void RequireOwnName(string topic, Type type)
+    {
+        if (!MessageTypes.IsNamed(type, format.Json))
+        {
+            return;
+        }
+
+        var name = MessageTypes.NameOf(type);
+        if (!_classes.TryGetValue((topic, name), out var first))
+        {
+            first = _classes.Count < ClassesMax ? _classes.GetOrAdd((topic, name), type) : type;
+        }
+
+        if (first != type && !(MessageTypes.HasStatedName(first) && MessageTypes.HasStatedName(type)))
+        {
+            throw new InvalidOperationException(
+                $"{first.FullName} and {type.FullName} have the same name {name} in the topic {topic}, so handlers "
+                + "cannot tell them apart. Give one class another name with [MessageType(\"NAME\")].");
+        }
     }
 }

@@ -1,15 +1,18 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Confluent.Kafka;
+using Sampan.Records;
 using Sampan.Tenants;
+using Sampan.Transactional;
 
 namespace Sampan.Messaging;
 
 /// <summary>A message that is ready to be sent. The outbox stores it as JSON, so the names never change.</summary>
 internal sealed class OutgoingMessage
 {
-    /// <summary>The format of the JSON.</summary>
+    /// <summary>The format of the JSON: 1 for a message, and 2 for the start or the signal of a saga.</summary>
     public int Format { get; init; } = 1;
 
     public required string Topic { get; init; }
@@ -31,6 +34,81 @@ internal sealed class OutgoingMessage
     public required Dictionary<string, string> Headers { get; init; }
 
     public TimeSpan? Delay { get; init; }
+
+    /// <summary>
+    /// The <see cref="SagaOrder"/> of format 2. Earlier releases leave such a row to other instances.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JsonElement? Saga { get; init; }
+
+    /// <summary>Whether the value is not JSON.</summary>
+    [JsonIgnore]
+    public bool IsRaw { get; init; }
+
+    /// <summary>How the application has chosen the tenant.</summary>
+    [JsonIgnore]
+    public TenantChoice TenantChoice { get; set; }
+
+    /// <summary>Returns the row for the start or the signal of a saga.</summary>
+    /// <remarks>
+    /// A signal can precede its start, so the start has no key, and never waits for the signal's row.
+    /// </remarks>
+    public static OutgoingMessage Of(SagaOrder order) => new()
+    {
+        Format = 2,
+        Topic = $"sagas/{order.Name}",
+        Id = Guid.NewGuid().ToString(),
+        Key = order.Start is null ? $"{order.Id}/{order.Step}/{order.Tenant}" : null,
+        Headers = new(StringComparer.Ordinal),
+        Saga = JsonSerializer.SerializeToElement(order, SagaJson.Readable.SagaOrder),
+        TenantChoice = TenantChoice.Stated,
+    };
+
+    /// <summary>Reads a row; null if this version cannot.</summary>
+    public static OutgoingMessage? Parse(string text)
+    {
+        try
+        {
+            var message = JsonSerializer.Deserialize<OutgoingMessage>(text, JsonSerializerOptions.Web);
+            if (message is not { Topic: not null, Id: not null, Headers: not null })
+            {
+                return null;
+            }
+
+            return message.Format == (message.ReadOrder() is null ? 1 : 2) ? message : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Returns the start or the signal of a saga; null for a message.</summary>
+    public SagaOrder? ReadOrder() => Saga?.Deserialize(SagaJson.Readable.SagaOrder);
+
+    /// <summary>
+    /// Gives the message to the tenant whose database stores it, unless the application has chosen one.
+    /// </summary>
+    /// <param name="owner">The tenant of the database.</param>
+    /// <param name="isNew">Whether the caller is the migration of that tenant, whichever tenant has begun it.</param>
+    public void SetOwner(Tenant owner, bool isNew)
+    {
+        if (TenantChoice == TenantChoice.Stated)
+        {
+            return;
+        }
+
+        var own = Tenant.Parse(Headers.GetValueOrDefault(SagaCall.TenantHeaderName));
+        if (TenantChoice == TenantChoice.Entered && !isNew && own is { IsUser: false }
+            && !string.Equals(own.Name, owner.Name, StringComparison.Ordinal))
+        {
+            throw new InvalidOperationException(
+                $"The code has entered the tenant \"{PlainText.Name(own.Name)}\", but sends a message for {Topic} from "
+                + $"the database of \"{owner.Name}\". State whose message it is with MessageOptions.Tenant.");
+        }
+
+        SetTenant(owner);
+    }
 
     /// <summary>Sets the tenant. Two tenants can choose the same ID, so the stored one begins with the name.</summary>
     public void SetTenant(Tenant tenant)

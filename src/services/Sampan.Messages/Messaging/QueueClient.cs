@@ -2,14 +2,10 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Text.Json;
-using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Confluent.Kafka;
-using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 using Sampan.Base;
 using Sampan.Connections;
 
@@ -18,12 +14,6 @@ namespace Sampan.Messaging;
 /// <summary>The settings and the producer that the sender and all handlers of an application share.</summary>
 internal sealed class QueueClient : IDisposable
 {
-    /// <summary>The setting with the beginning of all names of topics and consumer groups.</summary>
-    public const string PrefixSetting = "SampanServices:TopicPrefix";
-
-    // The largest batch that a topic can allow.
-    private const int BatchBytesMax = (64 << 20) + (64 << 10);
-
     private readonly EtcdConnection _cluster;
     private readonly Action<ProducerConfig>[] _changes;
     private readonly string[] _addresses;
@@ -38,28 +28,14 @@ internal sealed class QueueClient : IDisposable
         var cluster = SampanMessageExtensions.ClusterOf(provider).Connection;
         var addresses = provider.GetService<IConfiguration>()?.GetSection(KafkaSettings.Addresses).AsEnumerable() ?? [];
         (_cluster, _addresses) = (cluster, [.. addresses.Select(setting => setting.Value).OfType<string>()]);
-        Prefix = provider.GetService<IConfiguration>()?[PrefixSetting]?.Trim() is { Length: > 0 } prefix
-            ? TopicNames.Check(prefix, PrefixSetting)
-            : string.Empty;
+        var format = provider.GetRequiredService<MessageFormat>();
+        Prefix = format.Prefix;
+        Json = format.Json;
         _changes = [.. provider.GetServices<ProducerChange>().Select(change => change.Apply)];
         (Tenants, Stalls) = (provider.GetRequiredService<CurrentTenant>(), provider.GetRequiredService<Stalls>());
         (Time, Activities) = (cluster.Time, cluster.Activities);
-        Logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Messages");
+        Logger = SampanMessageExtensions.LoggerOf(provider);
         _log = new ClientLog(Logger, Time);
-        if (cluster.Root is not "/sampan" && Prefix.Length == 0)
-        {
-            // A prefix that is derived from the root would silently abandon the topics of an existing service.
-            if (Defaults.Has(DefaultCase.MissingTopicPrefix)
-                && provider.GetService<IConfiguration>()?[PrefixSetting] is null)
-            {
-                throw new InvalidOperationException(
-                    $"The Root is {cluster.Root}, but {PrefixSetting} is missing, so all environments would share "
-                    + "their topics. Set a prefix such as \"staging-\", or \"\" to keep the shared topics.");
-            }
-
-            Log.SharedTopics(Logger, cluster.Root, PrefixSetting);
-        }
-
         Durations = cluster.Meter.CreateHistogram(
             "sampan.message.duration",
             "s",
@@ -67,14 +43,6 @@ internal sealed class QueueClient : IDisposable
             tags: null,
             new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60] });
 
-        // Without these checks, a member that was renamed in a new version would silently be 0 or null.
-        var json = provider.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
-        Json = new JsonSerializerOptions(json)
-        {
-            RespectRequiredConstructorParameters = true,
-            RespectNullableAnnotations = true,
-            TypeInfoResolver = json.TypeInfoResolver?.WithAddedModifier(RequireProperties),
-        };
         _producer = new(() => DescribeProducer(isSingle: false), CreateRenewal());
         _singleProducer = new(() => DescribeProducer(isSingle: true), CreateRenewal());
 
@@ -86,7 +54,7 @@ internal sealed class QueueClient : IDisposable
         }
     }
 
-    /// <summary>The value of <see cref="PrefixSetting"/>; empty if there is none.</summary>
+    /// <inheritdoc cref="MessageFormat.Prefix"/>
     public string Prefix { get; }
 
     /// <summary>The largest batch that the sender is configured for.</summary>
@@ -197,20 +165,6 @@ internal sealed class QueueClient : IDisposable
         _singleProducer.Dispose();
     }
 
-    // A property can be missing if it is nullable, or if a sender with the same type can omit it.
-    private static void RequireProperties(JsonTypeInfo type)
-    {
-        var omitsDefaults = type.Options.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingDefault;
-        foreach (var property in type.Properties)
-        {
-            property.IsRequired |= !omitsDefaults && property is
-            {
-                Get: not null, Set: not null, IsSetNullable: false,
-                AssociatedParameter: null, ShouldSerialize: null, IsExtensionData: false,
-            };
-        }
-    }
-
     // The client's own errors name neither the topic nor the reason that the cluster gave.
     private static string? Explain(ErrorCode code, string topic, bool isDelayed) => code switch
     {
@@ -250,13 +204,13 @@ internal sealed class QueueClient : IDisposable
         {
             EnableIdempotence = true,
             LingerMs = 1,
-            MessageMaxBytes = 1 << 20,
+            MessageMaxBytes = MessageFormat.DefaultBatchBytes,
             MessageTimeoutMs = 30_000,
             Partitioner = Partitioner.Murmur2Random, // as in the cluster's delays, and in Java's client
         };
         KafkaSettings.Change(config, _changes);
-        MessageBytesMax = Math.Min(config.MessageMaxBytes ?? 0, BatchBytesMax);
-        config.MessageMaxBytes = isSingle ? BatchBytesMax : config.MessageMaxBytes;
+        MessageBytesMax = Math.Min(config.MessageMaxBytes ?? 0, MessageFormat.BatchBytesMax);
+        config.MessageMaxBytes = isSingle ? MessageFormat.BatchBytesMax : config.MessageMaxBytes;
         config.BatchNumMessages = isSingle ? 1 : config.BatchNumMessages;
         return new ProducerBuilder<byte[]?, byte[]?>(config).SetLogHandler((_, line) => Write(line));
     }

@@ -14,7 +14,7 @@ internal static class MySqlKeys
     private const int IndexIsNewer = 159;
 
     // The rows of sampan_outbox_keys below this number are the locks that keys share.
-    private const int FirstKey = 1024;
+    private const int FirstKey = KeyLocks.BucketCount;
     private const int KeyRowsMax = 10_000;
     private const int BatchRows = 1000;
 
@@ -23,18 +23,18 @@ internal static class MySqlKeys
     /// An instance locks either the bucket of a key exclusively, or the key's own row while it shares the lock of the
     /// bucket. So both kinds of instance together keep the order of a key.
     /// </remarks>
-    public static async Task LockAsync(OutboxTable table, IEnumerable<long> hashes, IReadOnlyList<long> buckets)
+    public static async Task LockAsync(Sql sql, KeyLocks locks, bool hasKeyRows)
     {
-        var (rows, prefix) = (buckets, string.Empty);
-        if (table.HasKeyRows)
+        var (rows, prefix) = (locks.Buckets, string.Empty);
+        if (hasKeyRows)
         {
-            rows = [.. hashes.Select(hash => FirstKey + ((hash & long.MaxValue) % (int.MaxValue - FirstKey)))];
+            rows = [.. locks.Keys.Select(hash => FirstKey + ((hash & long.MaxValue) % (int.MaxValue - FirstKey)))];
 
             // MariaDB would abort a transaction that locks a row which is newer than its first read.
-            prefix = await table.ReadTextAsync($"show variables like '{Isolation}'").ConfigureAwait(false) is null
+            prefix = await sql.ReadTextAsync($"show variables like '{Isolation}'").ConfigureAwait(false) is null
                 ? string.Empty
                 : $"set statement {Isolation} = off for ";
-            await table.ExecuteAsync($"{prefix}insert ignore into {Keys} values ({string.Join("),(", buckets)})")
+            await sql.ExecuteAsync($"{prefix}insert ignore into {Keys} values ({string.Join("),(", locks.Buckets)})")
                 .ConfigureAwait(false);
         }
 
@@ -42,7 +42,7 @@ internal static class MySqlKeys
         {
             try
             {
-                await table
+                await sql
                     .ExecuteAsync($"{prefix}insert into {Keys} values ({row}) on duplicate key update bucket = bucket")
                     .ConfigureAwait(false);
             }
@@ -57,22 +57,22 @@ internal static class MySqlKeys
     public static async Task CleanAsync(DbConnection connection, CancellationToken stop)
     {
         var keys = $"select bucket from {Keys} where bucket >= {FirstKey}";
-        var hasMore = await new OutboxTable(connection, transaction: null, stop)
-            .ExecuteAsync($"{keys} limit 1 offset {KeyRowsMax}").ConfigureAwait(false) is not null;
+        var hasMore = await new Sql(connection, transaction: null, stop)
+            .ReadNumberAsync($"{keys} limit 1 offset {KeyRowsMax}").ConfigureAwait(false) is not null;
         while (hasMore)
         {
             // This level does not lock the gaps into which other transactions insert their keys.
             var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, stop)
                 .ConfigureAwait(false);
             await using var ending = transaction.ConfigureAwait(false);
-            var table = new OutboxTable(connection, transaction, stop);
-            var free = await table.ReadNumbersAsync($"{keys} limit {BatchRows} for update skip locked")
+            var sql = Sql.In(transaction, stop);
+            var free = await sql.ReadNumbersAsync($"{keys} limit {BatchRows} for update skip locked")
                 .ConfigureAwait(false);
             if (free.Count > 0)
             {
                 // For a list of keys, the database may scan the table, and would then wait for the locked rows.
                 var deletions = free.Select(key => $"delete from {Keys} where bucket = {key}");
-                await table.ExecuteAsync(string.Join(';', deletions)).ConfigureAwait(false);
+                await sql.ExecuteAsync(string.Join(';', deletions)).ConfigureAwait(false);
             }
 
             await transaction.CommitAsync(stop).ConfigureAwait(false);

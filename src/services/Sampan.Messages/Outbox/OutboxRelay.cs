@@ -131,17 +131,17 @@ internal sealed class OutboxRelay(
         async Task LookAsync(DbConnection connection)
         {
             await Schemas.LearnAsync(source, name, connection, limit.Token).ConfigureAwait(false);
-            var table = new OutboxTable(connection, transaction: null, limit.Token);
+            var table = new OutboxTable(connection, transaction: null, limit.Token, source.Dialect);
             if (await table.ReadBoundsAsync().ConfigureAwait(false) is not null)
             {
                 Expect(source, name, []);
             }
 
-            if (Defaults.Has(DefaultCase.MySqlLockPerKey) && OutboxDialect.Of(connection) == OutboxDialect.MySql)
+            if (Defaults.Has(DefaultCase.MySqlLockPerKey) && table.Dialect == SqlDialect.MySql)
             {
                 var cleaning = MySqlKeys.CleanAsync(connection, limit.Token);
                 if (await Failures.OfAsync(cleaning).ConfigureAwait(false) is DbException failure
-                    && !OutboxDialect.IsTableMissing(failure))
+                    && !table.Dialect.IsTableMissing(failure))
                 {
                     Log.KeysNotCleaned(logger, name, PlainText.Line(failure.Message));
                 }
@@ -193,7 +193,7 @@ internal sealed class OutboxRelay(
         await _slots.EnterAsync((name, false), stop).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(_passLimit, Time);
         using var link = stop.Register(limit.Cancel);
-        var pass = new RelayPass(backlog, Time, limit.Token);
+        var pass = new RelayPass(backlog, Time, limit.Token) { Dialect = source.Dialect };
         var failure = await Failures.OfAsync(source.UseAsync(name, pass.RunAsync, limit.Token)).ConfigureAwait(false);
         _slots.Leave((name, false));
         stop.ThrowIfCancellationRequested();

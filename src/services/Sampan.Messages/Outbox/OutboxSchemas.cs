@@ -22,12 +22,12 @@ internal sealed class OutboxSchemas
     /// <summary>Reads the schema from a connection of the relay.</summary>
     public async Task LearnAsync(IOutboxSource source, string name, DbConnection connection, CancellationToken stop)
     {
-        if (OutboxDialect.Of(connection) == OutboxDialect.Postgres)
+        if (source.DialectOf(connection) == SqlDialect.Postgres)
         {
-            var table = new OutboxTable(connection, transaction: null, stop);
+            var sql = new Sql(connection, transaction: null, stop);
             _places[(source, name)] = new Place(
-                await table.ReadTextAsync(PathSql).ConfigureAwait(false),
-                await table.ReadTextAsync(SchemaSql).ConfigureAwait(false));
+                await sql.ReadTextAsync(PathSql).ConfigureAwait(false),
+                await sql.ReadTextAsync(SchemaSql).ConfigureAwait(false));
         }
     }
 
@@ -36,12 +36,12 @@ internal sealed class OutboxSchemas
         _places.Keys.Except(databases).ToList().ForEach(gone => _places.TryRemove(gone, out _));
 
     /// <summary>Returns the schema that a transaction must name; null if it has the search path of the relay.</summary>
-    public async Task<string?> FindAsync(IOutboxSource source, string name, OutboxTable own, CancellationToken stop)
+    public async Task<string?> FindAsync(IOutboxSource source, string name, Sql own, CancellationToken stop)
     {
         if (!_places.ContainsKey((source, name)))
         {
             // The pool may have no second connection, so one is opened only if the application has changed the path.
-            if (await own.ExecuteAsync(IsChangedSql).ConfigureAwait(false) == 0)
+            if (await own.ReadNumberAsync(IsChangedSql).ConfigureAwait(false) == 0)
             {
                 return null;
             }

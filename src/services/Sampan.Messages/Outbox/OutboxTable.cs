@@ -1,8 +1,5 @@
-using System.Buffers.Binary;
+using System.Data;
 using System.Data.Common;
-using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using Sampan.Messaging;
 
@@ -17,7 +14,8 @@ namespace Sampan.Outbox;
 /// <item>The relay always reads from the first row, and sends the rows of a key one after the other.</item>
 /// </list>
 /// </remarks>
-internal sealed class OutboxTable(DbConnection connection, DbTransaction? transaction, CancellationToken stop)
+internal sealed class OutboxTable(
+    DbConnection connection, DbTransaction? transaction, CancellationToken stop, SqlDialect? dialect = null)
 {
     /// <summary>How many rows one read returns at most.</summary>
     public const int RowsMax = 256;
@@ -27,14 +25,11 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
 
     private const string Name = "sampan_outbox";
 
-    // Keys share these locks in version 0.2, and in MySQL without a row for each key.
-    private const int Buckets = 1024;
+    /// <summary>The database.</summary>
+    public SqlDialect Dialect { get; } = dialect ?? BuiltInDialects.Of(connection);
 
-    // By default, PostgreSQL has room for this many locks for each connection. Rows as locks would have no limit, but
-    // their dead versions make a busy key ever slower while a backup runs.
-    private const int KeyLocksMax = 64;
-
-    private readonly OutboxDialect _dialect = OutboxDialect.Of(connection);
+    /// <summary>Executes other statements on the connection.</summary>
+    public Sql Sql { get; } = new(connection, transaction, stop);
 
     /// <summary>
     /// Whether MySQL locks a row for each key. InnoDB can abort a transaction that waits for a new row, which never
@@ -42,10 +37,13 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     /// </summary>
     public bool HasKeyRows { get; init; }
 
-    /// <summary>Creates the tables unless they exist.</summary>
-    public Task CreateAsync() => ExecuteAsync(_dialect.CreateSql);
+    /// <summary>Whether a transaction can create the table. In other databases, that may commit it.</summary>
+    public bool CreatesInTransaction => Dialect == SqlDialect.Postgres || Dialect == SqlDialect.Sqlite;
 
-    /// <summary>Inserts messages. It creates the table if the transaction can do that.</summary>
+    /// <summary>Creates the tables unless they exist.</summary>
+    public Task CreateAsync() => Sql.ExecuteAsync(Dialect.CreateOutboxSql);
+
+    /// <summary>Locks the keys of messages, and inserts them. It creates the table if the transaction can.</summary>
     /// <param name="messages">The messages.</param>
     /// <param name="schema">The quoted name of the table's schema; null if the connection decides.</param>
     public async Task InsertAsync(IReadOnlyList<OutgoingMessage> messages, string? schema)
@@ -56,14 +54,13 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
             await CreateInTransactionAsync(table).ConfigureAwait(false);
         }
 
-        await LockKeysAsync([.. messages.Where(one => one.Key is not null)]).ConfigureAwait(false);
+        await LockAsync(new KeyLocks(messages)).ConfigureAwait(false);
         foreach (var message in messages)
         {
-            await ExecuteAsync($"insert into {table} (topic, message) values (@topic, @message)", command =>
-            {
-                Add(command, "topic", message.Topic);
-                Add(command, "message", JsonSerializer.Serialize(message, JsonSerializerOptions.Web));
-            }).ConfigureAwait(false);
+            await Sql.ExecuteAsync(
+                $"insert into {table} (topic, message) values (@topic, @message)",
+                ("topic", message.Topic),
+                ("message", JsonSerializer.Serialize(message, JsonSerializerOptions.Web))).ConfigureAwait(false);
         }
     }
 
@@ -78,14 +75,12 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
 
         try
         {
-            var command = Create("select (select min(id) from sampan_outbox), (select max(id) from sampan_outbox)");
-            await using var closing = command.ConfigureAwait(false);
-            var reader = await command.ExecuteReaderAsync(stop).ConfigureAwait(false);
-            await using var ending = reader.ConfigureAwait(false);
-            await reader.ReadAsync(stop).ConfigureAwait(false);
-            return reader[0] is DBNull ? null : (reader.GetInt64(0), reader.GetInt64(1));
+            var rows = await Sql.ReadRowsAsync<(long, long)?>(
+                "select (select min(id) from sampan_outbox), (select max(id) from sampan_outbox)",
+                row => row.IsDBNull(0) ? null : (row.GetInt64(0), row.GetInt64(1))).ConfigureAwait(false);
+            return rows[0];
         }
-        catch (DbException failure) when (OutboxDialect.IsTableMissing(failure))
+        catch (DbException failure) when (Dialect.IsTableMissing(failure))
         {
             return null;
         }
@@ -93,115 +88,96 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
 
     /// <summary>Reads the IDs of the first rows. It is one query, so it sees no gap in the rows of a key.</summary>
     public Task<List<long>> ReadIdsAsync(int count) =>
-        ReadNumbersAsync($"select id from sampan_outbox order by id limit {ListOf([count])}");
-
-    /// <summary>Executes a query, and returns its first column.</summary>
-    public async Task<List<long>> ReadNumbersAsync(string sql)
-    {
-        var command = Create(sql);
-        await using var closing = command.ConfigureAwait(false);
-        var reader = await command.ExecuteReaderAsync(stop).ConfigureAwait(false);
-        await using var ending = reader.ConfigureAwait(false);
-        List<long> ids = [];
-        while (await reader.ReadAsync(stop).ConfigureAwait(false))
-        {
-            ids.Add(reader.GetInt64(0));
-        }
-
-        return ids;
-    }
+        Sql.ReadNumbersAsync($"select id from sampan_outbox order by id {Dialect.Limit(count)}");
 
     /// <summary>Reads rows in the order of their IDs, up to <see cref="CharactersMax"/>.</summary>
     public async Task<List<OutboxRow>> ReadAsync(IReadOnlyList<long> ids)
     {
         List<OutboxRow> rows = [];
-        if (ids.Count == 0)
+        var size = 0;
+        if (ids.Count > 0)
         {
-            return rows;
-        }
-
-        var command = Create($"select id, topic, message from sampan_outbox where id in ({ListOf(ids)}) order by id");
-        await using var closing = command.ConfigureAwait(false);
-        var reader = await command.ExecuteReaderAsync(stop).ConfigureAwait(false);
-        await using var ending = reader.ConfigureAwait(false);
-        for (var size = 0; size < CharactersMax && await reader.ReadAsync(stop).ConfigureAwait(false);)
-        {
-            var text = reader.GetString(2);
-            size += text.Length;
-            rows.Add(new(reader.GetInt64(0), reader.GetString(1), text.Length, Parse(text)));
+            var query = $"select id, topic, message from sampan_outbox where id in ({Sql.ListOf(ids)}) order by id";
+            await Sql.VisitAsync(query, Add).ConfigureAwait(false);
         }
 
         return rows;
+
+        bool Add(DbDataReader row)
+        {
+            var text = row.GetString(2);
+            rows.Add(new(row.GetInt64(0), row.GetString(1), text.Length, OutgoingMessage.Parse(text)));
+            size += text.Length;
+            return size < CharactersMax;
+        }
     }
 
     /// <summary>Deletes rows whose messages the cluster has acknowledged.</summary>
-    public Task DeleteAsync(IReadOnlyList<long> ids) =>
-        ids.Count == 0 ? Task.CompletedTask : ExecuteAsync($"delete from sampan_outbox where id in ({ListOf(ids)})");
-
-    /// <summary>Executes a query. Returns its first value if that is a text.</summary>
-    public async Task<string?> ReadTextAsync(string sql)
+    /// <remarks>
+    /// For a list of IDs, a database may scan the table. Unlike PostgreSQL and SQLite, InnoDB would then wait for the
+    /// row of any open transaction. So other databases get one statement for each row.
+    /// </remarks>
+    public async Task DeleteAsync(IReadOnlyList<long> ids)
     {
-        var command = Create(sql);
-        await using var closing = command.ConfigureAwait(false);
-        return await command.ExecuteScalarAsync(stop).ConfigureAwait(false) as string;
-    }
-
-    /// <summary>Executes a statement. Returns its first value if that is a number.</summary>
-    public async Task<long?> ExecuteAsync(string sql, Action<DbCommand>? addParameters = null)
-    {
-        var command = Create(sql);
-        await using var closing = command.ConfigureAwait(false);
-        addParameters?.Invoke(command);
-        return await command.ExecuteScalarAsync(stop).ConfigureAwait(false) switch
+        if (ids.Count == 0)
         {
-            int number => number,
-            long number => number,
-            _ => null,
-        };
-    }
-
-    // Instances of all releases must choose the same locks.
-    private static long HashOf(string text) =>
-        BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
-
-    private static string ListOf(IEnumerable<long> numbers) =>
-        string.Join(',', numbers.Select(number => number.ToString(CultureInfo.InvariantCulture)));
-
-    private static OutgoingMessage? Parse(string text)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize<OutgoingMessage>(text, JsonSerializerOptions.Web)
-                is { Format: 1, Topic: not null, Id: not null, Headers: not null } message ? message : null;
+            return;
         }
-        catch (JsonException)
+
+        if (Dialect == SqlDialect.Postgres || Dialect == SqlDialect.Sqlite)
         {
-            return null;
+            await Sql.ExecuteAsync($"delete from sampan_outbox where id in ({Sql.ListOf(ids)})").ConfigureAwait(false);
+            return;
+        }
+
+        if (transaction is not null)
+        {
+            await DeleteEachAsync(Sql, ids).ConfigureAwait(false);
+            return;
+        }
+
+        // One commit serves all rows. This level does not lock the gap of a row that another instance has deleted.
+        var own = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, stop).ConfigureAwait(false);
+        await using var ending = own.ConfigureAwait(false);
+        await DeleteEachAsync(Sql.In(own, stop), ids).ConfigureAwait(false);
+        await own.CommitAsync(stop).ConfigureAwait(false);
+    }
+
+    private async Task DeleteEachAsync(Sql sql, IReadOnlyList<long> ids)
+    {
+        var statementsMax = Dialect == SqlDialect.MySql ? RowsMax : 1;
+        var deletions = ids.Select(id => $"delete from sampan_outbox where id = {Sql.ListOf(id)}");
+        foreach (var statements in deletions.Chunk(statementsMax))
+        {
+            await sql.ExecuteAsync(string.Join(';', statements)).ConfigureAwait(false);
         }
     }
 
-    private static void Add<T>(DbCommand command, string name, T value)
+    private async Task<bool> IsMissingAsync(string table)
     {
-        var parameter = command.CreateParameter();
-        (parameter.ParameterName, parameter.Value) = (name, value);
-        command.Parameters.Add(parameter);
-    }
+        if (!CreatesInTransaction)
+        {
+            return false;
+        }
 
-    private async Task<bool> IsMissingAsync(string table) => _dialect.IsMissingSql is { } query
-        && await ExecuteAsync(query, command => Add(command, "name", table)).ConfigureAwait(false) == 1;
+        var query = Dialect == SqlDialect.Postgres
+            ? "select (to_regclass(@name) is null)::int"
+            : "select count(*) = 0 from sqlite_master where name = @name";
+        return await Sql.ReadNumberAsync(query, ("name", table)).ConfigureAwait(false) == 1;
+    }
 
     private async Task CreateInTransactionAsync(string table)
     {
         // Two transactions that create the table at the same time would conflict.
-        if (_dialect == OutboxDialect.Postgres)
+        if (Dialect == SqlDialect.Postgres)
         {
-            await ExecuteAsync($"select pg_advisory_xact_lock({OutboxDialect.Locks}, {Buckets})").ConfigureAwait(false);
+            await Sql.ExecuteAsync(PostgresLocks.CreationSql).ConfigureAwait(false);
         }
 
-        var sql = _dialect.CreateSql.Replace(Name, table, StringComparison.Ordinal);
+        var sql = Dialect.CreateOutboxSql.Replace(Name, table, StringComparison.Ordinal);
         try
         {
-            await ExecuteAsync(sql).ConfigureAwait(false);
+            await Sql.ExecuteAsync(sql).ConfigureAwait(false);
         }
         catch (DbException failure) when (Inbox.InboxTable.IsForbidden(failure))
         {
@@ -212,53 +188,28 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
         }
     }
 
-    // Locks are taken in ascending order, so that two transactions with the same keys do not deadlock.
-    private async Task LockKeysAsync(List<OutgoingMessage> messages)
+    private async Task LockAsync(KeyLocks locks)
     {
-        var keys = messages.ConvertAll(one => HashOf($"{one.Topic}/{one.Key}"));
-        var buckets = keys.Select(hash => (hash >>> 48) % Buckets).Distinct().Order().ToList();
-        if (_dialect == OutboxDialect.Sqlite || keys.Count == 0)
+        if (locks.Keys.Count == 0 || Dialect.LockSql is not { } lockSql)
         {
             return;
         }
 
-        if (_dialect == OutboxDialect.MySql)
+        if (Dialect == SqlDialect.Postgres)
         {
-            await MySqlKeys.LockAsync(this, keys, buckets).ConfigureAwait(false);
-            return;
+            await PostgresLocks.LockAsync(Sql, locks).ConfigureAwait(false);
         }
-
-        // 1. A transaction locks its keys, and shares the locks of their topics. With too many keys, it locks their
-        //    topics exclusively instead. A setting lists the keys, because it ends or rolls back as their locks do.
-        // 2. Keys come first, so a transaction that waits for a key does not keep its holder from locking the topic.
-        // 3. Version 0.2 locks a bucket exclusively. The shared lock keeps the order during an upgrade.
-        var earlier = await ReadTextAsync("select current_setting('sampan.outbox_keys', true)").ConfigureAwait(false);
-        var held = $"{earlier}".Split(',', StringSplitOptions.RemoveEmptyEntries)
-            .Select(hash => long.Parse(hash, CultureInfo.InvariantCulture)).Union(keys).Take(KeyLocksMax + 1).ToList();
-        if (held.Count <= KeyLocksMax && string.Equals(ListOf(held), earlier, StringComparison.Ordinal))
+        else if (Dialect == SqlDialect.MySql)
         {
-            return;
+            await MySqlKeys.LockAsync(Sql, locks, HasKeyRows).ConfigureAwait(false);
         }
-
-        var topics = messages.Select(one => one.Topic).Distinct(StringComparer.Ordinal).Select(HashOf).ToList();
-        var (exclusive, shared) = held.Count > KeyLocksMax ? (topics, []) : (keys, topics);
-        string[] calls =
-        [
-            .. exclusive.Distinct().Order().Select(hash => $"pg_advisory_xact_lock({ListOf([hash])})"),
-            .. shared.Order().Select(hash => $"pg_advisory_xact_lock_shared({ListOf([hash])})"),
-            .. buckets.Select(bucket => $"pg_advisory_xact_lock_shared({OutboxDialect.Locks}, {bucket})"),
-            $"set_config('sampan.outbox_keys', '{ListOf(held)}', true)",
-        ];
-
-        // A query can have 1,664 columns.
-        await ExecuteAsync(string.Join(';', calls.Chunk(1000).Select(part => $"select {string.Join(", ", part)}")))
-            .ConfigureAwait(false);
-    }
-
-    private DbCommand Create(string sql)
-    {
-        var command = connection.CreateCommand();
-        (command.Transaction, command.CommandText) = (transaction, sql);
-        return command;
+        else
+        {
+            // A database has room for a limited number of locks, so its keys share them.
+            foreach (var bucket in locks.Buckets)
+            {
+                await Sql.ExecuteAsync(lockSql, ("key", bucket)).ConfigureAwait(false);
+            }
+        }
     }
 }

@@ -19,6 +19,9 @@ internal sealed class RelayPass(Backlog backlog, TimeProvider time, Cancellation
     private static readonly TimeSpan _sendTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _lastWait = TimeSpan.FromSeconds(2);
 
+    /// <summary>The dialect that the application has set; null if the driver decides.</summary>
+    public SqlDialect? Dialect { get; init; }
+
     /// <summary>The lowest and the highest ID at the beginning; null if the outbox had no rows.</summary>
     public (long First, long Last)? Rows { get; private set; }
 
@@ -31,42 +34,41 @@ internal sealed class RelayPass(Backlog backlog, TimeProvider time, Cancellation
     /// <summary>Runs the pass, unless another instance works on the database.</summary>
     public async Task RunAsync(DbConnection connection)
     {
-        var table = new OutboxTable(connection, transaction: null, stop);
+        var table = new OutboxTable(connection, transaction: null, stop, Dialect);
         if (await table.ReadBoundsAsync().ConfigureAwait(false) is not { } rows)
         {
             return;
         }
 
         Rows = rows;
-        var dialect = OutboxDialect.Of(connection);
-        if (dialect is { TryLockRelaySql: not null, UnlockRelaySql: null })
+        var relayLock = new RelayLock(table.Dialect);
+        if (relayLock.NeedsTransaction)
         {
             var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, stop)
                 .ConfigureAwait(false);
             await using var ending = transaction.ConfigureAwait(false);
-            await RunAsync(new OutboxTable(connection, transaction, stop), dialect).ConfigureAwait(false);
+            await RunAsync(new OutboxTable(connection, transaction, stop, Dialect), relayLock).ConfigureAwait(false);
             await transaction.CommitAsync(stop).ConfigureAwait(false);
             return;
         }
 
         try
         {
-            await RunAsync(table, dialect).ConfigureAwait(false);
+            await RunAsync(table, relayLock).ConfigureAwait(false);
         }
         finally
         {
-            // A pool would keep the lock with the connection.
-            if (dialect.UnlockRelaySql is { } unlock && connection.State == ConnectionState.Open)
+            if (connection.State == ConnectionState.Open)
             {
-                await new OutboxTable(connection, transaction: null, CancellationToken.None).ExecuteAsync(unlock)
+                await relayLock.ReleaseAsync(new Sql(connection, transaction: null, CancellationToken.None))
                     .ConfigureAwait(false);
             }
         }
     }
 
-    private async Task RunAsync(OutboxTable table, OutboxDialect dialect)
+    private async Task RunAsync(OutboxTable table, RelayLock relayLock)
     {
-        if (dialect.TryLockRelaySql is { } sql && await table.ExecuteAsync(sql).ConfigureAwait(false) != 1)
+        if (!await relayLock.TryAcquireAsync(table.Sql).ConfigureAwait(false))
         {
             return;
         }

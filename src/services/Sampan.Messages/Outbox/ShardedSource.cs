@@ -10,6 +10,12 @@ internal sealed class ShardedSource(ITenantMap map) : IOutboxSource
     public IReadOnlyList<string> Names => map.Shards;
 
     /// <inheritdoc/>
+    public SqlDialect? Dialect { get; init; }
+
+    /// <inheritdoc/>
+    public bool IsNew(DbConnection connection) => map.FindNew(connection.Database) is not null;
+
+    /// <inheritdoc/>
     public string? Find(DbConnection connection) =>
         map.FindShard(connection.Database) ?? map.FindNew(connection.Database)?.Name;
 

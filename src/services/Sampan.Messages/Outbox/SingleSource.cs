@@ -10,21 +10,33 @@ internal sealed class SingleSource : IOutboxSource
     private readonly Func<IServiceProvider, DbConnection> _connect;
     private readonly KnownAddresses _addresses = new();
 
-    /// <summary>Reads the address of the database.</summary>
+    /// <summary>Creates it without a connection. The first message reads the address of the database.</summary>
     /// <param name="services">The services of the application.</param>
     /// <param name="connect">Returns a closed connection for a scope.</param>
-    public SingleSource(IServiceProvider services, Func<IServiceProvider, DbConnection> connect)
+    /// <param name="name">The name of the database in the log and in alarms.</param>
+    public SingleSource(IServiceProvider services, Func<IServiceProvider, DbConnection> connect, string name)
     {
-        (_services, _connect) = (services, connect);
-        using var scope = services.CreateScope();
-        using var connection = connect(scope.ServiceProvider);
-        _ = OutboxDialect.Of(connection);
-        Names = [connection.Database];
-        _addresses.Add(connection);
+        _services = services;
+        _connect = connect;
+        Names = [name];
     }
 
     /// <inheritdoc/>
     public IReadOnlyList<string> Names { get; }
+
+    /// <inheritdoc/>
+    public SqlDialect? Dialect { get; init; }
+
+    /// <summary>Reads the address at once, and throws if the driver is unknown.</summary>
+    public static SingleSource CreateChecked(IServiceProvider services, Func<IServiceProvider, DbConnection> connect)
+    {
+        using var scope = services.CreateScope();
+        using var connection = connect(scope.ServiceProvider);
+        _ = BuiltInDialects.Of(connection);
+        var source = new SingleSource(services, connect, connection.Database);
+        source._addresses.Add(connection);
+        return source;
+    }
 
     /// <inheritdoc/>
     public string? Find(DbConnection connection) => _addresses.Contains(connection) ? Names[0] : null;

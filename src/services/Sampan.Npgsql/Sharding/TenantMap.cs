@@ -28,6 +28,9 @@ internal sealed class TenantMap(ShardedDataSource shards) : ITenantMap
     }
 
     /// <inheritdoc/>
+    public string ShardOf(string key) => shards.ActiveShardOf(key);
+
+    /// <inheritdoc/>
     public bool IsSuspended(string name) =>
         shards.Router.Map is { Count: null } map && map.Find(name) is { } known && map.Marks.Suspended.Contains(known);
 

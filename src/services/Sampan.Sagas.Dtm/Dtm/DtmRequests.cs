@@ -193,8 +193,9 @@ internal sealed class DtmRequests
             ? [new SagaStepRecord { Name = DtmCalls.Prepared, Check = true }, .. steps]
             : [.. steps];
         var input = JsonSerializer.SerializeToElement(transaction.Stored, DtmJson.Named.DtmTransaction);
+        var record = SagaStarter.Describe(all, input, tenant: null, _time);
         return isAwaited
-            ? _starter.RunAsync(all, input, transaction.Gid, stop)
-            : _starter.StartAsync(all, input, transaction.Gid, stop);
+            ? _starter.RunAsync(record, transaction.Gid, stop)
+            : _starter.StartAsync(record, transaction.Gid, stop);
     }
 }

@@ -17,16 +17,15 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
     private const int ConflictsMax = 10;
     private const string Savepoint = "sampan_inbox";
 
-    private static readonly InboxOutcome _again = new(Answer: null, MustCommit: false);
-
     private readonly InboxTable _table = new(dialect);
-    private bool _hasWorked;
-    private bool _isTableMissing;
-    private bool _wasTableCreated;
-    private DbException? _nameInUse;
+    private readonly InboxSetup _setup = new(dialect);
+    private readonly InboxGate _gate = new(call, dialect, hasResult: result is not null);
 
     // What the last attempt has done, for InboxUses.
     private (string Place, string? Record)? _use;
+
+    /// <summary>Whether an attempt has begun the work.</summary>
+    public bool HasWorked { get; private set; }
 
     /// <summary>Executes a call by the transactions of a connection.</summary>
     public static async Task<SagaAnswer> ExecuteAsync(
@@ -61,7 +60,7 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
                     }
                 }
                 catch (DbException failure)
-                    when (!attempts._hasWorked && dialect.IsConflict(failure) && ++conflicts < ConflictsMax)
+                    when (!attempts.HasWorked && dialect.IsConflict(failure) && ++conflicts < ConflictsMax)
                 {
                     // In MySQL, calls that wait for the same row deadlock if its transaction is rolled back.
                 }
@@ -105,69 +104,22 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
     /// </summary>
     public async Task<InboxOutcome> TryAsync(DbTransaction transaction, Func<Task> work)
     {
-        if (_isTableMissing && !_wasTableCreated)
+        if (await _setup.RunAsync(transaction, () => _gate.EnterAsync(transaction)).ConfigureAwait(false)
+            is not { } outcome)
         {
-            _wasTableCreated = true;
-            return await CreateTableAsync(transaction).ConfigureAwait(false);
+            return await WorkAsync(transaction, work).ConfigureAwait(false);
         }
 
-        bool isFirst;
-        try
-        {
-            isFirst = call.IsUndo
-                ? await _table.TryChangeAsync(transaction, call, InboxTable.Undone).ConfigureAwait(false)
-                : await _table.TryInsertAsync(transaction, call, InboxTable.Done).ConfigureAwait(false);
-        }
-        catch (DbException failure) when (!_wasTableCreated && dialect.IsTableMissing(failure))
-        {
-            _isTableMissing = true;
-            return _again;
-        }
-        catch (DbException failure) when (_nameInUse is not null && dialect.IsTableMissing(failure))
-        {
-            throw _table.Unusable(_nameInUse);
-        }
-        catch (DbException failure) when (InboxTable.IsForbidden(failure))
-        {
-            throw _table.Unusable(failure);
-        }
-
-        if (isFirst)
-        {
-            // Only a saga that was restored from a backup can cancel a confirmed reservation.
-            var confirm = new SagaCall(call.Saga, $"{call.Step}.confirm");
-            return call.IsUndo && await InboxTable.ReadAsync(transaction, confirm).ConfigureAwait(false) is not null
-                ? new InboxOutcome(SagaAnswer.Refused($"The step {call.Step} is confirmed."), MustCommit: false)
-                : await WorkAsync(transaction, work).ConfigureAwait(false);
-        }
-
-        // The undo of a step that has not run. This row also refuses the step if it arrives later.
-        if (call.IsUndo
-            && await _table.TryInsertAsync(transaction, call, InboxTable.Undone).ConfigureAwait(false))
-        {
-            await RequireRecentAsync(transaction).ConfigureAwait(false);
-            return new InboxOutcome(SagaAnswer.Done, MustCommit: true);
-        }
-
-        return await RepeatAsync(transaction).ConfigureAwait(false);
-    }
-
-    private static string PlaceOf(DbTransaction transaction) =>
-        $"{transaction.Connection?.DataSource}/{transaction.Connection?.Database}";
-
-    private async Task<InboxOutcome> RepeatAsync(DbTransaction transaction)
-    {
-        var outcome = AnswerTo(await InboxTable.ReadAsync(transaction, call).ConfigureAwait(false));
-        if (call.Uses is not null)
+        if (outcome.Answer is not null && _gate.IsDuplicate && call.Uses is not null)
         {
             _use = (PlaceOf(transaction), await InboxTable.ReadTimeAsync(transaction, call).ConfigureAwait(false));
         }
 
-        return result is not null && outcome.Answer == SagaAnswer.Done
-            && await InboxTable.ReadAsync(transaction, InboxTable.ResultRowOf(call)).ConfigureAwait(false) is { } first
-                ? outcome with { Answer = SagaAnswer.DoneWithJson(_ => first) }
-                : outcome;
+        return outcome;
     }
+
+    private static string PlaceOf(DbTransaction transaction) =>
+        $"{transaction.Connection?.DataSource}/{transaction.Connection?.Database}";
 
     private async Task<SagaAnswer?> TryAsync(DbConnection connection, Func<DbTransaction, Task> work)
     {
@@ -187,14 +139,16 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
 
     private async Task<InboxOutcome> WorkAsync(DbTransaction transaction, Func<Task> work)
     {
-        (_hasWorked, _use) = (true, (PlaceOf(transaction), null));
+        HasWorked = true;
+        _use = (PlaceOf(transaction), null);
         call.Attempts?.Begin(call);
         await transaction.SaveAsync(Savepoint).ConfigureAwait(false);
         try
         {
             await work().ConfigureAwait(false);
             await RequireIntactAsync(transaction).ConfigureAwait(false);
-            return new InboxOutcome(await StoreResultAsync(transaction).ConfigureAwait(false), MustCommit: true);
+            var answer = await _gate.StoreResultAsync(transaction, result?.Invoke()).ConfigureAwait(false);
+            return new InboxOutcome(answer, MustCommit: true);
         }
         catch (SagaRefusedException refusal)
         {
@@ -210,17 +164,6 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
         }
     }
 
-    private async Task<SagaAnswer> StoreResultAsync(DbTransaction transaction)
-    {
-        if (call.WriteResult(result?.Invoke()) is not { } json)
-        {
-            return SagaAnswer.Done;
-        }
-
-        await _table.TryInsertAsync(transaction, InboxTable.ResultRowOf(call), json).ConfigureAwait(false);
-        return SagaAnswer.DoneWithJson(_ => json);
-    }
-
     // After an error, PostgreSQL turns the commit into a rollback without reporting it. Other commands fail instead.
     private static async Task RequireIntactAsync(DbTransaction transaction)
     {
@@ -234,46 +177,6 @@ internal sealed class InboxCall(SagaCall call, InboxDialect dialect, Func<SagaAn
                 "The work caught an error of the database, which has aborted the transaction, so nothing was stored. "
                 + "Let the exception pass, throw a SagaRefusedException, or roll back to a savepoint of the work.",
                 failure);
-        }
-    }
-
-    // Without this, an undo that was repaired after more than 30 days would do nothing, and the saga would end.
-    private async Task RequireRecentAsync(DbTransaction transaction)
-    {
-        var oldest = await _table.ReadOldestAsync(transaction).ConfigureAwait(false);
-        if (call.FindStart() is { } start && start < oldest)
-        {
-            throw new InvalidOperationException(
-                $"The saga {call.Saga} began before {oldest:u}, and older rows of sampan_inbox may have been deleted. "
-                + $"So it is unknown whether the step {call.Step} must be undone.");
-        }
-    }
-
-    // What a call gets whose row another call has written.
-    private InboxOutcome AnswerTo(string? state) => (state, call.IsUndo) switch
-    {
-        // The row was deleted, or the step was committed between the two statements of its undo.
-        (null, _) or (InboxTable.Done, true) => _again,
-        (InboxTable.Done, false) or (_, true) => new InboxOutcome(SagaAnswer.Done, MustCommit: false),
-        _ => new InboxOutcome(
-            SagaAnswer.Refused($"The step {call.Step} was {state} by an earlier call."), MustCommit: false),
-    };
-
-    private async Task<InboxOutcome> CreateTableAsync(DbTransaction transaction)
-    {
-        try
-        {
-            await _table.CreateAsync(transaction).ConfigureAwait(false);
-            return new InboxOutcome(Answer: null, MustCommit: true);
-        }
-        catch (DbException failure) when (InboxTable.IsNameInUse(failure))
-        {
-            _nameInUse = failure;
-            return _again;
-        }
-        catch (DbException failure) when (!failure.IsTransient)
-        {
-            throw _table.Unusable(failure);
         }
     }
 }

@@ -52,6 +52,21 @@ internal sealed class InboxTable(InboxDialect dialect)
             $"update sampan_inbox set state = @state, time = {dialect.NowSql} "
             + "where saga = @saga and step = @step and state = 'done'").ConfigureAwait(false) == 1;
 
+    /// <summary>
+    /// Whether a step has a row. Unlike a query, the attempt to insert one locks no gap of the index.
+    /// </summary>
+    public async Task<bool> ExistsAsync(DbTransaction transaction, SagaCall call)
+    {
+        if (!await TryInsertAsync(transaction, call, Undone).ConfigureAwait(false))
+        {
+            return true;
+        }
+
+        const string Delete = "delete from sampan_inbox where saga = @saga and step = @step and state = @state";
+        await ExecuteAsync(transaction, call, Undone, Delete).ConfigureAwait(false);
+        return false;
+    }
+
     /// <summary>Returns the state of a step, or null.</summary>
     public static Task<string?> ReadAsync(DbTransaction transaction, SagaCall call) =>
         ReadAsync(transaction, call, "state");

@@ -22,6 +22,42 @@ internal sealed class InboxUses(IServiceProvider services)
     /// <summary>Whether the last use has not answered, because it still runs or has thrown.</summary>
     public bool IsOpen { get; set; }
 
+    /// <summary>
+    /// Asks the caller to repeat the whole call in a new scope, and returns whether it will. Null if it never does.
+    /// </summary>
+    public Func<Task<bool>>? TryAbandonAsync { private get; init; }
+
+    /// <summary>The conflict because of which the whole call is repeated, however its code ends.</summary>
+    public Exception? Conflict { get; private set; }
+
+    /// <summary>Returns the uses of a handler or a step in code, whose caller checks <see cref="Conflict"/>.</summary>
+    public static InboxUses Repeatable(IServiceProvider services) =>
+        new(services) { TryAbandonAsync = () => Task.FromResult(true) };
+
+    /// <summary>
+    /// Returns whether the whole call is repeated after a conflict. Its scoped services can keep what the failed work
+    /// has put into them, such as domain events, so the work must not run again with them.
+    /// </summary>
+    public async Task<bool> TryRepeatAsync(Exception conflict)
+    {
+        if (TryAbandonAsync is not null && await TryAbandonAsync().ConfigureAwait(false))
+        {
+            Conflict = conflict;
+        }
+
+        return Conflict is not null;
+    }
+
+    /// <summary>Throws if the call is going to be repeated.</summary>
+    public void RequireNoConflict()
+    {
+        if (Conflict is not null)
+        {
+            throw new InvalidOperationException(
+                "The transaction of the inbox had a conflict, so the whole call is repeated in a new scope.", Conflict);
+        }
+    }
+
     /// <summary>Whether a refusal needs the undo of its step, because a failed commit can have succeeded.</summary>
     public bool NeedsUndo => IsOpen
         && SampanSagaExtensions.DefaultsOf(services).Has(DefaultCase.RefusalAfterUnknownOutcome);

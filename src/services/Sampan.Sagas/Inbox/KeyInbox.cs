@@ -8,7 +8,8 @@ namespace Sampan.Inbox;
 /// The transaction of the work also reads and writes the key <c>PREFIX STEP/ID[/TENANT]</c>. Its value has four lines:
 /// the format (1), the state, the tenant with its identity, and the JSON of the result.
 /// </remarks>
-internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTransaction, Task<SagaAnswer>> work)
+internal sealed class KeyInbox(
+    SagaCall call, KeyValueStore store, Func<KeyTransaction, Task<SagaAnswer>> work, CancellationToken stop = default)
 {
     /// <summary>The shortest time for which a key is kept.</summary>
     public static readonly TimeSpan KeepMin = TimeSpan.FromDays(DaysKept);
@@ -22,6 +23,12 @@ internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTrans
 
     // The revision of the key for which the last transaction has skipped the work.
     private string? _duplicateOf;
+
+    /// <summary>Returns how long an inbox remembers its calls, or throws if that time is not allowed.</summary>
+    public static TimeSpan CheckRetention(TimeSpan time, string name) =>
+        time >= KeepMin && time <= TimeSpan.FromDays(3650)
+            ? time
+            : throw new ArgumentOutOfRangeException(name, $"The time is {time}; it must be 30 to 3,650 days.");
 
     /// <summary>Adapts work that has no result.</summary>
     public static Func<KeyTransaction, Task<SagaAnswer>> WithoutResult(SagaCall call, Func<KeyTransaction, Task> work)
@@ -42,7 +49,7 @@ internal sealed class KeyInbox(SagaCall call, KeyValueStore store, Func<KeyTrans
         {
             try
             {
-                answer = await store.TransactAsync(TryAsync).ConfigureAwait(false);
+                answer = await store.TransactAsync(TryAsync, cancellation: stop).ConfigureAwait(false);
             }
             catch (SagaRefusedException refusal)
             {

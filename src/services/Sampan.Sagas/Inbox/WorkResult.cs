@@ -33,25 +33,37 @@ internal static class WorkResult
             throw new SagaRefusedException(refusal.Reason);
         }
 
-        if (call.Uses is { } uses && (isFailure || IsFailure(value)))
+        if (call.Uses is not { } uses)
         {
-            Mistakes.Report(
-                uses.Services,
-                DefaultCase.FailureAsInboxResult,
-                $"The work of {PlainText.Line(call.Key)} returns a failure as a {value?.GetType().Name}, but the inbox "
-                + "records all work that returns as done. To refuse the call, throw a SagaRefusedException.");
+            return;
+        }
+
+        if (isFailure || IsHttpError(value))
+        {
+            Mistakes.Report(uses.Services, DefaultCase.FailureAsInboxResult, Describe(call, value));
+        }
+        else if (LooksFailed(value))
+        {
+            // A stored row can have such a property too, for example the record of a declined payment.
+            Mistakes.Log(uses.Services, Describe(call, value));
         }
     }
 
-    // The properties are those of the common libraries for result types.
-    private static bool IsFailure<TValue>(TValue value) => value switch
+    private static string Describe<TValue>(SagaCall call, TValue value) =>
+        $"The work of {PlainText.Line(call.Key)} returns a failure as a {value?.GetType().Name}, but the inbox "
+        + "records all work that returns as done. To refuse the call, throw a SagaRefusedException.";
+
+    private static bool IsHttpError<TValue>(TValue value) => value switch
     {
         INestedHttpResult nested => nested.Result is IStatusCodeHttpResult { StatusCode: >= 400 },
         IConvertToActionResult action => action.Convert() is IStatusCodeActionResult { StatusCode: >= 400 },
-        IStatusCodeHttpResult { StatusCode: >= 400 } or IStatusCodeActionResult { StatusCode: >= 400 } => true,
-        _ => (Read(value, "IsSuccess") ?? Read(value, "Succeeded") ?? Read(value, "Success")) is false
-            || (Read(value, "IsFailure") ?? Read(value, "IsError")) is true,
+        _ => value is IStatusCodeHttpResult { StatusCode: >= 400 } or IStatusCodeActionResult { StatusCode: >= 400 },
     };
+
+    // The properties are those of the common libraries for result types.
+    private static bool LooksFailed<TValue>(TValue value) =>
+        (Read(value, "IsSuccess") ?? Read(value, "Succeeded") ?? Read(value, "Success")) is false
+        || (Read(value, "IsFailure") ?? Read(value, "IsError")) is true;
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A trimmed property is only not checked.")]
     private static object? Read<TValue>(TValue value, string name) => (value, name) switch

@@ -25,6 +25,9 @@ internal static class SagaAlarms
     /// <summary>The alarm of sagas whose steps no running version of the program has.</summary>
     public static string UnknownOf(SagaKeys keys) => $"sagas.{keys.Name}.unknown";
 
+    /// <summary>The alarm of starts and signals that have committed, but can never take effect.</summary>
+    public static string OutboxOf(SagaKeys keys) => $"sagas.{keys.Name}.outbox";
+
     /// <summary>The alarm of sagas that are older than the services.</summary>
     public static string RestoredOf(SagaKeys keys) => $"sagas.{keys.Name}.restored";
 

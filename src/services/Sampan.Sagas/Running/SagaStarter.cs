@@ -21,11 +21,37 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
         : throw new ArgumentException(
             $"The ID of the saga is \"{PlainText.Name(id)}\"; {SagaKeys.IdRule}.", nameof(id));
 
-    /// <summary>Starts a saga, and returns when it has ended, waits for a signal or has an alarm.</summary>
-    public async Task<SagaResult> RunAsync(
-        IReadOnlyList<SagaStepRecord> steps, JsonElement input, string? id, CancellationToken cancellation)
+    /// <summary>Returns the record of a new saga of the calling code. Throws if its input is too large.</summary>
+    public static SagaRecord Describe(
+        IReadOnlyList<SagaStepRecord> steps, JsonElement input, Tenant? tenant, TimeProvider time)
     {
-        var (key, start) = await BeginAsync(steps, input, id, cancellation).ConfigureAwait(false);
+        // An ID of the caller can return later for another saga, so the services see only the UUID.
+        var record = new SagaRecord
+        {
+            // Earlier releases would call the steps without the tenant, and store a result that all tenants share.
+            Format = tenant is null ? SagaRecord.FormatOf(steps) : 3,
+            Uuid = Guid.CreateVersion7(time.GetUtcNow()).ToString(),
+            Steps = steps,
+            Input = input,
+            Trace = Activity.Current?.Id,
+            Baggage = Baggage.ReadCurrent(),
+            Tenant = tenant?.ToString(),
+            At = time.GetUtcNow(),
+        };
+        if (SagaJson.SizeOf(record) is var length and > InputBytesMax)
+        {
+            var subject = steps.Any(step => step.Item is not null) ? "The input with its items" : "The input";
+            throw new ArgumentException(
+                $"{subject} has {length:N0} bytes as JSON; it can have {InputBytesMax:N0}.", nameof(input));
+        }
+
+        return record;
+    }
+
+    /// <summary>Starts a saga, and returns when it has ended, waits for a signal or has an alarm.</summary>
+    public async Task<SagaResult> RunAsync(SagaRecord record, string? id, CancellationToken cancellation)
+    {
+        var (key, start) = await BeginAsync(record, id, cancellation).ConfigureAwait(false);
         return await WaitAsync(key, start.Owner, cancellation).ConfigureAwait(false);
     }
 
@@ -60,10 +86,9 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
     }
 
     /// <summary>Starts a saga, and returns when the cluster has stored it.</summary>
-    public async Task<SagaResult> StartAsync(
-        IReadOnlyList<SagaStepRecord> steps, JsonElement input, string? id, CancellationToken cancellation)
+    public async Task<SagaResult> StartAsync(SagaRecord record, string? id, CancellationToken cancellation)
     {
-        var (key, start) = await BeginAsync(steps, input, id, cancellation).ConfigureAwait(false);
+        var (key, start) = await BeginAsync(record, id, cancellation).ConfigureAwait(false);
         return start.Ended is { } ended ? context.ResultOf(key, ended)
             : (start.Open ?? start.Owner?.Saga.Record) is { } open ? context.ResultOf(key, open)
             : new SagaResult(key, SagaState.Running);
@@ -97,8 +122,6 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
             && SagaJson.ParseSignal(signals.Find(key), record) is null;
     }
 
-    private string NewId() => Guid.CreateVersion7(context.Time.GetUtcNow()).ToString();
-
     private bool HasAnotherInput(SagaStart start, JsonElement input) => start switch
     {
         { Ended: { Values: null } ended } =>
@@ -110,36 +133,16 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
 
     private string ValuesOf(JsonElement input) => InputValues.HashOf(context.Calls.IdentityOf(input));
 
-    // An ID of the caller can return later for another saga, so the services never see it.
     private async Task<(string Id, SagaStart Start)> BeginAsync(
-        IReadOnlyList<SagaStepRecord> steps, JsonElement input, string? id, CancellationToken cancellation)
+        SagaRecord record, string? id, CancellationToken cancellation)
     {
-        var uuid = NewId();
-        var tenant = Tenants?.Find();
-        var record = new SagaRecord
-        {
-            // Earlier releases would call the steps without the tenant, and store a result that all tenants share.
-            Format = tenant is null ? SagaRecord.FormatOf(steps) : 3,
-            Uuid = uuid,
-            Steps = steps,
-            Input = input,
-            Trace = Activity.Current?.Id,
-            Baggage = Baggage.ReadCurrent(),
-            Tenant = tenant?.ToString(),
-            At = context.Time.GetUtcNow(),
-        };
-        if (SagaJson.SizeOf(record) is var length and > InputBytesMax)
-        {
-            var subject = steps.Any(step => step.Item is not null) ? "The input with its items" : "The input";
-            throw new ArgumentException(
-                $"{subject} has {length:N0} bytes as JSON; it can have {InputBytesMax:N0}.", nameof(input));
-        }
-
+        var uuid = record.Uuid;
+        var tenant = Tenant.Parse(record.Tenant);
         var session = await host.SessionAsync(cancellation).ConfigureAwait(false);
         var (key, start) = id is not null && tenant is { IsUser: false }
             ? await new TenantIds(context).StartAsync(session, tenant, id, record, cancellation).ConfigureAwait(false)
             : (id ?? uuid, await session.StartAsync(id ?? uuid, record, cancellation).ConfigureAwait(false));
-        return HasAnotherInput(start, input)
+        return HasAnotherInput(start, record.Input)
             ? throw new SagaConflictException($"The saga \"{id}\" exists with another input.")
             : (key, start);
     }

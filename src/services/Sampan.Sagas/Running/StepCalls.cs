@@ -95,10 +95,8 @@ internal sealed class StepCalls(
             Results = results,
             Outcome = step.Finally ? new(record.Id ?? saga.Id, end, record.Reason) { Results = results } : null,
             Json = Json,
-            IsConfirm = step.Confirm,
             Tenant = tenant,
             Attempts = Attempts,
-            Uses = new InboxUses(provider),
         };
         using var entered = Tenants?.Restore(tenant);
         using var span = Baggage.StartSpan(

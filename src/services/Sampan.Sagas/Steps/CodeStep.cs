@@ -6,19 +6,46 @@ using Microsoft.Extensions.DependencyInjection;
 using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Plan;
+using Sampan.Transactional;
 
 namespace Sampan.Steps;
 
 /// <summary>A step that is a class of the program. Each call has a scope of its own.</summary>
 internal sealed class CodeStep<
     T, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TStep>(
-    IServiceScopeFactory scopes, JsonTypeInfo<T> json) : IStepCode
+    IServiceProvider services, JsonTypeInfo<T> json) : IStepCode
     where TStep : ISagaStep<T>
 {
+    private readonly TransactionalStep<T, TStep>? _transactional =
+        TransactionalClasses.Find(typeof(TStep)) is null ? null : new(services);
+
     private static bool HasUndo => typeof(IUndoableStep<T>).IsAssignableFrom(typeof(TStep));
 
     /// <inheritdoc/>
     public async Task<CallOutcome> CallAsync(JsonElement input, SagaCall call, CancellationToken stop)
+    {
+        if (_transactional is not null)
+        {
+            return await CallOnceAsync(input, call, stop).ConfigureAwait(false);
+        }
+
+        for (var attempt = 1; ; attempt++)
+        {
+            var uses = call.Uses = InboxUses.Repeatable(services);
+            var outcome = await CallOnceAsync(input, call, stop).ConfigureAwait(false);
+            if (uses.Conflict is null)
+            {
+                return outcome;
+            }
+
+            if (attempt == AttemptPlan.AttemptsMax)
+            {
+                return new CallOutcome(CallResult.Unknown, uses.Conflict.GetBaseException().Message);
+            }
+        }
+    }
+
+    private async Task<CallOutcome> CallOnceAsync(JsonElement input, SagaCall call, CancellationToken stop)
     {
         SagaAnswer? inbox = null;
         var hasEffect = false;
@@ -30,18 +57,24 @@ internal sealed class CodeStep<
             ? await running.ConfigureAwait(false)
             : OutcomeOf(running.Exception?.GetBaseException());
 
-        if (outcome.Result == CallResult.Refused && inbox is { IsDone: true } && call.Uses is { } uses
+        // The checks below are for steps that call the inbox themselves.
+        if (call.Uses is not { Conflict: null } uses)
+        {
+            return outcome;
+        }
+
+        if (outcome.Result == CallResult.Refused && inbox is { IsDone: true }
             && Mistakes.IsRefused(uses.Services, DefaultCase.RefusalAfterDone, RefusalHeader.Dispute))
         {
             return new CallOutcome(CallResult.Disputed, RefusalHeader.Dispute);
         }
 
-        if (outcome.Result == CallResult.Done && call.Uses?.HidesFailure() == true)
+        if (outcome.Result == CallResult.Done && uses.HidesFailure())
         {
             return new CallOutcome(CallResult.Unknown, InboxUses.Unfinished);
         }
 
-        outcome = call.Uses is { NeedsUndo: true } ? outcome.AfterLostAnswer(HasUndo) : outcome;
+        outcome = uses.NeedsUndo ? outcome.AfterLostAnswer(HasUndo) : outcome;
 
         // The step can ignore the answer of its inbox.
         return inbox is not { IsDone: false } || (outcome.Result == CallResult.Refused && !hasEffect) ? outcome
@@ -76,18 +109,23 @@ internal sealed class CodeStep<
         stop.ThrowIfCancellationRequested();
         using var own = new CancellationTokenSource();
         using var link = stop.Register(() => _ = own.CancelAsync());
-        var scope = scopes.CreateAsyncScope();
+        if (_transactional is not null)
+        {
+            var recorded = await _transactional.CallAsync(call, Read, caller: null, own.Token).ConfigureAwait(false);
+            return OutcomeOf(recorded, call);
+        }
+
+        var scope = services.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
             var step = ActivatorUtilities.GetServiceOrCreateInstance<TStep>(scope.ServiceProvider);
-            var value = input.Deserialize(json)
-                ?? throw new InvalidOperationException($"The input of the saga is null, and not a {typeof(T).Name}.");
-            var answer = call.IsUndo
-                ? await ((IUndoableStep<T>)step).UndoAsync(value, call, own.Token).ConfigureAwait(false)
-                : call.IsConfirm
-                    ? await ((IConfirmableStep<T>)step).ConfirmAsync(value, call, own.Token).ConfigureAwait(false)
-                : await step.RunAsync(value, call, own.Token).ConfigureAwait(false);
+            TransactionalClasses.RequirePlain(typeof(TStep), step.GetType());
+            var answer = await TransactionalStep<T, TStep>.InvokeAsync(step, Read(), call, own.Token)
+                .ConfigureAwait(false);
             return OutcomeOf(answer, call);
         }
+
+        T Read() => input.Deserialize(json)
+            ?? throw new InvalidOperationException($"The input of the saga is null, and not a {typeof(T).Name}.");
     }
 }

@@ -1,8 +1,10 @@
+using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Sampan.Inbox;
 using Sampan.Plan;
+using Sampan.Transactional;
 
 namespace Sampan.Steps;
 
@@ -35,10 +37,28 @@ internal sealed class HttpStep(
         var prepared = await preparing.ConfigureAwait(false);
         using var client = prepared.Client;
         stop.ThrowIfCancellationRequested();
+        var outcome = await PostAsync(client, url, prepared.Body, call, stop).ConfigureAwait(false);
+        for (var attempt = 1; outcome.HasConflict && attempt < AttemptPlan.AttemptsMax; attempt++)
+        {
+            outcome = await PostAsync(client, url, prepared.Body, call, stop).ConfigureAwait(false);
+            if (outcome.Result == CallResult.Unreached)
+            {
+                // The earlier request can have committed in another database before its conflict.
+                outcome = outcome with { Result = CallResult.Unknown };
+            }
+        }
+
+        return outcome;
+    }
+
+    private async Task<CallOutcome> PostAsync(
+        HttpClient client, Uri url, string json, SagaCall call, CancellationToken stop)
+    {
         using var request = new HttpRequestMessage(HttpMethod.Post, url)
         {
-            Content = new StringContent(prepared.Body, Encoding.UTF8, "application/json"),
+            Content = new StringContent(json, Encoding.UTF8, "application/json"),
         };
+        request.Headers.TryAddWithoutValidation(ConflictHeader.Name, ConflictHeader.Value);
         request.Headers.TryAddWithoutValidation(SagaCall.HeaderName, call.Key);
         if (call.Tenant is { } tenant)
         {
@@ -101,6 +121,15 @@ internal sealed class HttpStep(
 
     private async Task<CallOutcome> ReadAsync(HttpResponseMessage response, CancellationToken stop)
     {
+        if (response.Headers.Contains(ConflictHeader.Name) && response.StatusCode == HttpStatusCode.Conflict)
+        {
+            var address = HttpCall.AddressOf(response.RequestMessage);
+            return new CallOutcome(CallResult.Unknown, $"the transactions of {address} keep conflicting")
+            {
+                HasConflict = true,
+            };
+        }
+
         if (response.Headers.TryGetValues(RefusalHeader.Name, out var refusals))
         {
             return RefusalHeader.OutcomeOf(

@@ -26,6 +26,9 @@ internal sealed class SagaInput<T>
 
     private SagaInput(JsonTypeInfo<T> json, bool isRead, string name) => (_json, _isRead, _name) = (json, isRead, name);
 
+    /// <summary>How the application writes the type.</summary>
+    public JsonTypeInfo<T> Type => _json;
+
     /// <summary>Applies the same rules to the result of a step.</summary>
     public static SagaInput<T> ForResult(string step, JsonTypeInfo<T> json) =>
         new(json, isRead: true, $"result {step}");

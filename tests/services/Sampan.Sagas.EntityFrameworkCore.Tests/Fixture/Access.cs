@@ -5,8 +5,10 @@ public enum Access
 {
     PostgresConnection = 0,
     PostgresContext = 1,
-    MySqlConnection = 2,
-    MySqlContext = 3,
-    SqliteConnection = 4,
-    SqliteContext = 5,
+    MariaDbConnection = 2,
+    MariaDbContext = 3,
+    MySqlConnection = 4,
+    MySqlContext = 5,
+    SqliteConnection = 6,
+    SqliteContext = 7,
 }

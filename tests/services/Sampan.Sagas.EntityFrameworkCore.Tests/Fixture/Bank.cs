@@ -11,9 +11,9 @@ namespace Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 /// <summary>A service with the step <c>withdraw</c>, which takes 30 from ann's account, and its undo.</summary>
 internal sealed class Bank(Access access, string connectionString)
 {
-    public bool HasContext => access is Access.PostgresContext or Access.MySqlContext or Access.SqliteContext;
+    public bool HasContext => $"{access}".EndsWith("Context", StringComparison.Ordinal);
 
-    private bool IsMySql => access is Access.MySqlConnection or Access.MySqlContext;
+    private bool IsMySql => access is >= Access.MariaDbConnection and <= Access.MySqlContext;
 
     private bool IsSqlite => access >= Access.SqliteConnection;
 
@@ -81,7 +81,9 @@ internal sealed class Bank(Access access, string connectionString)
 
     public DbContextOptionsBuilder Configure(DbContextOptionsBuilder options, bool retries) =>
         IsSqlite ? options.UseSqlite(connectionString)
-        : IsMySql ? options.UseMySql(connectionString, new MariaDbServerVersion("10.11"))
+        : IsMySql ? options.UseMySql(connectionString, ServerVersion.Parse(access < Access.MySqlConnection
+            ? "10.11.0-mariadb"
+            : "9.6.0-mysql"))
         : options.UseNpgsql(connectionString, npgsql => _ = retries
             ? npgsql.EnableRetryOnFailure(5, TimeSpan.Zero, errorCodesToAdd: null)
             : npgsql);

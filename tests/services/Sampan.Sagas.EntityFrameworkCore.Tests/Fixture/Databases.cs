@@ -4,22 +4,20 @@ using Sampan.TestSupport.Processes;
 
 namespace Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 
-/// <summary>PostgreSQL, MariaDB and a folder for SQLite. Each test has a database of its own.</summary>
+/// <summary>PostgreSQL, MariaDB, MySQL and a folder for SQLite. Each test has a database of its own.</summary>
 public sealed class Databases : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("inbox-").FullName;
     private readonly Lazy<PostgresServer> _postgres = new(() => new PostgresServer(port: null, isDurable: false));
-    private readonly Lazy<MariaDbServer> _mariaDb = new();
+    private readonly MySqlServer _mariaDb = new(isMariaDb: true);
+    private readonly MySqlServer _mySql = new(isMariaDb: false);
     private int _count;
 
     public void Dispose()
     {
         Directory.Delete(_folder, recursive: true);
-        if (_mariaDb.IsValueCreated)
-        {
-            _mariaDb.Value.Dispose();
-        }
-
+        _mariaDb.Dispose();
+        _mySql.Dispose();
         if (_postgres.IsValueCreated)
         {
             _postgres.Value.Dispose();
@@ -29,10 +27,13 @@ public sealed class Databases : IDisposable
     /// <summary>Creates a database with ann's account, which has 100.</summary>
     internal async Task<Bank> CreateAsync(Access access)
     {
-        var connectionString = access >= Access.SqliteConnection
-            ? $"Data Source={_folder}/{NextName()};Pooling=False"
-            : access >= Access.MySqlConnection ? await _mariaDb.Value.CreateDatabaseAsync(NextName())
-            : await CreatePostgresAsync();
+        var connectionString = access switch
+        {
+            >= Access.SqliteConnection => $"Data Source={_folder}/{NextName()};Pooling=False",
+            >= Access.MySqlConnection => await _mySql.CreateDatabaseAsync(NextName()),
+            >= Access.MariaDbConnection => await _mariaDb.CreateDatabaseAsync(NextName()),
+            _ => await CreatePostgresAsync(),
+        };
         var bank = new Bank(access, connectionString);
         await bank.ExecuteAsync(
             """

@@ -1,0 +1,41 @@
+using System.Data;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Sampan.SqlTransactions;
+
+/// <summary>A database whose context is a scoped service.</summary>
+internal sealed class ContextDatabase<TContext> : SqlDatabase
+    where TContext : DbContext
+{
+    /// <inheritdoc/>
+    public override (string Name, SqlDialect Dialect) Locate(IServiceProvider scope, SqlDialect? stated) =>
+        Describe(scope.GetRequiredService<TContext>().Database.GetDbConnection(), stated);
+
+    /// <inheritdoc/>
+    public override async Task<SqlSession> BeginAsync(
+        IServiceProvider scope, IsolationLevel level, CancellationToken stop)
+    {
+        var context = scope.GetRequiredService<TContext>();
+
+        // The connection stays open after the transaction, until the context ends with its scope.
+        await context.Database.OpenConnectionAsync(stop).ConfigureAwait(false);
+        var transaction = await context.Database.BeginTransactionAsync(level, stop).ConfigureAwait(false);
+        return new ContextSession(context, transaction, typeof(TContext));
+    }
+
+    /// <summary>
+    /// Uses the execution strategy of the context. While a strategy runs, EF Core suspends all others, so no retry
+    /// repeats only a part of an attempt.
+    /// </summary>
+    public override Task<SagaAnswer> RetryAsync(
+        IServiceProvider scope, Func<Task<SagaAnswer>> call, CancellationToken stop)
+    {
+        var strategy = scope.GetRequiredService<TContext>().Database.CreateExecutionStrategy();
+        return strategy.RetriesOnFailure ? strategy.ExecuteAsync(_ => call(), stop) : call();
+    }
+
+    /// <inheritdoc/>
+    public override bool IsConflict(Exception failure, SqlDialect dialect) =>
+        failure is DbUpdateConcurrencyException || base.IsConflict(failure, dialect);
+}

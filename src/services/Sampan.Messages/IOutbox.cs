@@ -1,0 +1,37 @@
+namespace Sampan;
+
+/// <summary>
+/// Sends messages, starts sagas and signals them, if and only if the transaction of the calling code commits. Get it
+/// from dependency injection after <c>AddTransactions</c>.
+/// </summary>
+/// <remarks>
+/// Each call executes a statement on the connection of the transaction, so await it before the next query. A rollback
+/// to a savepoint discards the later calls. Outside of a transaction, the methods throw an
+/// <see cref="InvalidOperationException"/>.
+/// </remarks>
+public interface IOutbox
+{
+    /// <summary>Sends a message. After a crash, it can be sent again, with the same ID.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="value">The value, which is serialized now. It can be null only with options.</param>
+    /// <param name="key">Messages with the same key keep the order of their commits. Can be null.</param>
+    /// <param name="options">An ID, a tenant, headers, a delay, or raw bytes.</param>
+    Task SendAsync<T>(string topic, T value, string? key, MessageOptions? options = null);
+
+    /// <summary>
+    /// Starts a saga of this application, unless a saga with the ID exists. If that saga has another input, the alarm
+    /// <c>sagas.NAME.outbox</c> is raised.
+    /// </summary>
+    Task StartSagaAsync<T>(T input, string id);
+
+    /// <summary>
+    /// Lets a saga continue after a step of <c>WaitFor</c>. The signal waits in the outbox until the saga exists. If
+    /// the saga does not accept it, the alarm <c>sagas.NAME.outbox</c> is raised.
+    /// </summary>
+    /// <typeparam name="T">The input of the saga.</typeparam>
+    Task SignalSagaAsync<T>(string id, string step);
+
+    /// <summary>Like <see cref="SignalSagaAsync"/>, but the signal refuses the step, so the saga is undone.</summary>
+    /// <typeparam name="T">The input of the saga.</typeparam>
+    Task RefuseSagaAsync<T>(string id, string step, string reason);
+}

@@ -1,0 +1,57 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Sampan.Outbox;
+
+/// <summary>The lock with which one instance at a time sends the rows of a database. It is not thread-safe.</summary>
+internal sealed class RelayLock(SqlDialect dialect)
+{
+    // The database closes the connection of a relay that is silent for this long, and thereby releases its lock.
+    private const string SilentSeconds = "15";
+
+    private const string PostgresSql = $"select pg_try_advisory_xact_lock({PostgresLocks.Space}, -1)::int, "
+        + $"set_config('idle_in_transaction_session_timeout', '{SilentSeconds}s', true), "
+        + "case when current_setting('tcp_user_timeout', true) is not null "
+        + $"then set_config('tcp_user_timeout', '{SilentSeconds}s', true) end";
+
+    // The name of the lock in MySQL, where it belongs to the connection.
+    private string? _name;
+
+    /// <summary>Whether the lock needs a transaction, with which it ends.</summary>
+    public bool NeedsTransaction => dialect.TryLockSql is not null;
+
+    /// <summary>Returns whether no other instance has the lock. Without such a lock, it returns true.</summary>
+    public async Task<bool> TryAcquireAsync(Sql sql)
+    {
+        if (dialect == SqlDialect.Postgres)
+        {
+            return await sql.ReadNumberAsync(PostgresSql).ConfigureAwait(false) == 1;
+        }
+
+        if (dialect == SqlDialect.MySql)
+        {
+            _name = NameOf(await sql.ReadTextAsync("select database()").ConfigureAwait(false) ?? string.Empty);
+            var statements = $"select get_lock('{_name}', 0); "
+                + $"set session wait_timeout = {SilentSeconds}, net_write_timeout = {SilentSeconds}";
+            return await sql.ReadNumberAsync(statements).ConfigureAwait(false) == 1;
+        }
+
+        // The locks of keys have no negative numbers.
+        return dialect.TryLockSql is not { } tryLock
+            || await sql.ReadNumberAsync(tryLock, ("key", -1L)).ConfigureAwait(false) == 1;
+    }
+
+    /// <summary>
+    /// Releases a lock that does not end with a transaction. A pool would keep it with the connection.
+    /// </summary>
+    public Task ReleaseAsync(Sql sql) => _name is null
+        ? Task.CompletedTask
+        : sql.ExecuteAsync(
+            $"do release_lock('{_name}'); set session wait_timeout = default, net_write_timeout = default");
+
+    [SuppressMessage(
+        "Security", "CA5351", Justification = "Earlier releases compute this name with md5(), which MySQL 9.6 lacks.")]
+    private static string NameOf(string database) =>
+        $"sampan_outbox.{Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(database)))}";
+}

@@ -1,0 +1,44 @@
+using System.Data;
+using System.Data.Common;
+
+namespace Sampan.SqlTransactions;
+
+/// <summary>How the scopes of an application reach a SQL database. Any thread.</summary>
+internal abstract class SqlDatabase
+{
+    /// <summary>
+    /// Returns the name of the database that a scope uses, without opening a connection. Only calls with the same name
+    /// can conflict.
+    /// </summary>
+    /// <param name="scope">The scope.</param>
+    /// <param name="stated">The dialect that the application has set, if any.</param>
+    public abstract (string Name, SqlDialect Dialect) Locate(IServiceProvider scope, SqlDialect? stated);
+
+    /// <summary>Begins a transaction, which the services of the scope then use.</summary>
+    public abstract Task<SqlSession> BeginAsync(IServiceProvider scope, IsolationLevel level, CancellationToken stop);
+
+    /// <summary>Runs a call, and retries it as the application has configured for transient failures.</summary>
+    public virtual Task<SagaAnswer> RetryAsync(
+        IServiceProvider scope, Func<Task<SagaAnswer>> call, CancellationToken stop) => call();
+
+    /// <summary>Whether an exception means that another transaction came first.</summary>
+    public virtual bool IsConflict(Exception failure, SqlDialect dialect) => HasConflict(failure, dialect);
+
+    /// <summary>Whether the database has reported a conflict. EF Core and applications wrap its exception.</summary>
+    public static bool HasConflict(Exception failure, SqlDialect dialect)
+    {
+        for (var cause = failure; cause is not null; cause = cause.InnerException)
+        {
+            if (cause is DbException error && dialect.IsConflict(error))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Implements <see cref="Locate"/> for a closed connection.</summary>
+    protected static (string Name, SqlDialect Dialect) Describe(DbConnection connection, SqlDialect? stated) =>
+        ($"{connection.DataSource}/{connection.Database}", stated ?? Outbox.BuiltInDialects.Of(connection));
+}

@@ -1,0 +1,75 @@
+using System.Data;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Sampan.Inbox;
+using Sampan.Transactional;
+
+namespace Sampan.SqlTransactions;
+
+/// <summary>Runs transactional code in a SQL database, and retries it after conflicts. Any thread.</summary>
+internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, SampanTransactionOptions options)
+    : ITransactionLoop
+{
+    private readonly CurrentTransaction _current = services.GetRequiredService<CurrentTransaction>();
+    private readonly ILogger _logger = SampanMessageExtensions.LoggerOf(services);
+    private readonly AttemptQueues _queues = new(AttemptQueues.Patience);
+
+    /// <inheritdoc/>
+    public IsolationLevel Resolve(IsolationLevel stated) =>
+        stated == IsolationLevel.Unspecified ? options.Isolation : SampanTransactionOptions.CheckIsolation(stated);
+
+    /// <inheritdoc/>
+    public async Task<SagaAnswer> RunAsync(UnitOfWork work, CancellationToken stop)
+    {
+        var isolation = Resolve(work.Isolation);
+        await _current.RequireNoneAsync(AttemptPlan.Nested).ConfigureAwait(false);
+        if (System.Transactions.Transaction.Current is not null)
+        {
+            throw new InvalidOperationException(
+                "A TransactionScope is open, but Sampan commits a transaction of its own. Remove that scope.");
+        }
+
+        // This scope outlasts the attempts. It finds the database and the retry policy, and runs no application code.
+        var outer = new AttemptScope(services, work.Caller);
+        await using var ending = outer.ConfigureAwait(false);
+        var (name, dialect) = database.Locate(outer.Services, options.Dialect);
+        return await database.RetryAsync(
+            outer.Services,
+            () => RepeatAsync(new SqlCall(services, database, dialect, work, isolation), name, stop),
+            stop).ConfigureAwait(false);
+    }
+
+    private async Task<SagaAnswer> RepeatAsync(SqlCall call, string name, CancellationToken stop)
+    {
+        using var ticket = await _queues.EnterAsync(name, call.Dialect.HasOneWriter, stop).ConfigureAwait(false);
+        var conflicts = 0;
+        while (true)
+        {
+            if (await call.TryAsync(stop).ConfigureAwait(false) is not { } attempt)
+            {
+                continue;
+            }
+
+            switch (AttemptPlan.After(call.Kind, attempt.End, isLast: conflicts + 1 >= AttemptPlan.AttemptsMax))
+            {
+                case AttemptPlan.Next.Answer:
+                    return attempt.Answer;
+                case AttemptPlan.Next.StoreRefusal:
+                    call.Refusal = attempt.Answer;
+                    break;
+                case AttemptPlan.Next.Retry:
+                    conflicts++;
+                    Log.Conflict(_logger, conflicts, name);
+                    await ticket.RetryAsync(stop).ConfigureAwait(false);
+                    break;
+                case AttemptPlan.Next.ThrowInDoubt:
+                    throw new System.Transactions.TransactionInDoubtException(
+                        "The database did not answer the commit, so the transaction may have taken effect. Read the "
+                        + "data before you retry.",
+                        attempt.Failure);
+                default:
+                    throw attempt.Rethrow();
+            }
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Sampan.Inbox;
+using Sampan.Transactional;
+
+namespace Sampan;
+
+/// <summary>Adds transactional steps to a service that sagas call.</summary>
+public static class SampanStepExtensions
+{
+    /// <summary>
+    /// Maps a URL for a step, its undo and its confirmation. The class needs a
+    /// <see cref="TransactionalAttribute{TDatabase}"/>. The inbox runs each call once, skips the undo of a step that
+    /// has not run, and refuses a step that arrives after its undo.
+    /// </summary>
+    /// <typeparam name="T">
+    /// The type that the JSON body is read as. A body that lacks a member gets status 400.
+    /// </typeparam>
+    /// <typeparam name="TStep">The class. Its parameters come from dependency injection.</typeparam>
+    public static IEndpointConventionBuilder MapStep<
+        T, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TStep>(
+        this IEndpointRouteBuilder endpoints, [StringSyntax("Route")] string pattern)
+        where TStep : ISagaStep<T>
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        return endpoints.MapPost(pattern, new StepEndpoint<T, TStep>(endpoints.ServiceProvider).AnswerAsync);
+    }
+
+    /// <summary>
+    /// Adds transactions in the key-value store. Classes with <c>[Transactional&lt;KeyTransaction&gt;]</c> inject the
+    /// <see cref="KeyTransaction"/>. These transactions cannot send messages or start sagas.
+    /// </summary>
+    /// <param name="services">The services of the application.</param>
+    /// <param name="store">Returns the store. It is called once.</param>
+    /// <param name="inboxPrefix">
+    /// The beginning of the inbox's keys. Two services that get the same calls need different prefixes.
+    /// </param>
+    /// <param name="inboxRetention">How long the inbox remembers a call: from 30 days, the default, to 3,650.</param>
+    public static IServiceCollection AddTransactions(
+        this IServiceCollection services,
+        Func<IServiceProvider, KeyValueStore> store,
+        string inboxPrefix = "sampan-inbox/",
+        TimeSpan? inboxRetention = null)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        ArgumentException.ThrowIfNullOrEmpty(inboxPrefix);
+        var retention = KeyInbox.CheckRetention(inboxRetention ?? KeyInbox.KeepMin, nameof(inboxRetention));
+        return TransactionalClasses
+            .AddLoop<KeyTransaction>(
+                services, provider => new KeyLoop(provider, store(provider), inboxPrefix, retention))
+            .AddScoped<KeyLoop.Slot>()
+            .AddScoped(scope => scope.GetRequiredService<KeyLoop.Slot>().Keys ?? throw new InvalidOperationException(
+                "A KeyTransaction exists only in a class with [Transactional<KeyTransaction>], and in "
+                + "Transactions<KeyTransaction>.RunAsync."));
+    }
+}

@@ -1,0 +1,23 @@
+using System.Data;
+
+namespace Sampan.Transactional;
+
+/// <summary>The code of one handler call, step or request.</summary>
+/// <param name="call">What the inbox records; null for a request, which has no duplicates.</param>
+/// <param name="isolation">The level that the application has stated for this code, if any.</param>
+/// <param name="code">Constructs the classes of the application, and calls them. It runs once for each attempt.</param>
+internal sealed class UnitOfWork(
+    SagaCall? call, IsolationLevel isolation, Func<AttemptScope, CancellationToken, Task<SagaAnswer>> code)
+{
+    /// <summary>What the inbox records; null for a request.</summary>
+    public SagaCall? Call => call;
+
+    /// <summary>The stated level, or <see cref="IsolationLevel.Unspecified"/>.</summary>
+    public IsolationLevel Isolation => isolation;
+
+    /// <summary>The services of the request or the job that has begun the work; null in a handler or a saga.</summary>
+    public IServiceProvider? Caller { get; init; }
+
+    /// <summary>Runs the code once.</summary>
+    public Task<SagaAnswer> RunAsync(AttemptScope scope, CancellationToken stop) => code(scope, stop);
+}
