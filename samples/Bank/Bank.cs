@@ -1,8 +1,8 @@
 using System.Globalization;
 using Sampan;
 
-// A service with accounts in the key-value store. A saga can retry each call, which still takes effect only once.
-static class Bank
+// A service with accounts in the key-value store.
+sealed class Bank(string name)
 {
     public static async Task<WebApplication> StartAsync(string name, string owner, long balance, string[] args)
     {
@@ -10,35 +10,64 @@ static class Bank
         var builder = WebApplication.CreateBuilder([.. args, "--urls=http://127.0.0.1:0"]);
         builder.Logging.AddFilter("Microsoft.Hosting", LogLevel.Warning);
         builder.AddSampanServices(name);
+        var bank = new Bank(name);
+        builder.Services.AddSingleton(bank);
+        builder.Services.AddTransactions(services => services.GetRequiredService<SampanClient>().KeyValues());
+
         var app = builder.Build();
         var store = app.Services.GetRequiredService<SampanClient>().KeyValues();
-        await store.WriteAsync(KeyWrite.Put(KeyOf(owner), $"{balance}").IfAbsent());
-
+        await store.WriteAsync(KeyWrite.Put(bank.KeyOf(owner), $"{balance}").IfAbsent());
         app.MapGet("/{account}", async (string account) =>
-            BalanceOf(await store.GetAsync(KeyOf(account))) is { } found ? Results.Ok(found) : Results.NotFound());
-        app.MapPost("/withdraw", (SagaCall call, Transfer transfer) => call.RunOnceAsync(store, keys =>
-            transfer.Amount > 0
-                ? ChangeAsync(keys, transfer.From, -transfer.Amount)
-                : throw new SagaRefusedException($"the amount is {transfer.Amount}, but must be positive")));
-        app.MapPost("/refund", (SagaCall call, Transfer transfer) => call.UndoOnceAsync(store, keys =>
-            app.Configuration.GetValue<bool>("Broken")
-                ? throw new InvalidOperationException("refunds are broken")
-                : ChangeAsync(keys, transfer.From, transfer.Amount)));
-        app.MapPost("/deposit", (SagaCall call, Transfer transfer) => call.RunOnceAsync(store, keys =>
-            ChangeAsync(keys, transfer.To, transfer.Amount)));
+            BalanceOf(await store.GetAsync(bank.KeyOf(account))) is { } found ? Results.Ok(found) : Results.NotFound());
+        app.MapStep<Transfer, Withdraw>("/withdraw");
+        app.MapStep<Transfer, Deposit>("/deposit");
         await app.StartAsync();
         return app;
-
-        string KeyOf(string account) => $"{name}/account/{account}";
-
-        // The step is refused if the account does not exist, or if its balance would become negative.
-        Task ChangeAsync(KeyTransaction keys, string account, long amount)
-        {
-            keys.Write(KeyWrite.Add(KeyOf(account), amount).IfPresent().IfAtLeast(-amount));
-            return Task.CompletedTask;
-        }
     }
+
+    // This write refuses its step if the account does not exist, or if the balance would become negative.
+    public KeyWrite Change(string account, long amount) =>
+        KeyWrite.Add(KeyOf(account), amount).IfPresent().IfAtLeast(-amount);
 
     private static long? BalanceOf(KeyValue? account) =>
         account is null ? null : long.Parse(account.Value.ToString(), CultureInfo.InvariantCulture);
+
+    private string KeyOf(string account) => $"{name}/account/{account}";
+}
+
+// A saga can retry each call. Because of the attribute, the call still takes effect only once.
+[Transactional<KeyTransaction>]
+sealed class Withdraw(Bank bank, KeyTransaction keys, IConfiguration configuration) : IUndoableStep<Transfer>
+{
+    public async Task<SagaAnswer> RunAsync(Transfer transfer, SagaCall call, CancellationToken stop)
+    {
+        if (transfer.Amount <= 0)
+        {
+            return SagaAnswer.Refused($"the amount is {transfer.Amount}, but must be positive");
+        }
+
+        keys.Write(bank.Change(transfer.From, -transfer.Amount));
+        return SagaAnswer.Done;
+    }
+
+    public async Task<SagaAnswer> UndoAsync(Transfer transfer, SagaCall call, CancellationToken stop)
+    {
+        if (configuration.GetValue<bool>("Broken"))
+        {
+            throw new InvalidOperationException("refunds are broken");
+        }
+
+        keys.Write(bank.Change(transfer.From, transfer.Amount));
+        return SagaAnswer.Done;
+    }
+}
+
+[Transactional<KeyTransaction>]
+sealed class Deposit(Bank bank, KeyTransaction keys) : ISagaStep<Transfer>
+{
+    public async Task<SagaAnswer> RunAsync(Transfer transfer, SagaCall call, CancellationToken stop)
+    {
+        keys.Write(bank.Change(transfer.To, transfer.Amount));
+        return SagaAnswer.Done;
+    }
 }

@@ -24,7 +24,7 @@ var builder = WebApplication.CreateBuilder(args);
 builder.AddSampanServices("transfers");
 builder.Services.AddMessageHandler<Transfer, Receipts>("transfers");
 builder.Services.AddSaga<Transfer>("transfer", saga => saga
-    .Post("withdraw", "http://bank-a/withdraw", undo: "http://bank-a/refund")
+    .Post("withdraw", "http://bank-a/withdraw", undo: "http://bank-a/withdraw")
     .Post("deposit", "http://bank-b/deposit")
     .Send("transfers", key: transfer => transfer.From));
 if (isDemo)

@@ -12,20 +12,24 @@ internal sealed class Books(DbContextOptions<Books> options) : DbContext(options
     public DbSet<Payment> Payments => Set<Payment>();
 
     public DbSet<Line> Lines => Set<Line>();
+}
 
-    // The message is sent exactly if the new balance is committed.
+internal sealed class Ledger(Books books, IOutbox outbox)
+{
+    // The message is sent if and only if the new balance is committed.
     public async Task BookAsync(Order order, string owner, long amount, CancellationToken stop)
     {
-        var account = await Accounts.FindAsync([owner], stop)
+        var account = await books.Accounts.FindAsync([owner], stop)
             ?? throw new SagaRefusedException($"{owner} has no account");
         account.Balance += account.Balance + amount >= 0 ? amount : throw new SagaRefusedException("not enough money");
-        this.Send("bookings", new Line(owner, order.Id, amount), key: owner);
+        await outbox.SendAsync("bookings", new Line(owner, order.Id, amount), key: owner);
     }
 
     // Pays the withdrawn money to the payee, or back to the payer.
     public async Task EndAsync(Order order, string owner, SagaState state, CancellationToken stop)
     {
-        var payment = await Payments.SingleAsync(one => one.Id == order.Id && one.State == SagaState.Running, stop);
+        var payment = await books.Payments
+            .SingleAsync(one => one.Id == order.Id && one.State == SagaState.Running, stop);
         payment.State = state;
         await BookAsync(order, owner, order.Amount, stop);
     }

@@ -1,4 +1,5 @@
 // The steps of the saga, a message handler and two jobs. Each of them gets the database of the right tenant.
+// Sampan calls a class with [Transactional] in a transaction, saves its changes, and skips duplicate calls.
 using Microsoft.EntityFrameworkCore;
 using Quartz;
 using Sampan;
@@ -7,39 +8,50 @@ namespace Wallet;
 
 internal sealed record Order(string Id, string From, string To, long Amount);
 
-internal sealed class Withdraw(Books books) : IUndoableStep<Order>
+[Transactional<Books>]
+internal sealed class Withdraw(Books books, Ledger ledger) : IUndoableStep<Order>
 {
-    public Task<SagaAnswer> RunAsync(Order order, SagaCall call, CancellationToken stop) =>
-        call.RunOnceAsync(books, async () =>
+    public async Task<SagaAnswer> RunAsync(Order order, SagaCall call, CancellationToken stop)
+    {
+        // The payment exists if the cluster has forgotten an earlier saga for this order.
+        if (await books.Payments.FindAsync([order.Id], stop) is { } payment)
         {
-            // The payment exists if the cluster has forgotten an earlier saga for this order.
-            var payment = await books.Payments.FindAsync([order.Id], stop);
-            if (payment is null)
-            {
-                var amount = order.Amount > 0 ? order.Amount : throw new SagaRefusedException("nothing to pay");
-                await books.BookAsync(order, order.From, -amount, stop);
-                books.Payments.Add(new Payment(order.Id, order.From, order.To, amount));
-            }
-            else if (payment.ToOrder() != order || payment.State != SagaState.Running)
-            {
-                throw new SagaRefusedException($"the number {order.Id} is taken");
-            }
-        });
+            var canContinue = payment.ToOrder() == order && payment.State == SagaState.Running;
+            return canContinue ? SagaAnswer.Done : SagaAnswer.Refused($"the number {order.Id} is taken");
+        }
 
-    public Task<SagaAnswer> UndoAsync(Order order, SagaCall call, CancellationToken stop) =>
-        call.UndoOnceAsync(books, () => books.EndAsync(order, order.From, SagaState.Undone, stop));
+        if (order.Amount <= 0)
+        {
+            return SagaAnswer.Refused("nothing to pay");
+        }
+
+        await ledger.BookAsync(order, order.From, -order.Amount, stop);
+        books.Payments.Add(new Payment(order.Id, order.From, order.To, order.Amount));
+        return SagaAnswer.Done;
+    }
+
+    public async Task<SagaAnswer> UndoAsync(Order order, SagaCall call, CancellationToken stop)
+    {
+        await ledger.EndAsync(order, order.From, SagaState.Undone, stop);
+        return SagaAnswer.Done;
+    }
 }
 
-internal sealed class Deposit(Books books) : ISagaStep<Order>
+[Transactional<Books>]
+internal sealed class Deposit(Ledger ledger) : ISagaStep<Order>
 {
-    public Task<SagaAnswer> RunAsync(Order order, SagaCall call, CancellationToken stop) =>
-        call.RunOnceAsync(books, () => books.EndAsync(order, order.To, SagaState.Succeeded, stop));
+    public async Task<SagaAnswer> RunAsync(Order order, SagaCall call, CancellationToken stop)
+    {
+        await ledger.EndAsync(order, order.To, SagaState.Succeeded, stop);
+        return SagaAnswer.Done;
+    }
 }
 
+[Transactional<Books>]
 internal sealed class AddToStatement(Books books) : IMessageHandler<Line>
 {
-    public Task HandleAsync(ReceivedMessage<Line> message, CancellationToken stop) =>
-        message.Inbox.RunOnceAsync(books, async () => await books.Lines.AddAsync(message.Value, stop));
+    public async Task HandleAsync(ReceivedMessage<Line> message, CancellationToken stop) =>
+        await books.Lines.AddAsync(message.Value, stop);
 }
 
 internal sealed class PayLater(Saga<Order> saga) : IJob<Order>
@@ -67,8 +79,5 @@ internal sealed class CloseDay(ShardedDbContextFactory<Books> all, Saga<Order> s
         {
             await saga.StartAsync(payment.ToOrder(), payment.Id, stop);
         }
-
-        await books.Database.OpenConnectionAsync(stop);
-        await SagaInbox.DeleteOldAsync(books.Database.GetDbConnection(), stop);
     }
 }

@@ -20,6 +20,7 @@ builder.AddShardedDbContext<Books>(
     "wallet",
     services => services.GetRequiredService<IHttpContextAccessor>().HttpContext?.GetRouteValue("tenant") as string,
     options => options.UseNpgsql(npgsql => npgsql.EnableRetryOnFailure()));
+builder.Services.AddTransactions<Books>().AddScoped<Ledger>();
 
 builder.Services.AddSaga<Order>("pay", saga =>
 {
@@ -34,7 +35,7 @@ builder.Services.AddSaga<Order>("pay", saga =>
     saga.TimeLimit = TimeSpan.FromMinutes(10);
     saga.CallLimit = TimeSpan.FromSeconds(30);
 });
-builder.Services.AddOutbox<Books>().AddMessageHandler<Line, AddToStatement>("bookings");
+builder.Services.AddMessageHandler<Line, AddToStatement>("bookings");
 builder.Services.AddQuartzHostedService().AddQuartz(quartz =>
 {
     quartz.ConfigureScheduler(scheduler => scheduler.InstanceName = "wallet");

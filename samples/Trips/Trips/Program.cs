@@ -24,7 +24,7 @@ app.MapPut("/trips/{id}", async (string id, Trip trip, Saga<Trip> saga, Cancella
 app.MapPost("/trips/{id}/approve", (string id, Saga<Trip> saga) => saga.SignalAsync(id, "approval"));
 app.MapPost("/trips/{id}/reject", (string id, string why, Saga<Trip> saga) => saga.RefuseAsync(id, "approval", why));
 
-// These endpoints stand in for other services, which would use the inbox (see samples/Bank).
+// These endpoints stand in for other services, which would map transactional steps (see samples/Bank).
 var bookings = new ConcurrentDictionary<(string Saga, string Step), string>();
 app.MapPost("/flight/book", (SagaCall call) => new Ticket(Book(call, $"SP{Random.Shared.Next(100, 1000)}")));
 app.MapPost("/hotel/book", (SagaCall call, Stay stay) => Book(call, $"{stay.City}, arriving on {stay.Flight}"));
