@@ -121,9 +121,9 @@ public sealed class SamplePackages : IAsyncLifetime
     }
 
     /// <summary>Creates a program from a template, in a folder of its name, which it returns.</summary>
-    public async Task<string> CreateAsync(string template, string name, string parent)
+    public async Task<string> CreateAsync(string template, string name, string parent, params string[] options)
     {
-        await RunAsync(parent, ["new", template, "-n", name, "--no-restore", .. Hive]);
+        await RunAsync(parent, ["new", template, "-n", name, "--no-restore", .. options, .. Hive]);
         return Path.Combine(parent, name);
     }
 

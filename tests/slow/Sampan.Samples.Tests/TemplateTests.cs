@@ -47,7 +47,7 @@ public sealed class TemplateTests : IDisposable
     [Fact]
     public async Task The_service_with_state_needs_no_other_process()
     {
-        var program = await StartAsync("sampan-state");
+        var program = await StartAsync("sampan-state", options: []);
         Assert.Equal("5", await program.SendAsync(HttpMethod.Post, "/apples?count=5"));
         Assert.Equal("{\"apples\":5}", await program.GetAsync("/"));
     }
@@ -55,10 +55,31 @@ public sealed class TemplateTests : IDisposable
     [Fact]
     public async Task The_service_starts_its_own_cluster()
     {
-        var program = await StartAsync(
-            "sampan-service", $"--SampanServices:Endpoints=http://127.0.0.1:{Ports.Take(1)[0]}");
+        var program = await StartAsync("sampan-service", options: [], OwnCluster());
         Assert.Equal("Hello\n", await program.GetAsync("/"));
         Assert.Equal("Healthy", await program.GetAsync("/health"));
+    }
+
+    [Fact]
+    public async Task The_service_with_a_database_handles_the_message_of_its_request()
+    {
+        var program = await StartAsync("sampan-service", options: ["--database"], OwnCluster());
+        Assert.Equal("""{"item":"tea","id":1}""", await program.SendAsync(HttpMethod.Post, "/orders/tea"));
+        await Poll.UntilContainsAsync("""[{"orderId":1,"item":"tea","id":1}]""", () => program.GetAsync("/parcels"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_files_of_a_service_mention_a_database_only_with_that_option(bool hasDatabase)
+    {
+        var project = await _packages.CreateAsync("sampan-service", Name, _repository, $"--database={hasDatabase}");
+        var files = Directory.GetFiles(project, "*", SearchOption.AllDirectories);
+        var text = string.Concat(files.Select(File.ReadAllText));
+        Assert.DoesNotMatch(@"#if \(|cnd:", text);
+        Assert.All(
+            ["Sqlite", "shop.db", "/orders", "Kafka"],
+            word => Assert.Equal(hasDatabase, text.Contains(word, StringComparison.Ordinal)));
     }
 
     [Theory]
@@ -71,9 +92,11 @@ public sealed class TemplateTests : IDisposable
         Assert.Contains("AddSampanServices(\"service\")", program, StringComparison.Ordinal);
     }
 
-    private async Task<SampleProcess> StartAsync(string template, params string[] settings)
+    private static string OwnCluster() => $"--SampanServices:Endpoints=http://127.0.0.1:{Ports.Take(1)[0]}";
+
+    private async Task<SampleProcess> StartAsync(string template, string[] options, params string[] settings)
     {
-        var project = await _packages.CreateAsync(template, Name, _repository);
+        var project = await _packages.CreateAsync(template, Name, _repository, options);
         await _packages.BuildAsync(project, "test", "-warnaserror");
         var program = Path.Combine(project, "bin", "Debug", "net10.0", Name);
         _program = new SampleProcess(
