@@ -48,7 +48,8 @@ public sealed class MessageOutbox
     internal async Task StoreAsync(
         DbTransaction transaction, IReadOnlyList<OutgoingMessage> messages, CancellationToken stop)
     {
-        var expect = await new OutboxStore(_relay).InsertAsync(transaction, messages, stop).ConfigureAwait(false);
+        var expect = await new OutboxStore(_relay).InsertAsync(transaction, messages, state: null, stop)
+            .ConfigureAwait(false);
         expect();
     }
 }

@@ -28,11 +28,15 @@ internal sealed class ContextDatabase<TContext> : SqlDatabase
     /// Uses the execution strategy of the context. While a strategy runs, EF Core suspends all others, so no retry
     /// repeats only a part of an attempt.
     /// </summary>
-    public override Task<SagaAnswer> RetryAsync(
-        IServiceProvider scope, Func<Task<SagaAnswer>> call, CancellationToken stop)
+    public override RetryPolicy? FindRetryPolicy(IServiceProvider scope)
     {
         var strategy = scope.GetRequiredService<TContext>().Database.CreateExecutionStrategy();
-        return strategy.RetriesOnFailure ? strategy.ExecuteAsync(_ => call(), stop) : call();
+        if (!strategy.RetriesOnFailure)
+        {
+            return null;
+        }
+
+        return (call, stop) => strategy.ExecuteAsync(_ => call(), stop);
     }
 
     /// <inheritdoc/>

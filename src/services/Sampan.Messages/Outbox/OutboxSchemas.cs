@@ -9,7 +9,8 @@ namespace Sampan.Outbox;
 /// </summary>
 internal sealed class OutboxSchemas
 {
-    private const string PathSql = "select current_user || ' ' || current_setting('search_path')";
+    /// <summary>The settings that decide in which schema a connection finds a table.</summary>
+    public const string PathColumn = "current_user || ' ' || current_setting('search_path')";
 
     private const string IsChangedSql =
         "select (source = 'session' or current_user <> session_user)::int from pg_settings where name = 'search_path'";
@@ -26,7 +27,7 @@ internal sealed class OutboxSchemas
         {
             var sql = new Sql(connection, transaction: null, stop);
             _places[(source, name)] = new Place(
-                await sql.ReadTextAsync(PathSql).ConfigureAwait(false),
+                await sql.ReadTextAsync($"select {PathColumn}").ConfigureAwait(false),
                 await sql.ReadTextAsync(SchemaSql).ConfigureAwait(false));
         }
     }
@@ -36,7 +37,8 @@ internal sealed class OutboxSchemas
         _places.Keys.Except(databases).ToList().ForEach(gone => _places.TryRemove(gone, out _));
 
     /// <summary>Returns the schema that a transaction must name; null if it has the search path of the relay.</summary>
-    public async Task<string?> FindAsync(IOutboxSource source, string name, Sql own, CancellationToken stop)
+    public async Task<string?> FindAsync(
+        IOutboxSource source, string name, Sql own, PostgresState state, CancellationToken stop)
     {
         if (!_places.ContainsKey((source, name)))
         {
@@ -50,9 +52,8 @@ internal sealed class OutboxSchemas
                 .ConfigureAwait(false);
         }
 
-        var path = await own.ReadTextAsync(PathSql).ConfigureAwait(false);
         var place = _places.GetValueOrDefault((source, name));
-        return string.Equals(path, place?.Path, StringComparison.Ordinal) ? null
+        return string.Equals(state.Path, place?.Path, StringComparison.Ordinal) ? null
             : place?.Schema ?? throw new InvalidOperationException(
                 $"Without a tenant, the connections of {name} have no schema, so the outbox could not send this "
                 + "message. Give these connections a search path with an existing schema, such as public.");

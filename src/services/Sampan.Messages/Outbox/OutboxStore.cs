@@ -8,8 +8,15 @@ namespace Sampan.Outbox;
 internal sealed class OutboxStore(OutboxRelay relay)
 {
     /// <summary>Inserts messages. The result tells the relay about them.</summary>
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="messages">The messages.</param>
+    /// <param name="state">The state of a transaction in PostgreSQL, if the caller has just read it.</param>
+    /// <param name="stop">Cancels the statements.</param>
     public async Task<Action> InsertAsync(
-        DbTransaction transaction, IReadOnlyList<OutgoingMessage> messages, CancellationToken stop)
+        DbTransaction transaction,
+        IReadOnlyList<OutgoingMessage> messages,
+        PostgresState? state,
+        CancellationToken stop)
     {
         var connection = transaction.Connection ?? throw new InvalidOperationException("The transaction has ended.");
         var (source, name) = await FindAsync(connection).ConfigureAwait(false);
@@ -29,12 +36,16 @@ internal sealed class OutboxStore(OutboxRelay relay)
         {
             HasKeyRows = relay.Defaults.Has(DefaultCase.MySqlLockPerKey),
         };
-        var schema = dialect == SqlDialect.Postgres
-            ? await relay.Schemas.FindAsync(source, name, table.Sql, stop).ConfigureAwait(false)
-            : null;
+        string? schema = null;
+        if (dialect == SqlDialect.Postgres)
+        {
+            state ??= await PostgresState.ReadAsync(table.Sql).ConfigureAwait(false);
+            schema = await relay.Schemas.FindAsync(source, name, table.Sql, state, stop).ConfigureAwait(false);
+        }
+
         try
         {
-            await table.InsertAsync(messages, schema).ConfigureAwait(false);
+            await table.InsertAsync(messages, schema, state).ConfigureAwait(false);
         }
         catch (DbException failure) when (!table.CreatesInTransaction && dialect.IsTableMissing(failure))
         {

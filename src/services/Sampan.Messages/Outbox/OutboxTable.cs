@@ -46,21 +46,37 @@ internal sealed class OutboxTable(
     /// <summary>Locks the keys of messages, and inserts them. It creates the table if the transaction can.</summary>
     /// <param name="messages">The messages.</param>
     /// <param name="schema">The quoted name of the table's schema; null if the connection decides.</param>
-    public async Task InsertAsync(IReadOnlyList<OutgoingMessage> messages, string? schema)
+    /// <param name="state">The state of a transaction in PostgreSQL, if the caller has just read it.</param>
+    public async Task InsertAsync(IReadOnlyList<OutgoingMessage> messages, string? schema, PostgresState? state = null)
     {
         var table = schema is null ? Name : $"{schema}.{Name}";
-        if (await IsMissingAsync(table).ConfigureAwait(false))
+        var wasFound = schema is null && state is { HasTable: true };
+        if (!wasFound && await IsMissingAsync(table).ConfigureAwait(false))
         {
             await CreateInTransactionAsync(table).ConfigureAwait(false);
         }
 
-        await LockAsync(new KeyLocks(messages)).ConfigureAwait(false);
+        // PostgreSQL gets its locks in one round trip with the first row. It executes the statements in order, so the
+        // row still gets its ID under the locks.
+        var locks = new KeyLocks(messages);
+        var lockSql = string.Empty;
+        if (Dialect == SqlDialect.Postgres)
+        {
+            state ??= await PostgresState.ReadAsync(Sql).ConfigureAwait(false);
+            lockSql = await PostgresLocks.PrepareAsync(Sql, locks, state).ConfigureAwait(false);
+        }
+        else
+        {
+            await LockAsync(locks).ConfigureAwait(false);
+        }
+
         foreach (var message in messages)
         {
             await Sql.ExecuteAsync(
-                $"insert into {table} (topic, message) values (@topic, @message)",
+                $"{lockSql}insert into {table} (topic, message) values (@topic, @message)",
                 ("topic", message.Topic),
                 ("message", JsonSerializer.Serialize(message, JsonSerializerOptions.Web))).ConfigureAwait(false);
+            lockSql = string.Empty;
         }
     }
 
@@ -195,11 +211,7 @@ internal sealed class OutboxTable(
             return;
         }
 
-        if (Dialect == SqlDialect.Postgres)
-        {
-            await PostgresLocks.LockAsync(Sql, locks).ConfigureAwait(false);
-        }
-        else if (Dialect == SqlDialect.MySql)
+        if (Dialect == SqlDialect.MySql)
         {
             await MySqlKeys.LockAsync(Sql, locks, HasKeyRows).ConfigureAwait(false);
         }

@@ -22,6 +22,9 @@ internal static class PostgresLocks
     /// <summary>Locks the creation of the table.</summary>
     public const string CreationSql = $"select pg_advisory_xact_lock({Space}, 1024)";
 
+    /// <summary>The setting that lists the keys that a transaction has locked.</summary>
+    public const string Setting = "sampan.outbox_keys";
+
     // By default, PostgreSQL has room for this many locks for each connection. Rows as locks would have no limit, but
     // their dead versions make a busy key ever slower while a backup runs.
     private const int KeyLocksMax = 64;
@@ -29,28 +32,34 @@ internal static class PostgresLocks
     // All connections share that room, so a few of them can exceed their part.
     private const int BorrowedLocksMax = 512;
 
-    private const string Setting = "sampan.outbox_keys";
     private const string HasTopics = "topics";
 
-    /// <summary>Locks keys until the transaction ends.</summary>
-    public static async Task LockAsync(Sql sql, KeyLocks locks)
+    /// <summary>
+    /// Returns the statements that lock keys until the transaction ends, each with its semicolon. They are empty if the
+    /// transaction already has the locks.
+    /// </summary>
+    public static async Task<string> PrepareAsync(Sql sql, KeyLocks locks, PostgresState state)
     {
-        var setting = await sql.ReadTextAsync($"select current_setting('{Setting}', true)").ConfigureAwait(false);
-        if (setting is HasTopics)
+        if (locks.Keys.Count == 0)
         {
-            await TakeAsync(sql, locks, held: null).ConfigureAwait(false);
-            return;
+            return string.Empty;
         }
 
-        var earlier = $"{setting}".Split(',', StringSplitOptions.RemoveEmptyEntries)
+        if (state.LockedKeys is HasTopics)
+        {
+            return StatementsOf(locks, held: null);
+        }
+
+        var earlier = $"{state.LockedKeys}".Split(',', StringSplitOptions.RemoveEmptyEntries)
             .Select(hash => long.Parse(hash, CultureInfo.InvariantCulture)).ToList();
         var held = earlier.Union(locks.Keys).ToList();
-        if (held.Count > earlier.Count)
+        if (held.Count == earlier.Count)
         {
-            var usesTopics = await UsesTopicsAsync(sql, held.Count, sharesTopics: earlier.Count > 0)
-                .ConfigureAwait(false);
-            await TakeAsync(sql, locks, usesTopics ? null : held).ConfigureAwait(false);
+            return string.Empty;
         }
+
+        var usesTopics = await UsesTopicsAsync(sql, held.Count, sharesTopics: earlier.Count > 0).ConfigureAwait(false);
+        return StatementsOf(locks, usesTopics ? null : held);
     }
 
     private static async Task<bool> UsesTopicsAsync(Sql sql, int keys, bool sharesTopics)
@@ -70,7 +79,7 @@ internal static class PostgresLocks
     }
 
     // Without a list of the held keys, the topics are locked instead of the keys.
-    private static Task<int> TakeAsync(Sql sql, KeyLocks locks, List<long>? held)
+    private static string StatementsOf(KeyLocks locks, List<long>? held)
     {
         var exclusive = held is null ? locks.Topics : locks.Keys;
         var shared = held is null ? [] : locks.Topics;
@@ -83,7 +92,6 @@ internal static class PostgresLocks
         ];
 
         // A query can have 1,664 columns.
-        var queries = calls.Chunk(1000).Select(part => $"select {string.Join(", ", part)}");
-        return sql.ExecuteAsync(string.Join(';', queries));
+        return string.Concat(calls.Chunk(1000).Select(part => $"select {string.Join(", ", part)};"));
     }
 }

@@ -119,7 +119,7 @@ internal sealed class PendingOutbox(IServiceProvider services, SqlDialect dialec
         // Without a cluster, no relay would ever send the rows.
         SampanMessageExtensions.ClusterOf(services);
         return await services.GetRequiredService<OutboxStore>()
-            .InsertAsync(Counter.Transaction, messages, stop).ConfigureAwait(false);
+            .InsertAsync(Counter.Transaction, messages, Counter.FinalState, stop).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>

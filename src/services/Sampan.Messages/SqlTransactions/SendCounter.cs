@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using System.Globalization;
 using Sampan.Inbox;
@@ -28,6 +29,9 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
     /// <summary>The transaction.</summary>
     public DbTransaction Transaction => transaction;
 
+    /// <summary>In PostgreSQL, what <see cref="EndAsync"/> has read for the outbox in the same round trip.</summary>
+    public PostgresState? FinalState { get; private set; }
+
     private Sql Statements => transaction.Connection is null
         ? throw new InvalidOperationException(SqlSession.EndedByCode)
         : Sql.In(transaction, stop);
@@ -53,7 +57,7 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
         if (_row is null)
         {
             var sql = $"select set_config('sampan.sent', ({SettingSql} + 1)::text, true)::int";
-            return await ReadSettingAsync(sql).ConfigureAwait(false);
+            return await ReadPostgresAsync(sql, row => row.GetInt32(0)).ConfigureAwait(false);
         }
 
         var count = await ReadRowAsync(_row).ConfigureAwait(false) + 1;
@@ -70,8 +74,11 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
         {
             // PostgreSQL would turn the commit of an aborted transaction into a rollback, without an error. It refuses
             // the savepoint both then and outside of a transaction.
-            return await ReadSettingAsync($"savepoint sampan; release savepoint sampan; select {SettingSql}")
-                .ConfigureAwait(false);
+            var end = await ReadPostgresAsync(
+                $"savepoint sampan; release savepoint sampan; select {PostgresState.Columns}, {SettingSql} as sent",
+                row => (State: PostgresState.From(row), Count: row.GetInt32("sent"))).ConfigureAwait(false);
+            FinalState = end.State;
+            return end.Count;
         }
 
         var count = await ReadRowAsync(_row).ConfigureAwait(false);
@@ -91,11 +98,12 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
 
     private static (string Name, object Value)[] KeyOf(SagaCall row) => [("saga", row.Saga), ("step", row.Step)];
 
-    private async Task<int> ReadSettingAsync(string sql)
+    private async Task<T> ReadPostgresAsync<T>(string sql, Func<DbDataReader, T> read)
     {
         try
         {
-            return (int)(await Statements.ReadNumberAsync(sql).ConfigureAwait(false) ?? 0);
+            var rows = await Statements.ReadRowsAsync(sql, read).ConfigureAwait(false);
+            return rows[0];
         }
         catch (DbException failure) when (failure.SqlState is "25P02" or "25P01")
         {

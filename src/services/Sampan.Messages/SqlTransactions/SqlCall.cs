@@ -10,10 +10,18 @@ namespace Sampan.SqlTransactions;
 
 /// <summary>The attempts of one call. Each attempt has its own scope and transaction. It is not thread-safe.</summary>
 internal sealed class SqlCall(
-    IServiceProvider services, SqlDatabase database, SqlDialect dialect, UnitOfWork work, IsolationLevel isolation)
+    IServiceProvider services,
+    SqlDatabase database,
+    SqlDialect dialect,
+    UnitOfWork work,
+    IsolationLevel isolation,
+    AttemptScope? firstScope)
 {
     private readonly CurrentTransaction _current = services.GetRequiredService<CurrentTransaction>();
     private readonly InboxSetup _setup = new(dialect.Inbox);
+
+    // The scope that has located the database, until the first attempt takes it. That saves a second context.
+    private AttemptScope? _unusedScope = firstScope;
 
     // How far the current attempt has come.
     private Stage _stage;
@@ -85,7 +93,8 @@ internal sealed class SqlCall(
 
     private async Task<SagaAnswer?> UseScopeAsync(PendingOutbox outbox, CancellationToken stop)
     {
-        var scope = new AttemptScope(services, work.Caller);
+        var scope = _unusedScope ?? new AttemptScope(services, work.Caller);
+        _unusedScope = null;
         await using var ending = scope.ConfigureAwait(false);
         var session = await database.BeginAsync(scope.Services, isolation, stop).ConfigureAwait(false);
         await using var rollingBack = session.ConfigureAwait(false);

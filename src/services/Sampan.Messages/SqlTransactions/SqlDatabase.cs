@@ -6,6 +6,9 @@ namespace Sampan.SqlTransactions;
 /// <summary>How the scopes of an application reach a SQL database. Any thread.</summary>
 internal abstract class SqlDatabase
 {
+    /// <summary>Runs a call, and retries it after transient failures.</summary>
+    public delegate Task<SagaAnswer> RetryPolicy(Func<Task<SagaAnswer>> call, CancellationToken stop);
+
     /// <summary>
     /// Returns the name of the database that a scope uses, without opening a connection. Only calls with the same name
     /// can conflict.
@@ -17,9 +20,8 @@ internal abstract class SqlDatabase
     /// <summary>Begins a transaction, which the services of the scope then use.</summary>
     public abstract Task<SqlSession> BeginAsync(IServiceProvider scope, IsolationLevel level, CancellationToken stop);
 
-    /// <summary>Runs a call, and retries it as the application has configured for transient failures.</summary>
-    public virtual Task<SagaAnswer> RetryAsync(
-        IServiceProvider scope, Func<Task<SagaAnswer>> call, CancellationToken stop) => call();
+    /// <summary>Returns how the application retries transient failures; null if it does not.</summary>
+    public virtual RetryPolicy? FindRetryPolicy(IServiceProvider scope) => null;
 
     /// <summary>Whether an exception means that another transaction came first.</summary>
     public virtual bool IsConflict(Exception failure, SqlDialect dialect) => HasConflict(failure, dialect);

@@ -29,14 +29,19 @@ internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, S
                 "A TransactionScope is open, but Sampan commits a transaction of its own. Remove that scope.");
         }
 
-        // This scope outlasts the attempts. It finds the database and the retry policy, and runs no application code.
-        var outer = new AttemptScope(services, work.Caller);
-        await using var ending = outer.ConfigureAwait(false);
-        var (name, dialect) = database.Locate(outer.Services, options.Dialect);
-        return await database.RetryAsync(
-            outer.Services,
-            () => RepeatAsync(new SqlCall(services, database, dialect, work, isolation), name, stop),
-            stop).ConfigureAwait(false);
+        var scope = new AttemptScope(services, work.Caller);
+        await using var ending = scope.ConfigureAwait(false);
+        var (name, dialect) = database.Locate(scope.Services, options.Dialect);
+        if (database.FindRetryPolicy(scope.Services) is { } policy)
+        {
+            // The policy belongs to the scope and outlasts the attempts, so no attempt may use and dispose that scope.
+            return await policy(() => RepeatAsync(CreateCall(firstScope: null), name, stop), stop)
+                .ConfigureAwait(false);
+        }
+
+        return await RepeatAsync(CreateCall(scope), name, stop).ConfigureAwait(false);
+
+        SqlCall CreateCall(AttemptScope? firstScope) => new(services, database, dialect, work, isolation, firstScope);
     }
 
     private async Task<SagaAnswer> RepeatAsync(SqlCall call, string name, CancellationToken stop)

@@ -11,6 +11,7 @@ internal sealed class AttemptScope : IAsyncDisposable
 
     // A scope disposes only the services that it has created itself.
     private readonly List<object> _unregistered = [];
+    private bool _isDisposed;
 
     /// <summary>Creates a scope.</summary>
     /// <param name="services">The services of the application.</param>
@@ -41,9 +42,15 @@ internal sealed class AttemptScope : IAsyncDisposable
         return created;
     }
 
-    /// <inheritdoc/>
+    /// <summary>Disposes the scope and its classes. A second call does nothing.</summary>
     public async ValueTask DisposeAsync()
     {
+        if (_isDisposed)
+        {
+            return;
+        }
+
+        _isDisposed = true;
         await using var ending = _scope.ConfigureAwait(false);
         foreach (var created in _unregistered)
         {
