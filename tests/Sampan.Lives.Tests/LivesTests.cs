@@ -26,6 +26,7 @@ public sealed class LivesTests(Simulator simulator)
     [Theory]
     [InlineData("embedded", 8)]
     [InlineData("deployments", 4)]
+    [InlineData("releases", 4)]
     [InlineData("ledger", 6)]
     [InlineData("members", 1)]
     [Trait("Part", "seeds")]

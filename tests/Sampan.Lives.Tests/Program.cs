@@ -15,6 +15,7 @@ internal static class Program
         "members" => Lifetime.Run,
         "ledger" => Ledger.Run,
         "deployments" => Deployments.Deployer.Run,
+        "releases" => Deployments.Maintainer.Run,
         _ => Operator.Run,
     };
 

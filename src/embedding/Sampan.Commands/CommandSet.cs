@@ -89,6 +89,9 @@ public sealed class CommandSet<TState>
     internal IReadOnlyList<string> CommandNames =>
         [.. _all.Where(type => type.IsCommand).Select(type => type.Text)];
 
+    /// <summary>The <see cref="StoredType.Shape"/> of each command.</summary>
+    internal IEnumerable<string> CommandShapes => _all.Where(type => type.IsCommand).Select(type => type.Shape.Text);
+
     /// <summary>
     /// Adds a command. The name must be new in the set, and never changes its meaning.
     /// </summary>
@@ -112,6 +115,9 @@ public sealed class CommandSet<TState>
 
     /// <summary>Returns the form in which the state is written.</summary>
     internal JsonTypeInfo<TState> StateFor(LossPolicy? losses) => FormFor(losses).State;
+
+    /// <summary>Returns what a snapshot notes about the types of the state.</summary>
+    internal byte[] TypeNotesFor(LossPolicy? losses) => FormFor(losses).TypeNotes;
 
     /// <summary>
     /// Encodes a command without its position in a session. Throws if it cannot be read back, because then the group
@@ -217,7 +223,7 @@ public sealed class CommandSet<TState>
         }
 
         ContractCheck.OfRequest(_contract, type, isCommand);
-        var stored = new StoredType(bytes, Json.GetTypeInfo(type), isCommand);
+        var stored = new StoredType(bytes, Json.GetTypeInfo(type), isCommand) { Contract = _contract };
         _all.Add(stored);
         _byType.Add(type, stored);
     }
@@ -245,5 +251,7 @@ public sealed class CommandSet<TState>
         public ValueWriter WholeValues => _whole.Value;
 
         public JsonTypeInfo<TState> State => _state.Value;
+
+        public byte[] TypeNotes => field ??= [.. EnumTable.Encode(State), .. InitialValues.Encode(State)];
     }
 }

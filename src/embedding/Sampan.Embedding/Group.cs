@@ -141,7 +141,7 @@ public sealed class Group<TState>
     /// <summary>
     /// Runs work while this store leads the group: once per term, after this store has applied all commands of earlier
     /// terms. Returns when <paramref name="stopping"/> is canceled and the work has ended; an exception of the work
-    /// goes to the caller.
+    /// goes to the caller. After a request has failed for a passing reason, such as a time-out, the work begins again.
     /// </summary>
     /// <remarks>
     /// A paused process can believe that it still leads while another one does. So pass <see cref="LeaderTerm.Token"/>
@@ -149,7 +149,7 @@ public sealed class Group<TState>
     /// <see cref="ProposeAsync{TResult}(ICommand{TState, TResult}, LeaderTerm, CancellationToken)"/> for commands.
     /// </remarks>
     public Task LeadAsync(Func<LeaderTerm, Task> work, CancellationToken stopping) =>
-        LeaderWork.RunAsync(_channel, _retries, work, stopping);
+        LeaderWork.RunAsync(_channel, _retries, LeaderWork.Repeated(work, _group, _store.Host), stopping);
 
     /// <summary>
     /// Transfers the leadership to another store, and returns when that store leads. Throws a

@@ -80,10 +80,10 @@ internal sealed partial class Log(ILogger logger, string cluster, WorkerThreadOp
     public partial void Leader(ulong group, string leader, ulong term);
 
     [LoggerMessage(10003, LogLevel.Warning, "{Warning}")]
-    public partial void StoreWarning(string warning);
+    public partial void StoreWarning(string warning, Exception? cause = null);
 
     [LoggerMessage(10090, LogLevel.Error, "group {Group}: {Problem}")]
-    public partial void StateProblem(ulong group, string problem);
+    public partial void StateProblem(ulong group, string problem, Exception? cause);
 
     [LoggerMessage(10004, LogLevel.Warning, "{Reason}")]
     public partial void Waiting(string reason);

@@ -51,7 +51,6 @@ public sealed class SampanStore : IAsyncDisposable
         Guards = groups.Guards = new StateGuards(
             Host, options, environment, _log, () => [.. groups.Ranges.SelectMany(range => range.GuardedTypes)]);
         Presence = new GroupPresence(Host, options);
-        Readiness = new Health.Readiness(Host);
         Creation = new GroupCreation(Host, options);
         StoreInstruments.Add(_instruments, this, _events);
         foreach (var range in groups.Ranges)
@@ -126,9 +125,6 @@ public sealed class SampanStore : IAsyncDisposable
 
     /// <summary>Finds the groups that this store should have, and readmits other stores.</summary>
     internal GroupPresence Presence { get; }
-
-    /// <summary>Finds replicas that cannot answer yet.</summary>
-    internal Health.Readiness Readiness { get; }
 
     /// <summary>Returns what the store uses instead of its transport; for tests that cut connections.</summary>
     internal Func<ITransport, ITransport> Intercept { get; init; } = static transport => transport;
@@ -251,7 +247,7 @@ public sealed class SampanStore : IAsyncDisposable
 
             Host.Listen();
             Host.Open(Intercept);
-            Guards.Enums.Open();
+            Guards.Open();
         }
         catch (SocketException exception)
         {
@@ -352,7 +348,9 @@ public sealed class SampanStore : IAsyncDisposable
 
     /// <summary>Why a group does not serve here until an operator acts; null if it does, or may soon.</summary>
     internal string? FailureOf(GroupStatus group) => group.Failure
-        ?? (Guards.Find(group.Group)?.Trust.Refusal is { Code: RaftErrorCode.Poisoned } final ? final.Reason : null);
+        ?? (Guards.Find(group.Group)?.Trust.Now.Refusal is { Code: RaftErrorCode.Poisoned } final
+            ? final.Reason
+            : null);
 
     /// <summary>Releases the handle of a deleted group.</summary>
     internal void Forget(ulong group) => _handles.TryRemove(group, out _);

@@ -137,6 +137,9 @@ internal enum DefaultCase
     /// <summary>A request throws if JSON would lose a part of its command, query or result.</summary>
     PartialValue,
 
+    /// <summary>A store refuses the command of a client if it has data in a property that the store lacks.</summary>
+    UnknownCommandProperty,
+
     /// <summary>A scan or a count through the store throws inside a transaction.</summary>
     ScanInTransaction,
 

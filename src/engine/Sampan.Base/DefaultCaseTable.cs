@@ -53,6 +53,7 @@ internal static class DefaultCaseTable
             { DefaultCase.InexactBackup, ReleaseDefaults.Release03 },
             { DefaultCase.RepeatedDivergence, ReleaseDefaults.Release03 },
             { DefaultCase.PartialValue, ReleaseDefaults.Release03 },
+            { DefaultCase.UnknownCommandProperty, ReleaseDefaults.Release04 },
             { DefaultCase.ScanInTransaction, ReleaseDefaults.Release03 },
             { DefaultCase.ReadOfOwnWrite, ReleaseDefaults.Release03 },
             { DefaultCase.RestoredSequence, ReleaseDefaults.Release03 },

@@ -1,3 +1,5 @@
+using Sampan.Model;
+
 namespace Sampan.MultiRaft.Abstractions;
 
 /// <summary>
@@ -11,6 +13,11 @@ internal interface IGuardedStateMachine : IStateMachine
 
     /// <summary>Whether the replica accepts no more entries, because its store is about to stop. Any thread.</summary>
     bool IsClosing { get; }
+
+    /// <summary>
+    /// The last command that the replica had applied before its start, and that is therefore committed.
+    /// </summary>
+    LogId Recorded { get; }
 
     /// <summary>Whether freezing the state takes so long that other groups must not wait for it.</summary>
     bool IsLarge { get; }

@@ -15,6 +15,9 @@ public interface IStoreEvents
     /// <summary>A warning for operators, for example that a torn write was cut off or a store was refused.</summary>
     void OnRemark(string remark);
 
+    /// <summary>A state machine has failed, perhaps with an exception. By default a warning without it.</summary>
+    void OnGroupStopped(string remark, Exception? cause) => OnRemark(remark);
+
     /// <summary>
     /// Called when the reason changes why this store takes no part in a group; null when there is none anymore. By
     /// default a warning.

@@ -176,6 +176,13 @@ public sealed class MultiRaftStore : IGroupDirectory
         return Post(request, cancellation);
     }
 
+    /// <inheritdoc cref="StoreWorkers.AskLearners"/>
+    internal void AskLearnersWith(Func<GroupId, StoreId[], Task<ServingAnswer>> ask) => _workers.AskLearners = ask;
+
+    /// <inheritdoc cref="Peers.PeerView.OtherCommands"/>
+    internal IReadOnlyDictionary<StoreId, IReadOnlyList<CommandNames>> OtherCommands =>
+        _workers.Membership.View.OtherCommands;
+
     /// <summary>The incarnation with which a store is connected, or has tried to connect; otherwise null.</summary>
     internal Incarnation? IncarnationOf(StoreId store) =>
         _workers.Membership.View is var view && view.HasConnected(store) ? view.NewcomerAt(store).Incarnation : null;

@@ -118,6 +118,7 @@ public sealed partial class RaftReplica
         }
 
         SetLeader(ReplicaId.None);
+        _follower.WithdrawRequest();
         if (!IsPromotable() || IsSilent())
         {
             _timer.Restart(_state.Now);

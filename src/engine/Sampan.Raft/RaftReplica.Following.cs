@@ -6,7 +6,7 @@ namespace Sampan.Raft;
 /// <content>The follower's part of the protocol (dissertation, 3.5, 3.6, 5).</content>
 public sealed partial class RaftReplica
 {
-    /// <summary>Lets a follower whose state is wrong apply nothing until a snapshot has replaced it.</summary>
+    /// <summary>Lets a follower with a wrong state apply nothing until it has a snapshot or no leader.</summary>
     public void AskForSnapshot() => _follower.AskForSnapshot();
 
     private void HandleAppend(Message message)

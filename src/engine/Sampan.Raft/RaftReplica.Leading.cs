@@ -77,16 +77,14 @@ public sealed partial class RaftReplica
     }
 
     /// <summary>Reports the result of a snapshot transfer to a replica.</summary>
-    public void SnapshotSent(ReplicaId replica, bool succeeded)
-    {
-        if (FindFollower(replica) is { } member)
-        {
-            Replication.SnapshotSent(member, succeeded);
-        }
-    }
+    public void SnapshotSent(ReplicaId replica, bool succeeded) =>
+        Replication.SnapshotSent(FindFollower(replica), succeeded);
 
     /// <summary>The leader needs a snapshot at or above this index for a member; 0 if it needs none.</summary>
     public ulong WantedSnapshotIndex => _state.IsLeader ? _replication.WantedSnapshotIndex : 0;
+
+    /// <summary>That snapshot cannot be taken now. Returns whether a learner was waiting, and does without.</summary>
+    public bool SnapshotImpossible() => _replication.SnapshotImpossible();
 
     /// <summary>
     /// Whether this leader waits for a snapshot transfer to a replica. While it does, <see cref="SnapshotSent"/>

@@ -69,6 +69,11 @@ public sealed record ReplicaOptions
     /// <summary>Maximum number of entries that a learner may lack when it is promoted.</summary>
     public ulong CatchUpEntriesMax { get; init; } = 1000;
 
+    /// <summary>
+    /// Whether a learner with an empty log gets a snapshot of all committed entries, and not the log.
+    /// </summary>
+    public bool SendsStateToLearners { get; init; }
+
     /// <summary>Throws <see cref="ArgumentException"/> naming the setting, its value and what is allowed.</summary>
     public void Validate()
     {

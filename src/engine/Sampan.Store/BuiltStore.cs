@@ -67,6 +67,12 @@ public sealed class BuiltStore : IDisposable
     /// <summary>Sets the function that decides whether the votes of a store count, before the start.</summary>
     internal void CountVotesIf(Func<StoreId, bool> mayElect) => _store.Inbox.MayElect = mayElect;
 
+    /// <inheritdoc cref="MultiRaftStore.AskLearnersWith"/>
+    internal void AskLearnersWith(Func<GroupId, StoreId[], Task<ServingAnswer>> ask) => _store.AskLearnersWith(ask);
+
+    /// <inheritdoc cref="MultiRaftStore.OtherCommands"/>
+    internal IReadOnlyDictionary<StoreId, IReadOnlyList<CommandNames>> OtherCommands => _store.OtherCommands;
+
     /// <summary>Sets the function that answers <see cref="AskAsync"/> of other stores, before the start.</summary>
     internal void AnswerWith(Func<ReadOnlyMemory<byte>, Task<byte[]>> answer) =>
         _store.Remote.AnswerQuestionAsync = answer;

@@ -102,7 +102,7 @@ internal sealed partial class Log : IStoreLog
     public static partial void PartMissing(ILogger logger, string problem);
 
     [LoggerMessage(8001, LogLevel.Information, "{Warning}")]
-    public partial void StoreWarning(string warning);
+    public partial void StoreWarning(string warning, Exception? cause = null);
 
     [LoggerMessage(8002, LogLevel.Information, "group {Group}: leader is {Leader} in term {Term}")]
     public partial void Leader(ulong group, string leader, ulong term);

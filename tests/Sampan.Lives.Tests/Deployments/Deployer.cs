@@ -46,14 +46,11 @@ internal sealed class Deployer(World world, ShopCluster shop)
             world.Note(next.Method.Name);
             next();
             Assert.Null(shop.AwaitService(Members));
-            Members.ForEach(member => world.Repeat("become ready", () => FindObstacle(member)));
+            Members.ForEach(member => world.Repeat("become ready", member.FindUnreadiness));
             world.Await(() => Members.TrueForAll(
                 member => member.Running!.Host.StatusOf(new(1))?.Configuration.Voters.Length == Members.Count));
         }
     }
-
-    private static string? FindObstacle(Instance member) =>
-        member.FindProblem() is { } problem && problem.StartsWith("store", StringComparison.Ordinal) ? problem : null;
 
     private Release NextRelease() => world.Choose<Release>(
     [

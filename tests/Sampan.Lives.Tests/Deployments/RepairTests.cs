@@ -13,7 +13,7 @@ public sealed class RepairTests(Simulator simulator)
         var shop = Found(world, 3, "0.2");
         var wrong = shop.Members.Single(Leads);
         Spoil(world, shop, wrong);
-        world.Await(() => wrong.Running!.Guards.Find(new(1))!.Trust.Refusal is not null);
+        world.Await(() => wrong.Running!.Guards.Find(new(1))!.Trust.Now.Trust.IsWrong);
 
         var (text, isUnready) = wrong.Running!.Guards.Problems.Single();
         Assert.True(isUnready && text.Contains("differs from that of store", StringComparison.Ordinal), text);
@@ -57,7 +57,7 @@ public sealed class RepairTests(Simulator simulator)
         }
 
         shop.Start(copy, new());
-        world.Await(() => copy.Running!.Guards.Find(new(1))!.Trust.State.CopiedIndex > 0);
+        world.Await(() => copy.Running!.Guards.Find(new(1))!.Trust.Facts.CopiedIndex > 0);
         Pay(world, shop, wrong, times: 1);
         world.Pass(TimeSpan.FromSeconds(60));
 
@@ -70,6 +70,7 @@ public sealed class RepairTests(Simulator simulator)
     {
         var (shop, next) = (Found(world, 1, "0.2"), new Release(RaisesFee: true));
         var only = shop.Members[0];
+        Pay(world, shop, only, times: 1, amount: 50);
         only.Kill(losesPower: false);
 
         shop.Start(only, next);
@@ -79,7 +80,7 @@ public sealed class RepairTests(Simulator simulator)
 
         only.Stop(isOrderly: true);
         shop.Start(only, next, accepted: refusal![^9..^1]);
-        Assert.Null(only.Call(async store => Assert.Equal(-405, (await next.CreateShop().ReadAsync(store)).Balance)));
+        Assert.Null(only.Call(async store => Assert.Equal(-456, (await next.CreateShop().ReadAsync(store)).Balance)));
     });
 
     [Fact]
@@ -120,6 +121,45 @@ public sealed class RepairTests(Simulator simulator)
         others.ForEach(member => shop.Start(member, next));
 
         Assert.Contains("AcceptChanges", shop.AwaitService(others));
+    });
+
+    [Fact]
+    public Task A_doubt_about_initial_values_does_not_hide_that_of_a_crash() => simulator.RunAsync(world =>
+    {
+        var shop = new ShopCluster(world, 3, "0.3");
+        shop.Members.ForEach(member => shop.Start(member, new()));
+        world.Pass(TimeSpan.FromSeconds(10));
+        var leader = shop.Members.Single(Leads);
+        var others = shop.Members.Except([leader]).ToList();
+
+        // The first command follows the opening of its session. The others crash before they learn of its commit.
+        var index = leader.Running!.Host.StatusOf(new(1))!.LastIndex + 2;
+        var payment = shop.PayAsync(leader, leader.Running, amount: -1);
+        world.Await(() => leader.Running.Host.StatusOf(new(1))!.CommitIndex >= index);
+        others.ForEach(member => member.Kill(losesPower: false));
+        world.Await(payment);
+        leader.Kill(losesPower: false);
+
+        others.ForEach(member => shop.Start(member, new(RaisesFee: true)));
+
+        Assert.Contains("AcceptChanges", shop.AwaitService(others));
+    });
+
+    [Fact]
+    public Task Enums_get_names_only_when_every_store_has_said_that_it_reads_them() => simulator.RunAsync(world =>
+    {
+        var shop = new ShopCluster(world, 3, "0.2");
+        shop.Members.ForEach(member => shop.Start(member, new()));
+        Assert.Null(shop.AwaitService(shop.Members));
+        shop.Members.ForEach(member => member.Stop(isOrderly: true));
+        shop.Settings = shop.Settings with { Defaults = "0.3" };
+
+        shop.Members[..2].ForEach(member => shop.Start(member, new()));
+        world.Pass(TimeSpan.FromSeconds(20));
+        Assert.False(shop.Members[0].Running!.Guards.Enums.IsOn);
+
+        shop.Start(shop.Members[2], new());
+        world.Await(() => shop.Members.TrueForAll(member => member.Running!.Guards.Enums.IsOn));
     });
 
     [Theory]

@@ -25,7 +25,8 @@ internal sealed class ShopCluster
             Defaults = defaults,
             Strict = true,
             DataPath = Application.DataPath,
-            Stores = Members.ToDictionary(one => one.Id, one => ListedStores.AddressOf(new StoreId(one.Id))),
+            Stores = Addresses,
+            Founders = [.. Addresses.Keys],
         };
         world.Describe = () => Members.Select(member => member.Running?.Describe());
         world.Ended = () => Members.ForEach(member => member.Kill());
@@ -38,13 +39,42 @@ internal sealed class ShopCluster
     /// <summary>Whether customers pay in the background.</summary>
     public bool IsBusy { get; set; }
 
+    /// <summary>Whether customers use the tip and the new kind of payment wherever a version offers them.</summary>
+    public bool UsesNewFeatures { get; set; } = true;
+
+    /// <summary>Whether the life fails as soon as a store refuses the group.</summary>
+    public bool ForbidsRefusals { get; set; }
+
     /// <summary>Why some store refuses the group until an operator acts; null if none does.</summary>
     public string? Refusal => Members.Select(RefusalOf).FirstOrDefault(reason => reason is not null);
 
+    private Dictionary<ulong, string> Addresses =>
+        Members.ToDictionary(one => one.Id, one => ListedStores.AddressOf(new StoreId(one.Id)));
+
     public static string? RefusalOf(Instance member) =>
-        member.Running?.Host.StatusOf(new(1)) is { } status ? member.Running.FailureOf(status) : null;
+        member.Running?.Host.StatusOf(new(1)) is { IsRemoved: false } status ? member.Running.FailureOf(status) : null;
+
+    public static Task AddAsync(SampanStore store, Instance added)
+    {
+        var raft = store.Host.ReplicaOf(new(1))!;
+        var members = raft.Status.Configuration;
+        return members.Members.ToArray().Any(one => one.Store.Value == added.Id && members.IsVoter(one.Replica))
+            ? Task.CompletedTask
+            : raft.ChangeMembershipAsync(MembershipChange.AddVoter(new StoreId(added.Id)), default).AsTask();
+    }
+
+    public Release ReleaseOf(Instance member) => _releases[member];
 
     public Release.IShop ShopOf(Instance member) => _releases[member].CreateShop();
+
+    /// <summary>Lists one more store, but does not start it.</summary>
+    public Instance Add()
+    {
+        Members.Add(new Instance(_world, (ulong)Members.Count + 1));
+        Settings = Settings with { Stores = Addresses };
+        Members.ForEach(member => member.Running?.SetStores(Addresses));
+        return Members[^1];
+    }
 
     public void Start(Instance member, Release release, string? accepted = null)
     {
@@ -56,22 +86,33 @@ internal sealed class ShopCluster
 
     public void KeepPaying()
     {
+        if (ForbidsRefusals && Refusal is { } refusal)
+        {
+            _world.Fail($"A correct application is refused: {refusal}");
+        }
+
         if (IsBusy && _world.Choose(Members) is { Running: { } store } member)
         {
-            _world.Observe(PayAsync(member, store), failure => failure is RaftException);
+            var greets = !_releases[member].StopsGreeting && _world.Random.Chance(1, 5);
+            var call = greets ? ShopOf(member).GreetAsync(store) : PayAsync(member, store);
+            _world.Observe(call, failure => failure is RaftException);
         }
 
         _world.Plan(_world.UpTo(_world.Choose([0.02, 0.4])), KeepPaying);
     }
 
+    /// <summary>Pays. Without an amount, the customer may also use a new feature.</summary>
     public async Task<string?> PayAsync(Instance member, SampanStore store, int? amount = null)
     {
-        var id = ++_lastId;
+        var (id, release) = (++_lastId, _releases[member]);
+        var isCurious = amount is null && UsesNewFeatures && _world.Random.Chance(1, 2);
+        var kind = isCurious && release.AppendsKind ? "Voucher" : _world.Choose(["Card", "Cash"]);
+        var tip = isCurious && release.AddsTip ? _world.Choose([-1, 7]) : 0;
         _open++;
         try
         {
             return _answers[id] = await ShopOf(member).PayAsync(
-                store, id, amount ?? (_world.Random.NextBelow(400) - 180), _world.Choose(["Card", "Cash"]));
+                store, id, amount ?? (_world.Random.NextBelow(400) - 180), kind, tip);
         }
         finally
         {

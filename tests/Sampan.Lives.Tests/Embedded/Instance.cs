@@ -110,6 +110,10 @@ internal sealed class Instance(World world, ulong id)
                 : $"store {id} is {health.Status}: {health.Description}");
     }
 
+    /// <summary>Returns why the health check does not report <c>Healthy</c>; null if it does.</summary>
+    public string? FindUnreadiness() =>
+        FindProblem() is { } problem && problem.StartsWith("store", StringComparison.Ordinal) ? problem : null;
+
     private async Task StartAsync(SampanStore store, Task opened)
     {
         var process = Computer.Process!;

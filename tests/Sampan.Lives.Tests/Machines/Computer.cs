@@ -14,6 +14,7 @@ namespace Sampan.Lives.Tests.Machines;
 internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILoggerProvider, ILogger
 {
     private Connections? _connections;
+    private int _boots;
     private (Instant Until, long CapacityBytes) _full;
 
     /// <summary>Its place in the simulated network.</summary>
@@ -83,6 +84,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
         {
             Files = Files,
             Time = new Clock(world, this, process),
+            ReadBootTime = _ => DateTimeOffset.UnixEpoch.AddMinutes(_boots),
             Processors = world.Choose([2, 16]),
             NextRandom = world.Random.Fork().Next,
             Fit = options => options with
@@ -166,6 +168,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
             Files = losesPower ? Files.Crash(world.Random.Fork(), process.DiedAt) : Files.Kill(process.DiedAt);
             Database = Database.Crash(world.Random.Fork());
             Process = null;
+            _boots += losesPower ? 1 : 0;
         }
     }
 

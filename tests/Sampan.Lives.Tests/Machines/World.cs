@@ -36,6 +36,9 @@ internal sealed class World
 
     public SimulatedNetwork Network { get; }
 
+    /// <summary>The notes so far, with the warnings of all stores.</summary>
+    public IReadOnlyList<string> Trace => _trace;
+
     /// <summary>The correct time.</summary>
     public DateTimeOffset Now => _origin.AddTicks(Timeline.Now.Ticks);
 

@@ -46,7 +46,10 @@ internal static class ProjectTable
         new("MultiRaft.Abstractions", ProjectKind.Worker, ["Base", "Model"])
         {
             Friends =
-                ["Commands", "Embedding", "Embedding.Tests", "KeyValues", "MultiRaft", "Queue", "Regions.Machine"],
+            [
+                "Commands", "Embedding", "Embedding.Tests", "KeyValues", "MultiRaft", "Queue", "Regions.Machine",
+                "Store",
+            ],
         },
         new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000)
         {

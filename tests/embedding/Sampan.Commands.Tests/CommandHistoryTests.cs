@@ -1,4 +1,3 @@
-using Sampan.Guard;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;

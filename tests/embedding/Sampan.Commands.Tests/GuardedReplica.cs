@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using Sampan.Guard;
+using Sampan.Guarding;
+using Sampan.Json;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -20,7 +21,7 @@ internal sealed class GuardedReplica<TState> : IGuardHost
     {
         (_commands, Record) = (commands, record);
         _rules = (rules ?? new()) with { Store = 1, IsRecovered = true, FreeBytes = () => FreeBytes };
-        Trust = new(this);
+        Trust = new(_rules, this);
         Machine = new(commands, _rules, Trust, this, record);
         Apply(RequestFormat.EncodeOpen());
     }
@@ -40,6 +41,12 @@ internal sealed class GuardedReplica<TState> : IGuardHost
 
     public byte[]? Record { get; private set; }
 
+    /// <summary>Whether another member has other shapes of the commands.</summary>
+    public bool HasOtherMember { get; set; }
+
+    /// <summary>All actions of the changes of trust.</summary>
+    public TrustActions Actions { get; private set; }
+
     public List<string> Reports { get; } = [];
 
     public string Run(IStateCommand<TState> command) => Run(_commands.Encode(command, _rules.Losses));
@@ -57,7 +64,7 @@ internal sealed class GuardedReplica<TState> : IGuardHost
     {
         Apply(RequestFormat.EncodeCheck(proposer: 0));
         Machine.EndStep();
-        return Trust.State.Loss;
+        return Trust.Facts.Loss;
     }
 
     public MemorySnapshot Snapshot() => new(Machine.TryBeginSnapshot()!) { Last = new(1, _index) };
@@ -65,19 +72,19 @@ internal sealed class GuardedReplica<TState> : IGuardHost
     public void Restart()
     {
         var snapshot = Snapshot();
-        Trust = new(this);
+        Trust = new(_rules, this);
         Machine = new(_commands, _rules, Trust, this, Record);
         Machine.Install(snapshot);
     }
 
-    public void Report(string problem) => Reports.Add(problem);
+    public void Report(string problem, Exception? cause = null) => Reports.Add($"{problem}{cause}");
 
     public void Save(ReadOnlySpan<byte> record, bool isUrgent) => Record = record.ToArray();
 
-    public void OnDoubt()
-    {
-        // The test reads the level.
-    }
+    public void OnTrustChanged(TrustStatus before, TrustStatus after, TrustActions actions) =>
+        Actions |= actions;
+
+    public bool HasOtherShape(StoredType command) => HasOtherMember;
 
     public void RunAside(Action work) => work();
 

@@ -1,4 +1,4 @@
-using Sampan.Guard;
+using Sampan.Guarding;
 using Sampan.Machine;
 
 namespace Sampan.Commands.Tests;
@@ -17,7 +17,7 @@ public sealed class ReloadHistoryTests
         for (var i = 0; i < 300; i++)
         {
             replica.Run(new Toggle(random.Next(12), new string('x', 10_000)));
-            if (replica.Trust.Progress.Need == ReloadNeed.Due)
+            if (replica.Trust.Need == ReloadNeed.Due)
             {
                 replica.Reload(ReloadNeed.Due);
                 reloads++;
@@ -47,11 +47,11 @@ public sealed class ReloadHistoryTests
     {
         _bytesMax = 1;
         var replica = StartWithFreeSlot();
-        Assert.Equal((ReloadNeed.None, 0), (replica.Trust.Progress.Need, HistoryOf(replica).CommandBytes));
+        Assert.Equal((ReloadNeed.None, 0), (replica.Trust.Need, HistoryOf(replica).CommandBytes));
 
         _bytesMax = 1_000_000;
         replica.Check();
-        Assert.Equal(ReloadNeed.Due, replica.Trust.Progress.Need);
+        Assert.Equal(ReloadNeed.Due, replica.Trust.Need);
         replica.Reload(ReloadNeed.Due);
         replica.Run(new Toggle(2, string.Empty));
         Assert.Equal(NextOrderOf(Install(replica)), NextOrderOf(LoadAsEarlierRelease(replica)));

@@ -80,7 +80,7 @@ public sealed class ReloadTests
 
             var before = replica.State;
             replica.Reload(ReloadNeed.Due);
-            return (replica.Trust.State.Loss, before != replica.State);
+            return (replica.Trust.Facts.Loss, before != replica.State);
         });
         return Assert.Single(results.Distinct());
     }

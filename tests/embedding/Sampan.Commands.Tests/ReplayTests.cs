@@ -1,5 +1,5 @@
 using Sampan.Base;
-using Sampan.Guard;
+using Sampan.Guarding;
 using Sampan.TestSupport;
 
 namespace Sampan.Commands.Tests;
@@ -18,7 +18,8 @@ public sealed class ReplayTests
         replica.Run(new Reworded(900));
         Assert.NotNull(replica.Machine.Refusal);
         replica.Run(new Reworded(2));
-        Assert.Equal((null, 0), (replica.Machine.Refusal, replica.Reports.Count));
+        Assert.Equal(
+            (null, 0, TrustActions.SaveState), (replica.Machine.Refusal, replica.Reports.Count, replica.Actions));
     }
 
     [Theory]
@@ -31,46 +32,46 @@ public sealed class ReplayTests
         replica.Run(new WithFee(1));
         replica.Machine.EndStep();
         Assert.Contains("another state at $.Balance", replica.Machine.Refusal?.Reason);
-        Assert.Equal((TrustLevel.Wrong, record), (replica.Trust.State.Level, replica.Record));
+        Assert.Equal((Doubts.OtherResults, record), (replica.Trust.Now.Trust.Causes, replica.Record));
         Assert.NotNull(replica.Machine.SnapshotObjection);
     }
 
     [Theory]
-    [InlineData(400, "Wrong")]
-    [InlineData(1, "Unverified")]
-    public void Without_a_recorded_state_the_results_decide(int amount, string level)
+    [InlineData(400, "OtherResults")]
+    [InlineData(1, "EqualResults")]
+    public void Without_a_recorded_state_the_results_decide(int amount, string cause)
     {
         var before = new GuardedReplica<Account>(SetOf<Pay>(), new() { Build = 1 }) { HasBudget = false };
         before.Run(new Pay(amount));
         var replica = new GuardedReplica<Account>(SetOf<Careful>(), _next, before.Record);
         replica.Run(new Careful(amount));
-        Assert.Equal(level, $"{replica.Trust.State.Level}");
+        Assert.Equal(cause, $"{replica.Trust.Now.Trust.Causes}");
     }
 
     [Theory]
-    [InlineData(false, false, "Late")]
-    [InlineData(true, false, "Wrong")]
-    [InlineData(true, true, "Late")]
-    public void A_random_command_stops_only_a_store_with_the_new_defaults(bool isNew, bool isAccepted, string level)
+    [InlineData(false, false, "Tolerated")]
+    [InlineData(true, false, "OtherResults")]
+    [InlineData(true, true, "Tolerated")]
+    public void A_random_command_stops_only_a_store_with_the_new_defaults(bool isNew, bool isAccepted, string cause)
     {
         var defaults = isNew ? ReleaseDefaults.Release03 : ReleaseDefaults.Release02;
         var rules = new GuardRules { Build = 1, Defaults = defaults, AcceptsChanges = isAccepted };
         var replica = new GuardedReplica<Account>(SetOf<Lottery>(), rules, Crash(new Lottery()));
         replica.Run(new Lottery());
-        Assert.Equal(level, $"{replica.Trust.State.Level}");
+        Assert.Equal(cause, $"{replica.Trust.Now.Trust.Causes}");
     }
 
     [Theory]
-    [InlineData(0, "Late")]
-    [InlineData(TimeSpan.TicksPerHour, "Unverified")]
-    public void After_a_reboot_the_record_may_lack_the_last_commands(long bootTicks, string level)
+    [InlineData(0, "Crashed")]
+    [InlineData(TimeSpan.TicksPerHour, "LostRecord")]
+    public void After_a_reboot_the_record_may_lack_the_last_commands(long bootTicks, string cause)
     {
         var rules = _next with { BootTicks = bootTicks, StartTicks = 1 };
         var replica = new GuardedReplica<Account>(SetOf<Pay>(), rules, Crash(new Pay(1)));
         replica.Run(new Pay(1));
         Assert.Null(replica.Machine.Refusal);
         replica.Run(new Pay(2));
-        Assert.Equal(level, $"{replica.Trust.State.Level}");
+        Assert.Equal(cause, $"{replica.Trust.Now.Trust.Causes}");
     }
 
     [Fact]
@@ -78,7 +79,43 @@ public sealed class ReplayTests
     {
         var replica = new GuardedReplica<Account>(SetOf<Pay>(), new() { StartTicks = 1 });
         replica.Run(new Pay(1));
-        Assert.Equal(TrustLevel.Late, replica.Trust.State.Level);
+        Assert.Equal(Doubts.OtherBuild, replica.Trust.Now.Trust.Causes);
+    }
+
+    [Fact]
+    public void A_failed_command_completes_the_record_for_the_corrected_version()
+    {
+        var broken = new GuardedReplica<Account>(SetOf<Fragile>(), new() { Build = 1 }) { HasBudget = false };
+        broken.Run(new Fragile(1));
+        Assert.Throws<InvalidOperationException>(() => broken.Run(new Fragile(0)));
+
+        var rules = _next with { BootTicks = TimeSpan.TicksPerHour, StartTicks = 1 };
+        var corrected = new GuardedReplica<Account>(SetOf<Pay>(), rules, broken.Record);
+        corrected.Run(new Pay(1));
+        corrected.Run(new Pay(0));
+        corrected.Trust.Raise(TrustEvent.PeerMissing);
+        Assert.Null(corrected.Machine.Refusal);
+    }
+
+    [Fact]
+    public void A_missed_command_that_fails_waits_for_a_copy_and_logs_its_stack_trace()
+    {
+        var replica = new GuardedReplica<Account>(SetOf<Fragile>(), new() { StartTicks = 1 });
+        replica.Run(new Fragile(0));
+        Assert.Equal(new Trust(TrustState.AwaitingCopy, Doubts.Failed), replica.Trust.Now.Trust);
+        Assert.Contains("Fragile.Apply", Assert.Single(replica.Reports));
+    }
+
+    [Theory]
+    [InlineData("""{"Amount":1,"Tip":0}""", true, false)]
+    [InlineData("""{"Amount":1,"Tip":5}""", false, false)]
+    [InlineData("""{"Amount":1,"Tip":5}""", true, true)]
+    public void Data_that_only_other_members_read_is_a_doubt(string json, bool hasOtherMember, bool doubts)
+    {
+        var replica = new GuardedReplica<Account>(SetOf<Pay>()) { HasOtherMember = hasOtherMember };
+        replica.Run(new Pay(1));
+        replica.Run(Sessions.RequestFormat.EncodeCommand("pay"u8, System.Text.Encoding.UTF8.GetBytes(json)));
+        Assert.Equal(doubts, replica.Trust.Now.Trust.Has(Doubts.ReadInPart));
     }
 
     [Fact]
@@ -89,7 +126,7 @@ public sealed class ReplayTests
         Assert.Equal(stored.Trim(), Convert.ToHexString(Crash(new Pay(1))));
         Assert.Equal(2UL, AppliedRecord.TryDecode(record)?.Last.Index);
         record[^5] ^= 1;
-        Assert.Equal(new AppliedRecord { Build = 1 }, AppliedRecord.TryDecode(record));
+        Assert.Equal(default(AppliedRecord) with { Build = 1 }, AppliedRecord.TryDecode(record));
         record[1] ^= 1;
         Assert.Null(AppliedRecord.TryDecode(record));
     }
@@ -116,6 +153,11 @@ public sealed class ReplayTests
     private sealed record Pay(int Amount) : ICommand<Account, long>
     {
         public long Apply(Account state, CommandContext context) => state.Take(Amount, 500, "no");
+    }
+
+    private sealed record Fragile(int Amount) : ICommand<Account, long>
+    {
+        public long Apply(Account state, CommandContext context) => state.Take(Amount, 500, "no") + (0 / Amount);
     }
 
     private sealed record Reworded(int Amount) : ICommand<Account, long>

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json.Serialization;
 using Sampan.Base;
-using Sampan.Guard;
+using Sampan.Guarding;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.Sessions;
@@ -74,7 +74,7 @@ public sealed class StateGuardTests
         Assert.Null(_shop.Machine.SnapshotObjection);
         _shop.Run(new Edit(new string('x', 17_000_000)));
         Assert.Contains("is also referenced", _shop.Machine.SnapshotObjection);
-        Assert.Equal((ReloadNeed.None, _shop.State.Last), (_shop.Trust.Progress.Need, _shop.State.Items["a"]));
+        Assert.Equal((ReloadNeed.None, _shop.State.Last), (_shop.Trust.Need, _shop.State.Items["a"]));
 
         _shop.Reload(ReloadNeed.Overdue);
         Assert.Contains("A reload has changed the state", _shop.Reports[^1]);
@@ -124,8 +124,33 @@ public sealed class StateGuardTests
             "set the option AcceptChanges to 00000abc.",
             Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(snapshot, rules)).Message);
         Assert.Single(ReportsOf<Removed>(snapshot, rules with { AcceptsChanges = true }));
-        Assert.Single(ReportsOf<Removed>(SnapshotOf(new Named(string.Empty)), rules));
-        Assert.Single(ReportsOf<Removed>(SnapshotOf(new Named($"{Guid.Empty}")), rules));
+        Assert.Empty(ReportsOf<Removed>(SnapshotOf(new Named(string.Empty)), rules));
+        Assert.Empty(ReportsOf<Removed>(SnapshotOf(new Named($"{Guid.Empty}")), rules));
+    }
+
+    [Fact]
+    public void An_earlier_version_drops_a_new_property_while_that_has_its_initial_value()
+    {
+        var rules = new GuardRules { Defaults = ReleaseDefaults.Release03 };
+        Assert.Empty(ReportsOf<Removed>(SnapshotOf(new Preset()), rules));
+        Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(SnapshotOf(new Preset(Limit: 6)), rules));
+        Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(SnapshotOf(new Preset { Tags = ["b"] }), rules));
+    }
+
+    [Fact]
+    public void A_check_measures_the_objects_of_the_state()
+    {
+        var replica = new GuardedReplica<Of<Dictionary<string, Named>>>(new());
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        replica.State.Value.EnsureCapacity(20_000);
+        for (var i = 0; i < 20_000; i++)
+        {
+            replica.State.Value[i.ToString("D12", provider: null)] = new Named(new string('x', i % 50));
+        }
+
+        var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+        replica.Check();
+        Assert.InRange(replica.Trust.ObjectBytes, 0.85 * allocated, 1.05 * allocated);
     }
 
     [Fact]
@@ -185,6 +210,19 @@ public sealed class StateGuardTests
         var scan = new JsonScan(new CommandSet<Shop>().StateJson);
         var digest = scan.Run(new("""{"Items":{"a":{"Name":"x"},"b":{}},"Tags":[1,2]}"""u8.ToArray()));
         Assert.Equal(path, digest.FindDifference(scan.Run(new(Encoding.UTF8.GetBytes(other))).Bytes.Span));
+    }
+
+    [Theory]
+    [InlineData("""[{"Item1":"bob","Item2":[2]},{"Item1":"ann","Item2":[3,1]}]""", null)]
+    [InlineData("""[{"Item1":"ann","Item2":[2]},{"Item1":"bob","Item2":[1,3]}]""", "$.Value[*]")]
+    [InlineData("""[{"Item1":"ann","Item2":[1,2]},{"Item1":"bob","Item2":[3]}]""", "$.Value[*]")]
+    public void The_elements_of_a_set_are_compared_whole(string other, string? path)
+    {
+        var scan = new JsonScan(new CommandSet<Of<HashSet<(string, HashSet<int>)>>>().StateJson);
+        var digest = DigestOf("""[{"Item1":"ann","Item2":[1,3]},{"Item1":"bob","Item2":[2]}]""");
+        Assert.Equal(path, digest.FindDifference(DigestOf(other).Bytes.Span));
+
+        StateDigest DigestOf(string set) => scan.Run(new(Encoding.UTF8.GetBytes($$"""{"Value":{{set}}}""")));
     }
 
     [Theory]
@@ -326,5 +364,10 @@ public sealed class StateGuardTests
             state.Names.AddRange(Enumerable.Repeat(new Named("tea"), 2));
             return changed is not null;
         }
+    }
+
+    private sealed record Preset(int Limit = 5)
+    {
+        public List<string> Tags { get; init; } = ["a"];
     }
 }

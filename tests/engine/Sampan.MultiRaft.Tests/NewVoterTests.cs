@@ -127,6 +127,29 @@ public sealed class NewVoterTests
     }
 
     [Fact]
+    public void A_snapshot_that_takes_long_to_write_is_progress_of_its_learner()
+    {
+        var (cluster, leader) = Cluster(
+            4, options => options with { SnapshotStallElectionTimeouts = 5, CompactionMarginEntries = 0 });
+        for (var i = 0; i < 2; i++)
+        {
+            cluster.Fill(leader, 10);
+            cluster.TakeSnapshot(leader);
+        }
+
+        cluster.RunUntil(() => leader.Group(1).Status.FirstIndex > 1);
+        leader.Snapshots.Damage();
+        leader.Machines[new GroupId(1)].OnFreeze = () => leader.Runner.Hold("snapshot-worker");
+        var change = leader.Group(1)
+            .ChangeMembershipAsync(MembershipChange.AddVoter(_fourth), CancellationToken.None).AsTask();
+        cluster.Run(TimeSpan.FromSeconds(30));
+        Assert.False(change.IsCompleted);
+
+        leader.Runner.LetGo("snapshot-worker");
+        cluster.RunUntil(() => change.IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public void A_change_whose_learner_is_removed_meanwhile_ends()
     {
         var (cluster, leader) = Cluster(4);

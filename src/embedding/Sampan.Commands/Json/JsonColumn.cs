@@ -25,6 +25,7 @@ internal sealed class JsonColumn
     private readonly Dictionary<string, long?> _named = new(StringComparer.Ordinal);
     private (JsonColumn Column, long Value)[]? _members;
     private int? _alwaysWritten;
+    private JsonColumn? _whole;
 
     /// <summary>Creates a column, and adds it to a list.</summary>
     public JsonColumn(JsonColumn? parent, string path, JsonTypeInfo? info, List<JsonColumn> all)
@@ -34,6 +35,7 @@ internal sealed class JsonColumn
         IsSet = info is { Type.IsGenericType: true } && _sets.Contains(info.Type.GetGenericTypeDefinition());
         IsEnum = info is { Type.IsEnum: true } && Enum.GetNames(info.Type).Length > 0;
         IsTime = info?.Type == typeof(DateTime);
+        Size = new ObjectSize(info);
         all.Add(this);
     }
 
@@ -41,7 +43,7 @@ internal sealed class JsonColumn
     public string Path { get; }
 
     /// <summary>The hash of the path.</summary>
-    public ulong Id { get; }
+    public ulong Id { get; private init; }
 
     /// <summary>The type of the values; null if a converter decides their form.</summary>
     public JsonTypeInfo? Info { get; }
@@ -57,6 +59,12 @@ internal sealed class JsonColumn
 
     /// <summary>Whether the values are of type <see cref="DateTime"/>.</summary>
     public bool IsTime { get; }
+
+    /// <summary>The memory that the values need.</summary>
+    public ObjectSize Size { get; }
+
+    /// <summary>Whether it is the column <see cref="WholeElements"/> of a set.</summary>
+    public bool IsOfWholeElements { get; private init; }
 
     /// <summary>The sum of the hashes of the values, each with its keys and positions.</summary>
     public ulong Sum { get; set; }
@@ -82,6 +90,18 @@ internal sealed class JsonColumn
 
     /// <summary>The elements of a collection.</summary>
     public JsonColumn Element => field ??= ChildOf("[*]", Info?.ElementType);
+
+    /// <summary>
+    /// The hashes of whole elements, if these are sets of objects or collections. Its ID depends on the type of the
+    /// elements, so two versions compare it only if that has not changed.
+    /// </summary>
+    public JsonColumn? WholeElements => IsSet && Element is { Info: { Kind: not JsonTypeInfoKind.None } type }
+        ? _whole ??= new JsonColumn(this, $"{Path}[*]", info: null, _all)
+        {
+            Id = Hash64.Join(Id, JsonShape.HashOfNames(type)),
+            IsOfWholeElements = true,
+        }
+        : null;
 
     /// <summary>Returns the same column for a derived type; null if its name is unknown.</summary>
     public JsonColumn? DerivedOf(string name)
@@ -109,7 +129,7 @@ internal sealed class JsonColumn
         if (!_named.TryGetValue(name, out var number) && Info is { } info)
         {
             var json = $"\"{JsonEncodedText.Encode(name)}\"";
-            Guard.UserCode.Try(() => _named[name] = EnumTable.NumberOf(JsonSerializer.Deserialize(json, info)));
+            UserCode.Try(() => _named[name] = EnumTable.NumberOf(JsonSerializer.Deserialize(json, info)));
             _named.TryAdd(name, null);
             number = _named[name];
         }

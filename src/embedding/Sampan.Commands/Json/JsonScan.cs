@@ -13,6 +13,9 @@ internal sealed class JsonScan
     private readonly JsonColumn _root;
     private long _objects;
 
+    // The sum of all hashes so far. What it gains during an element of a set describes that element as a whole.
+    private ulong _total;
+
     /// <summary>A scan of values of this type. It can run repeatedly.</summary>
     public JsonScan(JsonTypeInfo type) => _root = new JsonColumn(parent: null, "$", type, _columns);
 
@@ -22,11 +25,19 @@ internal sealed class JsonScan
     /// </summary>
     public (string Name, string? Added)? Unknown { get; private set; }
 
-    /// <summary>Whether an unknown property has a value other than null, 0, false or an empty one.</summary>
+    /// <summary>
+    /// Whether an unknown property has a value other than null, 0, false, an empty or an initial one.
+    /// </summary>
     public bool HasUnknownData { get; private set; }
 
     /// <summary>Whether an object lacks a property that its class always writes.</summary>
     public bool LacksProperty { get; private set; }
+
+    /// <summary>The <see cref="InitialValues"/> of the version that has written the JSON.</summary>
+    public IReadOnlySet<ulong>? Initial { get; init; }
+
+    /// <summary>The memory that the objects of the value need, by the layout of a 64-bit process.</summary>
+    public long ObjectBytes { get; private set; }
 
     /// <summary>The columns that the scans have met.</summary>
     public IReadOnlyList<JsonColumn> Columns => _columns;
@@ -37,6 +48,7 @@ internal sealed class JsonScan
     public StateDigest Run(ReadOnlySequence<byte> json, bool omitsAbsent = false)
     {
         (Unknown, HasUnknownData, LacksProperty) = (null, false, false);
+        ObjectBytes = 0;
         _columns.ForEach(column => (column.Sum, column.IsMet) = (0, false));
         var reader = JsonImage.ReaderOf(json);
         reader.Read();
@@ -45,15 +57,29 @@ internal sealed class JsonScan
         // Derived types can have properties with the same name.
         return new StateDigest(
         [
-            .. _columns.GroupBy(column => column.Id)
+            .. _columns.Where(column => !omitsAbsent || !column.IsOfWholeElements).GroupBy(column => column.Id)
                 .Where(same => !omitsAbsent || same.All(column => column.IsMet || column.Sum != 0))
                 .Select(same => new JsonColumn.Total(
                     same.First().Path, same.Key, same.Aggregate(0UL, (sum, column) => sum + column.Sum))),
         ]);
     }
 
+    /// <summary>Skips a value. Returns its hash; 0 if it is no more than a default, "", [] or {}.</summary>
+    public static ulong SkipData(ref Utf8JsonReader reader)
+    {
+        var (start, isNumber) = (reader.TokenStartIndex, reader.TokenType == JsonTokenType.Number);
+        var isDefault = reader.TokenType == JsonTokenType.String && reader.GetString() is "00:00:00" or "0001-01-01"
+            or "0001-01-01T00:00:00" or "0001-01-01T00:00:00+00:00" or "00000000-0000-0000-0000-000000000000";
+        var hash = HashOf(ref reader, isTime: false, place: 0);
+        var isEmpty = !isNumber && reader.BytesConsumed - start <= 2;
+        return isDefault || isEmpty ? 0 : hash;
+    }
+
     private static ReadOnlySpan<byte> TextOf(scoped ref Utf8JsonReader reader) =>
         reader.HasValueSequence ? reader.ValueSequence.ToArray() : reader.ValueSpan;
+
+    private static long LengthOf(ref Utf8JsonReader reader) =>
+        reader.HasValueSequence ? reader.ValueSequence.Length : reader.ValueSpan.Length;
 
     // A default value has the hash 0, like one that JSON omits. A local time depends on the zone of its store.
     private static ulong HashOf(ref Utf8JsonReader reader, bool isTime, ulong place)
@@ -83,17 +109,28 @@ internal sealed class JsonScan
         return hash;
     }
 
-    // Skips a value, and returns whether it is more than a default, "", [] or {}.
-    private static bool SkipData(ref Utf8JsonReader reader)
+    // The properties usually come in the order of the class.
+    private static int Find(ref Utf8JsonReader reader, JsonColumn.Property[] properties, int next)
     {
-        var (start, isNumber) = (reader.TokenStartIndex, reader.TokenType == JsonTokenType.Number);
-        var isDefault = reader.TokenType == JsonTokenType.String && reader.GetString() is "00:00:00" or "0001-01-01"
-            or "0001-01-01T00:00:00" or "0001-01-01T00:00:00+00:00" or "00000000-0000-0000-0000-000000000000";
-        return HashOf(ref reader, isTime: false, place: 0) != 0 && !isDefault
-            && (isNumber || reader.BytesConsumed - start > 2);
+        for (var i = 0; i < properties.Length; i++, next++)
+        {
+            next = next < properties.Length ? next : 0;
+            if (reader.ValueTextEquals(properties[next].Name.Span))
+            {
+                return next;
+            }
+        }
+
+        return -1;
     }
 
-    private static bool TryAddEnum(ref Utf8JsonReader reader, JsonColumn column, ulong place)
+    private void Add(JsonColumn column, ulong hash)
+    {
+        column.Sum += hash;
+        _total += hash;
+    }
+
+    private bool TryAddEnum(ref Utf8JsonReader reader, JsonColumn column, ulong place)
     {
         if (reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out var value))
         {
@@ -112,43 +149,30 @@ internal sealed class JsonScan
         foreach (var member in column.MembersOf(value))
         {
             member.Sum += place;
+            _total += Hash64.Join(place, member.Id);
         }
 
         return true;
-    }
-
-    // The properties usually come in the order of the class.
-    private static int Find(ref Utf8JsonReader reader, JsonColumn.Property[] properties, int next)
-    {
-        for (var i = 0; i < properties.Length; i++, next++)
-        {
-            next = next < properties.Length ? next : 0;
-            if (reader.ValueTextEquals(properties[next].Name.Span))
-            {
-                return next;
-            }
-        }
-
-        return -1;
     }
 
     // The place is the hash of all names, keys and positions that lead to the value.
     private void Visit(ref Utf8JsonReader reader, JsonColumn column, ulong place)
     {
         column.IsMet = true;
+        ObjectBytes += column.Size.OfValue(reader.TokenType, LengthOf(ref reader));
         switch (column.Kind, reader.TokenType)
         {
             case (JsonTypeInfoKind.Object, JsonTokenType.StartObject):
-                column.Sum += place;
+                Add(column, place);
                 VisitProperties(ref reader, column, place);
                 break;
             case (JsonTypeInfoKind.Dictionary, JsonTokenType.StartObject):
             case (JsonTypeInfoKind.Enumerable, JsonTokenType.StartArray):
-                column.Sum += place;
+                Add(column, place);
                 VisitElements(ref reader, column, place);
                 break;
             case var _ when !column.IsEnum || !TryAddEnum(ref reader, column, place):
-                column.Sum += HashOf(ref reader, column.IsTime, place);
+                Add(column, HashOf(ref reader, column.IsTime, place));
                 break;
             default:
                 break;
@@ -161,13 +185,21 @@ internal sealed class JsonScan
         {
             var isKey = reader.TokenType == JsonTokenType.PropertyName;
             var own = isKey ? Hash64.Join(place, TextOf(ref reader)) : Hash64.Join(place, column.IsSet ? 0 : i++);
-            column.Sum += own;
+            Add(column, own);
+            ObjectBytes += column.Size.OfEntry(isKey ? LengthOf(ref reader) : 0);
             if (isKey)
             {
                 reader.Read();
             }
 
+            var before = _total;
             Visit(ref reader, column.Element, own);
+            if (column.WholeElements is { } whole)
+            {
+                // The elements of a set share their place, so the sums of their parts do not tell what belongs
+                // together.
+                Add(whole, Hash64.Join(own, _total - before));
+            }
         }
     }
 
@@ -180,7 +212,7 @@ internal sealed class JsonScan
             if (discriminator is not null && reader.ValueTextEquals(discriminator) && reader.Read())
             {
                 var type = reader.TokenType == JsonTokenType.String ? reader.GetString() : $"{reader.GetInt32()}";
-                column.Sum += Hash64.Join(place, TextOf(ref reader));
+                Add(column, Hash64.Join(place, TextOf(ref reader)));
                 column = column.DerivedOf(type ?? string.Empty) ?? column;
                 continue;
             }
@@ -196,7 +228,7 @@ internal sealed class JsonScan
             {
                 Visit(ref reader, values, Hash64.Join(place, property.Id));
             }
-            else if (SkipData(ref reader) && name is not null && !HasUnknownData)
+            else if (IsData(SkipData(ref reader), name) && !HasUnknownData)
             {
                 // The first property with data is the one to report.
                 (HasUnknownData, unknown, Unknown) = (true, name, Unknown?.Added is null ? null : Unknown);
@@ -211,6 +243,9 @@ internal sealed class JsonScan
             NoteUnknown(column, unknown, number);
         }
     }
+
+    private bool IsData(ulong value, string? name) =>
+        value != 0 && name is not null && Initial?.Contains(InitialValues.IdOf(name, value)) != true;
 
     private void NoteUnknown(JsonColumn column, string name, long number)
     {

@@ -30,19 +30,21 @@ internal static class JsonShape
     /// <summary>
     /// Returns a hash that changes when equal values get other bytes; 0 if their bytes can differ between processes.
     /// </summary>
-    public static ulong HashOf(JsonTypeInfo root)
-    {
-        var parts = PartsOf(root).ToArray();
-        var names = parts.SelectMany(info => info.Type.IsEnum
-            ? EnumTable.MembersOf(info.Type).Select(member => $"{member}")
-            : info.Properties.Select(property => property.Name)
-                .Prepend(info.Kind == JsonTypeInfoKind.None ? info.Type.Name : $"{info.Kind}"));
-        return parts.Any(info => info.Type == typeof(object) || info.Type.IsInterface || IsInHashOrder(info.Type))
+    public static ulong HashOf(JsonTypeInfo root) =>
+        PartsOf(root).Any(info => info.Type == typeof(object) || info.Type.IsInterface || IsInHashOrder(info.Type))
             ? 0
-            : Hash64.Of(string.Join(' ', names));
-    }
+            : HashOfNames(root);
+
+    /// <summary>Returns a hash of the names of all properties, members of enums and plain types in a type.</summary>
+    public static ulong HashOfNames(JsonTypeInfo root) =>
+        Hash64.Of(string.Join(' ', PartsOf(root).SelectMany(NamesOf)));
 
     /// <summary>Whether the order of a collection depends on hash codes.</summary>
     public static bool IsInHashOrder(Type type) =>
         type.Name is "ConcurrentDictionary`2" or "ImmutableDictionary`2" or "ImmutableHashSet`1";
+
+    private static IEnumerable<string> NamesOf(JsonTypeInfo info) => info.Type.IsEnum
+        ? EnumTable.MembersOf(info.Type).Select(member => $"{member}")
+        : info.Properties.Select(property => property.Name)
+            .Prepend(info.Kind == JsonTypeInfoKind.None ? info.Type.Name : $"{info.Kind}");
 }

@@ -1,5 +1,7 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Sampan.Shapes;
 
 namespace Sampan.Json;
 
@@ -14,6 +16,12 @@ internal sealed class StoredType(byte[] name, JsonTypeInfo json, bool isCommand)
 
     /// <summary>Its JSON form.</summary>
     public JsonTypeInfo Json { get; } = json;
+
+    /// <summary>The settings with the complete types, which also have the computed properties.</summary>
+    public required JsonSerializerOptions Contract { get; init; }
+
+    /// <summary>What this version can read of it.</summary>
+    public CommandShape Shape => field ??= CommandShape.Of(Text, Contract.GetTypeInfo(Json.Type));
 
     /// <summary>Whether it is a command; otherwise it is a query.</summary>
     public bool IsCommand { get; } = isCommand;

@@ -13,10 +13,10 @@ internal static class SnapshotFiles
     /// <summary>The sessions.</summary>
     public const string Sessions = "sessions";
 
-    /// <summary>A <see cref="Guard.CommandHistory"/>. It is empty if the JSON restores the state exactly.</summary>
+    /// <summary>A <see cref="CommandHistory"/>. It is empty if the JSON restores the state exactly.</summary>
     public const string History = "history";
 
-    /// <summary>The <see cref="Guard.SnapshotNotes"/>. Release 0.2 neither writes nor reads it.</summary>
+    /// <summary>The <see cref="SnapshotNotes"/>. Release 0.2 neither writes nor reads it.</summary>
     public const string Notes = "notes";
 
     /// <summary>The error for a snapshot without a state.</summary>

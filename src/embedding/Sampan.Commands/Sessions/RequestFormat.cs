@@ -142,6 +142,10 @@ internal static class RequestFormat
     /// <summary>The name and the JSON of a command that <see cref="TryReadCommand"/> accepted.</summary>
     public static ReadOnlySpan<byte> NamedPartOf(ReadOnlySpan<byte> command) => command[CommandHeaderBytes..];
 
+    /// <summary>The JSON of a command that <see cref="TryReadCommand"/> accepted.</summary>
+    public static ReadOnlyMemory<byte> JsonOf(ReadOnlyMemory<byte> command) =>
+        command[(CommandHeaderBytes + 1 + command.Span[CommandHeaderBytes])..];
+
     /// <summary>Divides a named part into name and JSON; false if it is too short.</summary>
     public static bool TryReadName(ref ReadOnlySpan<byte> part, out ReadOnlySpan<byte> name)
     {

@@ -27,7 +27,7 @@ internal interface IStoreLog
     void HandedOver(ulong group);
 
     /// <summary>A warning of the store.</summary>
-    void StoreWarning(string warning);
+    void StoreWarning(string warning, Exception? cause = null);
 
     /// <summary>The store takes no part in a group.</summary>
     void Waiting(string reason);

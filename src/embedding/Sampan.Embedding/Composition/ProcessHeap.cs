@@ -4,14 +4,9 @@ namespace Sampan.Composition;
 internal sealed class ProcessHeap : IHeap
 {
     /// <inheritdoc/>
-    public (long LimitBytes, long UsedBytes, long KeptBytes) Read()
+    public (long LimitBytes, long UsedBytes) Read()
     {
         var last = GC.GetGCMemoryInfo();
-        var (beside, blocking) = (GC.GetGCMemoryInfo(GCKind.Background), GC.GetGCMemoryInfo(GCKind.FullBlocking));
-        var full = beside.Index > blocking.Index ? beside : blocking;
-        return (last.TotalAvailableMemoryBytes, last.HeapSizeBytes - last.FragmentedBytes, full.PromotedBytes);
+        return (last.TotalAvailableMemoryBytes, last.HeapSizeBytes - last.FragmentedBytes);
     }
-
-    /// <inheritdoc/>
-    public void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
 }

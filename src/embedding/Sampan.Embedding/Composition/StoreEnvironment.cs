@@ -15,6 +15,10 @@ internal sealed record StoreEnvironment
     /// <summary>The clocks and timers.</summary>
     public TimeProvider Time { get; init; } = new BootTimeProvider();
 
+    /// <summary>Returns when the machine was booted. Writes without a sync survive until this changes.</summary>
+    public Func<TimeProvider, DateTimeOffset> ReadBootTime { get; init; } =
+        static time => time.GetUtcNow() - time.GetElapsedTime(0);
+
     /// <summary>The memory.</summary>
     public IHeap Heap { get; init; } = new ProcessHeap();
 

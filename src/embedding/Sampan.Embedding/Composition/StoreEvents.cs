@@ -177,6 +177,9 @@ internal sealed class StoreEvents : IStoreEvents, IPeerEvents, IWorkerAlarm
     public void OnRemark(string remark) => _log.StoreWarning(_log.Translate(remark));
 
     /// <inheritdoc/>
+    public void OnGroupStopped(string remark, Exception? cause) => _log.StoreWarning(_log.Translate(remark), cause);
+
+    /// <inheritdoc/>
     public void OnWaiting(string? reason)
     {
         var translated = reason is null ? null : _log.Translate(reason);

@@ -27,7 +27,7 @@ internal sealed class StoreHost : IDisposable
     private readonly ClockComparison? _clocks;
     private readonly ICompletionQueue _completions;
     private readonly ICompletionQueue _diskReads;
-    private BuiltStore? _store;
+    private readonly LocalStore _local;
 
     /// <summary>Creates a host for these groups. Opens nothing.</summary>
     public StoreHost(HostOptions options, SampanGroups declared, StoreEvents events, StoreEnvironment environment)
@@ -40,18 +40,23 @@ internal sealed class StoreHost : IDisposable
         (_completions, _diskReads) = (environment.CreateCompletions(), environment.CreateDiskReads());
         Views = new ViewReader(_diskReads, _completions);
         Backups = new BackupSender(_time);
-        Exclusion = new Exclusion(this, _options, environment.Files);
-        Jobs = new StoreJobs(this);
-        Disk = new DiskHealth(this, options.Store.ElectionTimeout);
-        Questions = new StoreQuestions(this);
+        _local = new LocalStore(options.Store.Store, declared, events, environment);
+        Exclusion = new Exclusion(_local, _options, environment.Files);
+        Jobs = new StoreJobs(_local);
+        Questions = new StoreQuestions(_local, 4 * DiskHealth.IntervalFor(options.Store.ElectionTimeout));
+        Disk = new DiskHealth(_local, Questions, options.Store.ElectionTimeout);
         Questions.Answer(Question.Disk, Disk.Answer);
-        Replicas = new ReplicaQuestions(this);
-        Features = new FeatureTable(this, declared.ReadHoldAsync);
+        Replicas = new ReplicaQuestions(_local, Questions);
+        Questions.Answer(Question.Replica, Replicas.Describe);
+        Questions.AnswerLater(Question.Deletion, reader => Replicas.DeleteOwnAsync(new GroupId(reader.UInt64())));
+        Readiness = new Readiness(_local, Questions);
+        Questions.AnswerLater(Question.Serving, reader => Readiness.AnswerAsync(new GroupId(reader.UInt64())));
+        Features = new FeatureTable(Questions, declared.ReadHoldAsync);
         Questions.Answer(Question.Features, _ => FeatureTable.Answer());
         Questions.Answer(Question.FeaturesOfAnother, Features.AnswerForAnother);
         if (_time is StoreClock clock)
         {
-            _clocks = new ClockComparison(this, clock);
+            _clocks = new ClockComparison(_local, Questions, clock);
             Questions.Answer(Question.Clock, _ => _clocks.Answer());
         }
     }
@@ -71,6 +76,9 @@ internal sealed class StoreHost : IDisposable
     /// <summary>Inspects and deletes the replicas of a group on all stores.</summary>
     public ReplicaQuestions Replicas { get; }
 
+    /// <summary>Asks whether replicas can serve.</summary>
+    public Readiness Readiness { get; }
+
     /// <summary>Whether the store has handed over its groups in order to stop, and must not take any back.</summary>
     public bool IsLeaving { get; set; }
 
@@ -86,23 +94,26 @@ internal sealed class StoreHost : IDisposable
     /// <inheritdoc cref="StoreOptions.SnapshotEntries"/>
     public ulong SnapshotEntries => _options.Store.SnapshotEntries;
 
-    /// <summary>The connections; null before <see cref="Listen"/>, or if the store is alone.</summary>
-    public IPeerNetwork? Transport { get; private set; }
+    /// <inheritdoc cref="LocalStore.Transport"/>
+    public IPeerNetwork? Transport => _local.Transport;
 
-    /// <summary>The ID of the store.</summary>
-    public StoreId Self => _options.Store.Store;
+    /// <inheritdoc cref="LocalStore.Peers"/>
+    public ulong[] Peers => _local.Peers;
 
-    /// <summary>Whether <see cref="Open"/> has succeeded. Only calls of the application can come earlier.</summary>
-    public bool IsOpen => _store is not null;
+    /// <inheritdoc cref="LocalStore.Self"/>
+    public StoreId Self => _local.Self;
 
-    /// <summary>The open store.</summary>
-    public BuiltStore Store => _store ?? throw new InvalidOperationException("The store has not started.");
+    /// <inheritdoc cref="LocalStore.IsOpen"/>
+    public bool IsOpen => _local.IsOpen;
+
+    /// <inheritdoc cref="LocalStore.Store"/>
+    public BuiltStore Store => _local.Store;
 
     /// <summary>The groups of the open store.</summary>
     public IGroupDirectory Groups => Store.Groups;
 
-    /// <summary>The status of each replica; none before <see cref="Open"/>.</summary>
-    public IEnumerable<GroupStatus> Statuses => (_store?.Groups.List() ?? []).Select(group => group.Status);
+    /// <inheritdoc cref="LocalStore.Statuses"/>
+    public IEnumerable<GroupStatus> Statuses => _local.Statuses;
 
     /// <summary>Completes after <see cref="Dispose"/>, when the process no longer uses the data directory.</summary>
     public Task Closed { get; private set; } = Task.CompletedTask;
@@ -122,14 +133,11 @@ internal sealed class StoreHost : IDisposable
     /// <inheritdoc cref="GroupRange.Warning"/>
     public string? Warning => _declared.Ranges.Select(range => range.Warning).OfType<string>().FirstOrDefault();
 
-    /// <summary>Whether some groups refuse new data on this store, because its disk is nearly full.</summary>
-    public bool IsShortOfSpace => _declared.Ranges.Any(range => range.IsShortOfSpace);
+    /// <inheritdoc cref="LocalStore.IsShortOfSpace"/>
+    public bool IsShortOfSpace => _local.IsShortOfSpace;
 
-    /// <inheritdoc cref="GroupRange.IsDamaged"/>
-    public bool IsDamaged => _declared.Ranges.Any(range => range.IsDamaged);
-
-    /// <inheritdoc cref="StoreEnvironment.FindOpenRound"/>
-    public int OpenRound => _environment.FindOpenRound(Store);
+    /// <inheritdoc cref="LocalStore.IsDamaged"/>
+    public bool IsDamaged => _local.IsDamaged;
 
     /// <summary>Reads the answers that state machines return as views.</summary>
     public ViewReader Views { get; }
@@ -141,7 +149,8 @@ internal sealed class StoreHost : IDisposable
     /// Opens the port for other stores, so that no other process can use it. Throws <see cref="ArgumentException"/> for
     /// unusable certificates and <see cref="System.Net.Sockets.SocketException"/> for an unusable port.
     /// </summary>
-    public void Listen() => Transport = _options.Port is { } port ? _environment.Listen(port, _time, _events) : null;
+    public void Listen() =>
+        _local.Transport = _options.Port is { } port ? _environment.Listen(port, _time, _events) : null;
 
     /// <summary>
     /// Opens the data directory and builds a store that does not run yet. Throws what
@@ -157,7 +166,7 @@ internal sealed class StoreHost : IDisposable
         }
 
         var transport = Transport?.Messages ?? new UnconnectedTransport();
-        _store = StoreBuilder.Build(new StoreParts
+        _local.Opened = StoreBuilder.Build(new StoreParts
         {
             Options = _options.Store with { Peers = [.. (_options.Port?.Peers ?? []).Select(peer => peer.Store)] },
             Threads = StoreThreads.For(_environment.Processors),
@@ -175,6 +184,7 @@ internal sealed class StoreHost : IDisposable
         });
         _events.Groups = Store.Groups;
         Store.AnswerWith(Questions.AnswerAsync);
+        Store.AskLearnersWith(Readiness.AskLearnersAsync);
         Store.CountVotesIf(voter => _clocks?.MayElect(voter) != false);
     }
 
@@ -190,46 +200,26 @@ internal sealed class StoreHost : IDisposable
     public ulong NextRandom() => _environment.NextRandom();
 
     /// <inheritdoc cref="StoreEnvironment.RunBlockingAsync"/>
-    public Task<bool> RunBlockingAsync(string thread, Func<bool> call) =>
-        _environment.RunBlockingAsync(thread, call, _time);
+    public Task<bool> RunBlockingAsync(string thread, Func<bool> call) => _local.RunBlockingAsync(thread, call);
 
     /// <summary>Whether a group had removed this store before its start.</summary>
     public bool WasRemoved(GroupId group) => Store.WasRemoved(group);
 
-    /// <summary>Returns this store's replica of a group; null if it has none, or is not open.</summary>
-    public IRaftGroup? ReplicaOf(GroupId group) => _store?.Groups.TryGet(group, out var found) == true ? found : null;
+    /// <inheritdoc cref="LocalStore.ReplicaOf"/>
+    public IRaftGroup? ReplicaOf(GroupId group) => _local.ReplicaOf(group);
 
-    /// <summary>Returns the status of <see cref="ReplicaOf"/>.</summary>
-    public GroupStatus? StatusOf(GroupId group) => ReplicaOf(group)?.Status;
+    /// <inheritdoc cref="LocalStore.StatusOf"/>
+    public GroupStatus? StatusOf(GroupId group) => _local.StatusOf(group);
 
-    /// <summary>Returns when this store has a replica of a group: at the latest when that knows a leader.</summary>
-    public async Task WaitForReplicaAsync(GroupId group, CancellationToken cancellation)
-    {
-        for (var elected = _events.Leaders.Next; ReplicaOf(group) is null; elected = _events.Leaders.Next)
-        {
-            await elected.WaitAsync(cancellation).ConfigureAwait(false);
-        }
-    }
+    /// <inheritdoc cref="LocalStore.WaitForReplicaAsync"/>
+    public Task WaitForReplicaAsync(GroupId group, CancellationToken cancellation) =>
+        _local.WaitForReplicaAsync(group, cancellation);
 
-    /// <summary>Whether a store is this one, or is connected to it.</summary>
-    public bool CanReach(StoreId store) => store == Self || Transport?.IsConnected(store) == true;
+    /// <inheritdoc cref="LocalStore.CanReach"/>
+    public bool CanReach(StoreId store) => _local.CanReach(store);
 
-    /// <summary>Returns the <see cref="LeaderRank"/> of a store in a group.</summary>
-    public int RankOf(GroupId group, StoreId store)
-    {
-        var isSelf = store == Self;
-        return LeaderRank.Of(
-            isSelf || Transport?.IsConnected(store) != false,
-            isSelf ? Disk.State : Disk.StateOf(store.Value),
-            Find(group)?.ServesClientsOn(store.Value) != false);
-    }
-
-    /// <summary>Whether a member outranks the leader of a group (positive), or the leader outranks it.</summary>
-    public int CompareWithLeader(GroupStatus status, Member member) => RankOf(status.Group, member.Store)
-        - (status.Configuration.TryGetMember(status.Leader, out var leader) ? RankOf(status.Group, leader.Store) : 0);
-
-    /// <summary>Finds how a group was declared; null if it was not.</summary>
-    public GroupRange? Find(GroupId group) => _declared.Find(group);
+    /// <inheritdoc cref="LocalStore.Find"/>
+    public GroupRange? Find(GroupId group) => _local.Find(group);
 
     /// <summary>The groups that the founders create and that this store does not have.</summary>
     public IEnumerable<GroupId> FindMissing() => _declared.Ranges
@@ -282,7 +272,7 @@ internal sealed class StoreHost : IDisposable
     /// </summary>
     public void Dispose()
     {
-        _store?.Dispose();
+        _local.Opened?.Dispose();
         Transport?.Dispose();
         Closed = CloseSharedAsync();
     }

@@ -22,7 +22,9 @@ internal sealed record StoreJob(string Name, Func<CancellationToken, Task> Step)
     /// <summary>Whether the first step waits for the trigger too.</summary>
     public bool IsDelayed { get; init; }
 
-    /// <summary>Whether the store continues after an unexpected exception of the job, and only reports it.</summary>
+    /// <summary>
+    /// Whether the store only reports an unexpected exception of the job. A violated invariant stops it in any case.
+    /// </summary>
     public bool IsOptional { get; init; }
 
     /// <summary>Declares a job with a fixed interval.</summary>

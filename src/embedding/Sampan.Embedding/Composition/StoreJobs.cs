@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Composition;
@@ -8,7 +9,7 @@ namespace Sampan.Composition;
 /// request to a group caused the failure, or the job is optional. Such a step is repeated, and reported if it keeps
 /// failing. Any thread.
 /// </summary>
-internal sealed class StoreJobs(StoreHost host) : IAsyncDisposable
+internal sealed class StoreJobs(LocalStore host) : IAsyncDisposable
 {
     // Requests fail while there is no quorum, so a failed step is repeated after a delay.
     private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(1);
@@ -18,13 +19,14 @@ internal sealed class StoreJobs(StoreHost host) : IAsyncDisposable
     // A job keeps failing if it has done so for this long, without a pause of half this time.
     private static readonly TimeSpan _patience = TimeSpan.FromMinutes(1);
 
-    private readonly ConcurrentDictionary<string, Failures> _failures = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string Name, UInt128 Key), Failures> _failures = new();
     private readonly CancellationTokenSource _stopping = new();
 
     // Guards the running jobs and their work. Nothing is added after the end.
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Name, UInt128 Key), Task> _running = [];
     private uint _jobs;
+    private long _prunedAt;
     private bool _areEnded;
 
     /// <summary>Is canceled when the store stops.</summary>
@@ -32,10 +34,14 @@ internal sealed class StoreJobs(StoreHost host) : IAsyncDisposable
 
     /// <summary>The names of the jobs that keep failing. The log has their errors.</summary>
     public IEnumerable<string> Failing => _failures.Where(job => job.Value.AreLasting && AreRecent(job.Value))
-        .Select(job => job.Key).Order(StringComparer.Ordinal);
+        .Select(job => job.Key.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
     /// <summary>Starts a job. The task completes when the job ends or the store stops. One caller at a time.</summary>
-    public Task Start(StoreJob job) => TrackAsync((job.Name, ++_jobs), () => RepeatAsync(job));
+    public Task Start(StoreJob job)
+    {
+        var key = ++_jobs;
+        return TrackAsync((job.Name, key), () => RepeatAsync(job, key));
+    }
 
     /// <summary>Starts jobs in their order.</summary>
     public void Start(IEnumerable<StoreJob> jobs)
@@ -51,7 +57,7 @@ internal sealed class StoreJobs(StoreHost host) : IAsyncDisposable
     /// this name and key runs. A failure counts as that of a step, but only the caller repeats the work.
     /// </summary>
     public void Begin(string name, UInt128 key, Func<CancellationToken, Task> work) =>
-        _ = TrackAsync((name, key), () => TryAsync(new StoreJob(name, work)));
+        _ = TrackAsync((name, key), () => TryAsync(new StoreJob(name, work), key));
 
     /// <summary>Cancels all jobs and their work, and returns when they have ended.</summary>
     public async ValueTask DisposeAsync()
@@ -87,14 +93,14 @@ internal sealed class StoreJobs(StoreHost host) : IAsyncDisposable
         ended.SetResult();
     }
 
-    private async Task RepeatAsync(StoreJob job)
+    private async Task RepeatAsync(StoreJob job, UInt128 key)
     {
         await (job.Needs is { } group ? host.WaitForReplicaAsync(group, Stopping) : Task.CompletedTask)
             .ConfigureAwait(false);
         for (var skips = job.IsDelayed; ; skips = false)
         {
             var (changed, begun) = (job.NextChange?.Invoke(), host.Time.GetTimestamp());
-            if (!skips && !await TryAsync(job).ConfigureAwait(false))
+            if (!skips && !await TryAsync(job, key).ConfigureAwait(false))
             {
                 await Task.Delay(_retryDelay, host.Time, Stopping).ConfigureAwait(false);
             }
@@ -120,7 +126,7 @@ internal sealed class StoreJobs(StoreHost host) : IAsyncDisposable
     }
 
     // Throws a failure that has stopped the store, so that the job ends.
-    private async Task<bool> TryAsync(StoreJob job)
+    private async Task<bool> TryAsync(StoreJob job, UInt128 key)
     {
         var step = StepAsync();
         await step.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -129,16 +135,16 @@ internal sealed class StoreJobs(StoreHost host) : IAsyncDisposable
         var cause = step.Exception?.InnerException;
         if (step.IsCompletedSuccessfully)
         {
-            _failures.TryRemove(job.Name, out _);
+            _failures.TryRemove((job.Name, key), out _);
         }
-        else if (cause is not (null or RaftException) && !job.IsOptional)
+        else if (cause is not null && StopsStore(job, cause))
         {
             host.Events.FailJob(job.Name, cause);
             await step.ConfigureAwait(false);
         }
         else if (!Stopping.IsCancellationRequested)
         {
-            Count(job.Name, cause);
+            Count((job.Name, key), cause);
         }
 
         return step.IsCompletedSuccessfully;
@@ -146,17 +152,39 @@ internal sealed class StoreJobs(StoreHost host) : IAsyncDisposable
         async Task StepAsync() => await job.Step(Stopping).ConfigureAwait(false);
     }
 
-    private void Count(string name, Exception? cause)
+    private static bool StopsStore(StoreJob job, Exception cause) => cause switch
+    {
+        InvariantViolationException => true,
+        RaftException => false,
+        _ => !job.IsOptional,
+    };
+
+    private void Count((string Name, UInt128 Key) work, Exception? cause)
     {
         var now = host.Time.GetTimestamp();
-        var before = _failures.GetValueOrDefault(name) is { } known && AreRecent(known) ? known : null;
+        var before = _failures.GetValueOrDefault(work) is { } known && AreRecent(known) ? known : null;
         var first = before?.First ?? now;
         var areLasting = host.Time.GetElapsedTime(first) >= _patience;
-        _failures[name] = new Failures(first, now, areLasting);
-        if (before is null ? cause is not (null or RaftException) : areLasting && !before.AreLasting)
+
+        // Without a quorum, the work of all regions fails. One line in the log is enough.
+        var isNew = before is null && cause is not (null or RaftException);
+        var hasLasted = areLasting && before?.AreLasting == false
+            && !Failing.Contains(work.Name, StringComparer.Ordinal);
+        _failures[work] = new Failures(first, now, areLasting);
+        if (isNew || hasLasted)
         {
             var reason = cause?.Message ?? "a request timed out";
-            host.Events.OnRemark($"the job \"{name}\" fails, and is repeated: {reason}");
+            host.Events.OnRemark($"the job \"{work.Name}\" fails, and is repeated: {reason}");
+        }
+
+        // Work that is never repeated, such as that for a removed region, leaves its entry behind.
+        lock (_gate)
+        {
+            if (host.Time.GetElapsedTime(_prunedAt) > _patience)
+            {
+                _prunedAt = now;
+                _failures.Where(one => !AreRecent(one.Value)).ToList().ForEach(one => _failures.TryRemove(one));
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Sampan.Composition;
 using Sampan.Io;
+using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
@@ -87,6 +88,9 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
 
     /// <summary>The states and commands of the application in these groups.</summary>
     public virtual IEnumerable<Type> GuardedTypes => [];
+
+    /// <summary>Returns the type of a command of the application; null for other entries.</summary>
+    public virtual StoredType? TypeOf(ReadOnlySpan<byte> command) => null;
 
     /// <summary>See <see cref="ICommandCatalog.Known"/>.</summary>
     public virtual IEnumerable<CommandNames> Known => (Machines as ICommandCatalog)?.Known ?? [];

@@ -1,3 +1,5 @@
+using Sampan.Composition;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.GroupAccess;
@@ -5,6 +7,31 @@ namespace Sampan.GroupAccess;
 /// <summary>Runs work once in each term in which this store leads a group.</summary>
 internal static class LeaderWork
 {
+    private static readonly TimeSpan _repeatDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Returns work that begins again after a request has failed for a passing reason, such as a stalled disk. Such a
+    /// failure would otherwise end the application, although the same failure in another term does not.
+    /// </summary>
+    public static Func<LeaderTerm, Task> Repeated(Func<LeaderTerm, Task> work, GroupId group, StoreHost host) =>
+        async term =>
+        {
+            while (true)
+            {
+                try
+                {
+                    await work(term).ConfigureAwait(false);
+                    return;
+                }
+                catch (RaftException failure) when (IsPassing(failure) && !term.Ended.IsCancellationRequested)
+                {
+                    await Task.Delay(_repeatDelay, host.Time, term.Ended).ConfigureAwait(false);
+                    host.Events.OnRemark(
+                        $"group {group}: the work of its leader begins again after: {failure.Message}");
+                }
+            }
+        };
+
     /// <summary>Returns when it is stopped, or the store stops. Exceptions of the work go to the caller.</summary>
     public static async Task RunAsync(
         LocalChannel channel, RequestRetries retries, Func<LeaderTerm, Task> work, CancellationToken stopping)
@@ -26,6 +53,9 @@ internal static class LeaderWork
             // It was stopped.
         }
     }
+
+    private static bool IsPassing(RaftException failure) => failure.IsRetryable
+        || failure is { Outcome: RequestOutcome.Unknown, Code: not (RaftErrorCode.Poisoned or RaftErrorCode.Stopped) };
 
     // A leader answers a read when it has committed an entry of its term and applied everything before it.
     private static async ValueTask<bool> HasAppliedAsync(

@@ -40,7 +40,7 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
     /// <summary>Returns the replica for a request. Throws a <see cref="RaftException"/> if it does not serve.</summary>
     public IRaftGroup Admit(bool isCommand) => Guards?.ObjectionTo(group, isCommand) is not { } objection ? Group
         // After this code, a client asks its other endpoints, and does not wait for its time limit.
-        : IsRemote && Guards.Find(group)?.Trust.Refusal?.IsWrong == true
+        : IsRemote && Guards.Find(group)?.Trust.Now.Trust.IsWrong == true
         ? throw new RaftException(RaftErrorCode.Poisoned, objection.Outcome, objection.Message)
         : throw objection;
 
@@ -54,6 +54,12 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
             var applied = await groups.SendThroughAsync(stores, group, command, isCommand: true, cancellation)
                 .ConfigureAwait(false);
             return applied.Answer;
+        }
+
+        if (Guards is { Shapes: var shapes } && (IsRemote || shapes.HasOthers)
+            && host.Find(group)?.TypeOf(command.Span) is { } type)
+        {
+            command = shapes.Fit(group, type, command, IsRemote);
         }
 
         var proposal = term is { } only

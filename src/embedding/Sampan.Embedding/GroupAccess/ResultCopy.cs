@@ -1,29 +1,47 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 
 namespace Sampan.GroupAccess;
 
 /// <summary>
 /// Copies the result of a read, so that it shares nothing with the state that either side can change. It copies fields,
-/// and not JSON, because a result can have any type, such as an anonymous one. Immutable objects stay the same.
+/// and not JSON, because a result can have any type, such as an anonymous one. Immutable objects and the caller's own
+/// ones stay the same (docs/internals/trust.md).
 /// </summary>
-internal sealed class ResultCopy
+/// <param name="types">The types of the state.</param>
+/// <param name="captured">The objects of the caller; null to copy every object that can change.</param>
+internal sealed class ResultCopy(StateTypes types, CapturedObjects? captured)
 {
     private readonly Dictionary<object, object> _copies = new(ReferenceEqualityComparer.Instance);
     private readonly List<IEnumerable> _tables = [];
+    private readonly List<(object Copy, FieldInfo Link)> _links = [];
 
-    /// <summary>Returns a copy of a value, or the value itself if it cannot change.</summary>
-    public static T Of<T>(T value)
+    // How often an object was replaced that may be a part of the state.
+    private int _replaced;
+
+    /// <summary>Returns a value that shares nothing with the state that can change.</summary>
+    /// <param name="value">The result.</param>
+    /// <param name="read">The function that has returned it; null to share nothing with the caller either.</param>
+    public static T Of<TState, T>(T value, Delegate? read)
     {
-        if (Declared<T>.IsConstant || value is null)
+        if (Declared<TState, T>.IsConstant || value is null)
         {
             return value;
         }
 
-        var copy = new ResultCopy();
-        var result = copy.Copy(Evaluate(value, typeof(T)));
+        var copy = new ResultCopy(StateTypes.Of<TState>(), read is null ? null : new CapturedObjects(read));
+        var result = copy.Copy(copy.Evaluate(value, typeof(T)), isInternal: false);
         copy._tables.ForEach(Rehash);
+        foreach (var (owner, link) in copy._links)
+        {
+            if (link.GetValue(owner) is { } target && copy._copies.TryGetValue(target, out var copied))
+            {
+                link.SetValue(owner, copied);
+            }
+        }
+
         return result is T same ? same : value;
     }
 
@@ -48,7 +66,7 @@ internal sealed class ResultCopy
 
     // A query would run later, and its functions refer to the state. So an array takes its place, if that fits.
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The query has code for arrays of its elements.")]
-    private static object? Evaluate<T>(T value, Type? declared)
+    private object? Evaluate<T>(T value, Type? declared)
     {
         if (value is not IEnumerable query || ResultType.Of(query.GetType()).QueryElement is not { } element
             || declared?.IsAssignableFrom(element.MakeArrayType()) != true)
@@ -59,19 +77,27 @@ internal sealed class ResultCopy
         var found = query.Cast<object>().ToArray();
         var array = Array.CreateInstance(element, found.Length);
         found.CopyTo(array, 0);
+        _replaced++;
         return array;
     }
 
-    private object? Copy<T>(T value)
+    // The internal parts of a collection of .NET are copied together, so that the copy of the collection has its own.
+    private object? Copy<T>(T value, bool isInternal)
     {
-        if (value is not object original || ResultType.Of(original.GetType()) is not { IsPlain: false } type)
+        if (value is not object original || types.PlanOf(original.GetType()) is not { IsPlain: false } plan)
         {
             return value;
         }
 
         if (_copies.TryGetValue(original, out var known))
         {
+            _replaced += ReferenceEquals(known, original) ? 0 : 1;
             return known;
+        }
+
+        if (plan.IsOwnClass && IsOfCaller(original, plan))
+        {
+            return original;
         }
 
         RuntimeHelpers.EnsureSufficientExecutionStack();
@@ -81,12 +107,16 @@ internal sealed class ResultCopy
             _copies[original] = copy;
         }
 
-        var differs = copy is Array elements ? CopyElements(elements, type) : CopyFields(copy, type);
-        if (!differs && !type.IsMutable)
+        var before = _replaced;
+        _replaced += plan.MayBeState || (captured is null && plan.Type.IsMutable) ? 1 : 0;
+        var differs = copy is Array elements ? CopyElements(elements, plan, isInternal) : CopyFields(copy, plan);
+        var isNeededInside = isInternal && !plan.IsOwnClass && (differs || plan.Type.IsMutable);
+        if (_replaced == before && !isNeededInside)
         {
-            return _copies[original] = original;
+            return original is ValueType ? original : _copies[original] = original;
         }
 
+        _links.AddRange(plan.Links.Select(link => (copy, link)));
         if (copy is IEnumerable table && HasCopiedKeys(table))
         {
             _tables.Add(table);
@@ -95,13 +125,18 @@ internal sealed class ResultCopy
         return copy;
     }
 
-    private bool CopyFields<T>(T copy, ResultType type)
+    private bool IsOfCaller<T>(T value, StateTypes.Plan plan)
+        where T : class => captured is not null
+        && (Array.Exists(plan.Statics, field => ReferenceEquals(field.GetValue(null), value))
+            || captured.Contains(value));
+
+    private bool CopyFields<T>(T copy, StateTypes.Plan plan)
     {
         var differs = false;
-        foreach (var field in type.Parts)
+        foreach (var (field, isOfNet) in plan.Parts)
         {
             var part = field.GetValue(copy);
-            if (Copy(Evaluate(part, field.FieldType)) is var own && !ReferenceEquals(own, part))
+            if (Copy(Evaluate(part, field.FieldType), isOfNet) is var own && !ReferenceEquals(own, part))
             {
                 field.SetValue(copy, own);
                 differs = true;
@@ -111,13 +146,13 @@ internal sealed class ResultCopy
         return differs;
     }
 
-    private bool CopyElements(Array copy, ResultType type)
+    private bool CopyElements(Array copy, StateTypes.Plan plan, bool isInternal)
     {
         var declared = copy.GetType().GetElementType();
-        for (var i = 0; !type.HasConstantElements && copy.Rank == 1 && i < copy.Length; i++)
+        for (var i = 0; !plan.HasConstantElements && copy.Rank == 1 && i < copy.Length; i++)
         {
             var element = copy.GetValue(i);
-            if (Copy(Evaluate(element, declared)) is var own && !ReferenceEquals(own, element))
+            if (Copy(Evaluate(element, declared), isInternal) is var own && !ReferenceEquals(own, element))
             {
                 copy.SetValue(own, i);
             }
@@ -126,12 +161,12 @@ internal sealed class ResultCopy
         return true;
     }
 
-    private static bool HasCopiedKeys(IEnumerable table) => table.GetType() is { IsGenericType: true } type
+    private bool HasCopiedKeys(IEnumerable table) => table.GetType() is { IsGenericType: true } type
         && type.GetGenericTypeDefinition() is var open && (open == typeof(HashSet<>) || open == typeof(Dictionary<,>))
-        && !ResultType.IsConstant(type.GenericTypeArguments[0], []);
+        && !types.IsConstant(type.GenericTypeArguments[0]);
 
-    private static class Declared<T>
+    private static class Declared<TState, T>
     {
-        public static readonly bool IsConstant = ResultType.IsConstant(typeof(T), []);
+        public static readonly bool IsConstant = StateTypes.Of<TState>().IsConstant(typeof(T));
     }
 }

@@ -4,13 +4,20 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.GroupAccess;
 
 /// <summary>Creates the state machine of each group as the program declared it.</summary>
-internal sealed class StateMachines(SampanGroups groups) : IStateMachineFactory, ICommandCatalog, IAttachedFiles
+internal sealed class StateMachines(SampanGroups groups)
+    : IStateMachineFactory, ICommandCatalog, ICommandShapes, IAttachedFiles
 {
     /// <inheritdoc/>
     public IReadOnlyList<CommandNames> Known => [.. groups.Ranges.SelectMany(range => range.Known)];
 
     /// <inheritdoc/>
     public string? NameOf(GroupId group, ReadOnlyMemory<byte> command) => groups.Find(group)?.NameOf(group, command);
+
+    /// <inheritdoc/>
+    public string? ObjectionTo(GroupId group, ReadOnlyMemory<byte> command) =>
+        groups.Find(group)?.TypeOf(command.Span) is { } type
+            ? groups.Guards?.Shapes.ObjectionTo(group, type, command)
+            : null;
 
     /// <inheritdoc/>
     public IStateMachine Create(GroupId group) => groups.Find(group)?.Machines.Create(group)

@@ -1,5 +1,5 @@
 using System.Runtime.ExceptionServices;
-using Sampan.Guard;
+using Sampan.Guarding;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -46,7 +46,7 @@ internal sealed class StateReader<TState, TResult>(Func<TState, TResult> read) :
                 throw new InvalidOperationException(mistake);
             }
 
-            _result = Copies ? ResultCopy.Of(_result) : _result;
+            _result = Copies ? ResultCopy.Of<TState, TResult>(_result, read) : _result;
         }
         catch (Exception exception)
         {

@@ -27,14 +27,14 @@ internal sealed class StateWatch<TState, TValue>(
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
         {
-            StateReader<TState, TValue>? last = null;
+            TValue[] last = [];
             while (await watch.ReadAsync(ended.Token).ConfigureAwait(false) is { } read)
             {
-                if (last is null || !ResultComparison.AreEqual(last.Result, read.Result))
+                if (last is not [var previous] || !ResultComparison.AreEqual(previous, read.Result))
                 {
                     // The caller may change its value.
-                    last = read;
-                    yield return ResultCopy.Of(read.Result);
+                    last = [ResultCopy.Of<TState, TValue>(read.Result, read: null)];
+                    yield return read.Result;
                 }
 
                 await Task.WhenAny(read.NextChange, watch._statusChange).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using Sampan.Composition;
-using Sampan.Guard;
+using Sampan.Guarding;
+using Sampan.Json;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -39,7 +40,21 @@ internal sealed class TypedRange<TState>(
 
     /// <inheritdoc/>
     public override IEnumerable<CommandNames> Known =>
-        [new CommandNames(new GroupId(First), new GroupId(Last), Commands.CommandNames)];
+    [
+        new CommandNames(
+            new GroupId(First),
+            new GroupId(Last),
+            [.. Commands.CommandNames, .. application is null ? [] : Commands.CommandShapes]),
+    ];
+
+    /// <inheritdoc/>
+    public override StoredType? TypeOf(ReadOnlySpan<byte> command)
+    {
+        var part = RequestFormat.TryReadCommand(command, out _) ? RequestFormat.NamedPartOf(command) : default;
+        return application is not null && RequestFormat.TryReadName(ref part, out var name)
+            ? Commands.Find(name, isCommand: true)
+            : null;
+    }
 
     /// <inheritdoc/>
     public override string? NameOf(GroupId group, ReadOnlyMemory<byte> command) =>

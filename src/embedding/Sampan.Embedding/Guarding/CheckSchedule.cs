@@ -1,5 +1,3 @@
-using Sampan.Guard;
-
 namespace Sampan.Guarding;
 
 /// <summary>
@@ -28,9 +26,9 @@ internal sealed class CheckSchedule(TimeProvider time)
     /// <summary>Begins a round. Returns whether a leader should propose a check, and the check to compare.</summary>
     public (bool IsDue, StateCheck? Uncompared) BeginRound(ReplicaTrust trust)
     {
-        var (now, progress) = (time.GetElapsedTime(_start), trust.Progress);
-        var latest = trust.State.Checks is [.., var last] ? last : null;
-        var distance = TimeSpan.FromSeconds(Math.Max(SecondsMin, progress.StateBytes / BytesPerSecond));
+        var (now, commandBytes) = (time.GetElapsedTime(_start), trust.CommandBytes);
+        var latest = trust.Facts.Checks is [.., var last] ? last : null;
+        var distance = TimeSpan.FromSeconds(Math.Max(SecondsMin, trust.StateBytes / BytesPerSecond));
         if (latest is not null && latest.Index != _checkedIndex)
         {
             var from = _nextDue > now ? _nextDue : now;
@@ -39,9 +37,9 @@ internal sealed class CheckSchedule(TimeProvider time)
             (_checkedIndex, _checkedLast, _comparisonsLeft) = (latest.Index, latest.LastIndex, ComparisonsMax);
         }
 
-        var isQuiet = progress.CommandBytes == _commandBytes;
-        _commandBytes = progress.CommandBytes;
-        var isDue = progress.CommandBytes > (latest?.CommandBytes ?? 0)
+        var isQuiet = commandBytes == _commandBytes;
+        _commandBytes = commandBytes;
+        var isDue = commandBytes > (latest?.CommandBytes ?? 0)
             && now + (isQuiet ? EarlyChecksMax * distance : TimeSpan.Zero) >= _nextDue;
         return (isDue, latest?.Digest is not null && _comparisonsLeft > 0 && _comparisonsLeft-- > 0 ? latest : null);
     }

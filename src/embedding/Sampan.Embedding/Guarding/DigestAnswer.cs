@@ -1,41 +1,49 @@
 using Sampan.Base;
-using Sampan.Guard;
 using Sampan.Health;
 
 namespace Sampan.Guarding;
 
 /// <summary>The answer to <see cref="Question.Digest"/>: what a replica had at a check entry.</summary>
-internal sealed class DigestAnswer(TrustLevel level, bool isPending, ulong copiedIndex, ReadOnlyMemory<byte> digest)
+/// <param name="Trust">How far the replica trusts its state now.</param>
+/// <param name="IsPending">Whether it will have a digest, or another trust, when it has applied more.</param>
+/// <param name="CopiedIndex">Its <see cref="ReplicaFacts.CopiedIndex"/>.</param>
+/// <param name="Digest">The bytes of its digest; empty if it has none for that entry.</param>
+/// <param name="Build">Its <see cref="GuardRules.Build"/>; null for release 0.3.</param>
+internal readonly record struct DigestAnswer(
+    Trust Trust, bool IsPending, ulong CopiedIndex, ReadOnlyMemory<byte> Digest, uint? Build)
 {
-    /// <summary>How far the replica trusts its state now.</summary>
-    public TrustLevel Level => level;
-
-    /// <summary>Whether it will have a digest, or another level, when it has applied more.</summary>
-    public bool IsPending => isPending;
-
-    /// <inheritdoc cref="TrustState.CopiedIndex"/>
-    public ulong CopiedIndex => copiedIndex;
-
-    /// <summary>The bytes of its digest; empty if it has none for that entry.</summary>
-    public ReadOnlyMemory<byte> Digest => digest;
+    // Release 0.3 knows only these levels, and sends neither its causes nor its build.
+    private static readonly Trust[] _levels =
+    [
+        new(TrustState.Serving), new(TrustState.Comparing, Doubts.OtherBuild),
+        new(TrustState.Unverifiable, Doubts.LostRecord), new(TrustState.AwaitingCopy, Doubts.OtherResults),
+    ];
 
     /// <summary>Whether other replicas can rely on this one.</summary>
-    public bool IsTrusted => Level == TrustLevel.Trusted && !IsPending;
+    public bool Serves => Trust.Serves && !IsPending;
 
     /// <summary>Describes a replica that has applied the entries up to an index.</summary>
-    public static DigestAnswer Of(TrustState state, ulong appliedIndex, ulong checkIndex)
+    public static DigestAnswer Of(GuardedGroup group, ulong appliedIndex, ulong checkIndex)
     {
-        var check = state.Checks.LastOrDefault(one => one.Index == checkIndex);
-        var isPending = state.Level != TrustLevel.Wrong
-            && (state.IsReplaying || (check is null ? appliedIndex < checkIndex : check.Digest is null));
-        return new(state.Level, isPending, state.CopiedIndex, check?.Digest?.Bytes ?? default);
+        var (trust, facts) = (group.Trust.Now.Trust, group.Trust.Facts);
+        var check = facts.Checks.LastOrDefault(one => one.Index == checkIndex);
+        var lacksDigest = check is null ? appliedIndex < checkIndex : check.Digest is null;
+        var isPending = trust.State == TrustState.Replaying || (lacksDigest && !trust.IsWrong);
+        return new(trust, isPending, facts.CopiedIndex, check?.Digest?.Bytes ?? default, group.Rules.Build);
     }
 
-    /// <summary>Decodes an answer; null if the store has no running replica, or runs an earlier release.</summary>
+    /// <summary>Decodes an answer; null if the store has no running replica, or runs release 0.2.</summary>
     public static DigestAnswer? TryDecode(byte[] bytes)
     {
         var reader = new ByteReader(bytes);
-        var answer = new DigestAnswer((TrustLevel)reader.Byte(), reader.Flag(), reader.UInt64(), reader.Bytes());
+        var answer =
+            new DigestAnswer(_levels[reader.Byte(highest: 3)], reader.Flag(), reader.UInt64(), reader.Bytes(), null);
+        if (reader.HasMore)
+        {
+            var trust = new Trust((TrustState)reader.Byte(), (Doubts)reader.Int32());
+            answer = answer with { Trust = trust, Build = reader.UInt32() };
+        }
+
         return reader.IsDamaged ? null : answer;
     }
 
@@ -43,10 +51,19 @@ internal sealed class DigestAnswer(TrustLevel level, bool isPending, ulong copie
     public byte[] Encode()
     {
         var writer = new ByteWriter();
-        writer.Byte((byte)Level);
+        writer.Byte(Trust switch
+        {
+            { IsWrong: true } => 3,
+            _ when Trust.Has(Doubts.LostRecord) => 2,
+            { Serves: false } => 1,
+            _ => 0,
+        });
         writer.Flag(IsPending);
         writer.UInt64(CopiedIndex);
         writer.Bytes(Digest.Span);
+        writer.Byte((byte)Trust.State);
+        writer.Int32((int)Trust.Causes);
+        writer.UInt32(Build ?? 0);
         return writer.Finish();
     }
 }

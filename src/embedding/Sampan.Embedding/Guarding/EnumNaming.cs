@@ -2,57 +2,45 @@ using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Health;
 using Sampan.Io;
+using Sampan.Model;
 
 namespace Sampan.Guarding;
 
 /// <summary>
-/// Decides whether a store writes enums as names, which a store of release 0.2 cannot read. A file remembers that the
-/// other stores can, so that the first commands of a later version have names too. Any thread.
+/// Begins to write enums as names when the <see cref="FeatureTable"/> allows it. A file remembers that, so that the
+/// first commands of a later version have names too. Any thread.
 /// </summary>
 internal sealed class EnumNaming(StoreHost host, SampanOptions options, IFileSystem files)
 {
     private readonly string _path = Path.Combine(options.FullDataPath, RecordFile.Folder, "enum-names");
-    private volatile bool _isOn;
 
-    /// <summary>Whether enums are written as names.</summary>
-    public bool IsOn => _isOn;
+    /// <summary>Whether enums are written as names. A thread that sees it late writes numbers once more.</summary>
+    public bool IsOn { get; private set; }
 
     /// <summary>Reads the earlier decision, when the data directory is open.</summary>
-    public void Open() => _isOn = options.ReleaseDefaults.Has(DefaultCase.EnumNames)
+    public void Open() => IsOn = options.ReleaseDefaults.Has(DefaultCase.EnumNames)
         && (options.Stores.Count <= 1 || files.FileExists(_path));
 
-    /// <summary>
-    /// Asks the other stores, until a majority knows the names and no store is of an earlier release.
-    /// </summary>
+    /// <summary>Asks the other stores, unless the names have begun.</summary>
     public async Task AskAsync(CancellationToken stopping)
     {
-        if (_isOn || !options.ReleaseDefaults.Has(DefaultCase.EnumNames))
+        if (IsOn || !options.ReleaseDefaults.Has(DefaultCase.EnumNames))
         {
             return;
         }
 
-        var others = (host.Transport?.GetTraffic() ?? []).Select(peer => peer.Store.Value).ToArray();
-        var answers = await host.Questions.AskAsync(others, Question.Digest, [], stopping).ConfigureAwait(false);
-        _isOn = 2 * (answers.Count + 1) > options.Stores.Count && answers.Values.All(one => one.Length > 0);
-        if (_isOn)
+        var stores = StoreHost.VotersOn(host.Peers.Union([options.Store]).Take(Configuration.MembersMax));
+        IsOn = await host.Features.FindObstacleAsync(Feature.EnumNames, stores, id => $"{id}", stopping, KnowsAsync)
+            .ConfigureAwait(false) is null;
+        if (IsOn)
         {
-            await host.RunBlockingAsync("record-sync", TryRemember).ConfigureAwait(false);
+            await host.RunBlockingAsync("record-sync", () => RecordFile.TrySync([], files, options.FullDataPath, _path))
+                .ConfigureAwait(false);
         }
-    }
 
-    private bool TryRemember()
-    {
-        try
-        {
-            files.CreateDirectory(Path.Combine(options.FullDataPath, RecordFile.Folder));
-            files.Open(_path, FileOpenMode.CreateNew).Dispose();
-            RecordFile.SyncNames(files, options.FullDataPath);
-            return true;
-        }
-        catch (FileSystemException)
-        {
-            // The next start asks again.
-            return false;
-        }
+        // Release 0.3 reads the names without listing the feature, and it was the first to know this question.
+        async Task<bool?> KnowsAsync(StoreId store) =>
+            (await host.Questions.AskAsync([store.Value], Question.Digest, [], stopping).ConfigureAwait(false))
+            .TryGetValue(store.Value, out var answer) ? answer.Length > 0 : null;
     }
 }

@@ -1,19 +1,18 @@
-using Sampan.Guard;
+using Sampan.Composition;
+using Sampan.Health;
 using Sampan.Io;
+using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Guarding;
 
 /// <summary>Connects the state machine of one group with the jobs of its store. Any thread.</summary>
-internal sealed class GuardedGroup : IGuardHost
+internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file, StateGuards guards, StoreHost host)
+    : IGuardHost
 {
     // A replica that differs again within this time does so because of its code, and not by accident.
     private static readonly TimeSpan _repairMemory = TimeSpan.FromHours(1);
-
-    private readonly StateGuards _guards;
-    private readonly TimeProvider _time;
-    private volatile bool _hasEarlierMember;
 
     // Guards the fields below. No other lock is taken while it is held.
     private readonly Lock _gate = new();
@@ -21,43 +20,29 @@ internal sealed class GuardedGroup : IGuardHost
     private (string Text, long Timestamp)? _repair;
     private bool _hasDiskError;
 
-    /// <summary>Creates it for a new state machine.</summary>
-    public GuardedGroup(GroupId id, StateGuards guards, RecordFile file, TimeProvider time)
-    {
-        (Id, _guards, File, _time) = (id, guards, file, time);
-        Trust = new ReplicaTrust(this);
-        Schedule = new CheckSchedule(time);
-    }
-
     /// <summary>The group.</summary>
-    public GroupId Id { get; }
-
-    /// <summary>The record of what the replica has applied.</summary>
-    public RecordFile File { get; }
-
-    /// <summary>What the replica knows about its state.</summary>
-    public ReplicaTrust Trust { get; }
-
-    /// <summary>When the state is checked and compared.</summary>
-    public CheckSchedule Schedule { get; }
+    public GroupId Id => id;
 
     /// <summary>The rules of its state machine.</summary>
-    public required GuardRules Rules { get; init; }
+    public GuardRules Rules => rules;
 
-    /// <summary>Whether the job that verifies states has seen the replica run. Only that job uses it.</summary>
-    public bool IsWelcomed { get; set; }
+    /// <summary>The record of what the replica has applied.</summary>
+    public RecordFile File => file;
 
-    /// <summary>Whether a member was of release 0.2 when it last answered.</summary>
-    public bool HasEarlierMember
-    {
-        get => _hasEarlierMember;
-        set => _hasEarlierMember = value;
-    }
+    /// <summary>What the replica knows about its state. Its state machine is the first to ask.</summary>
+    public ReplicaTrust Trust => field ??= new ReplicaTrust(rules, this);
 
-    /// <summary>Whether the state machine has not been deleted.</summary>
-    public bool IsCurrent => _guards.Find(Id) == this;
+    /// <summary>When the state is checked and compared.</summary>
+    public CheckSchedule Schedule { get; } = new(host.Time);
 
-    /// <summary>Whether the replica has recently taken the state of another one.</summary>
+    /// <summary>Whether a member was of release 0.2 when it last answered. One job sets it.</summary>
+    public bool HasEarlierMember { get; set; }
+
+    /// <summary>The replica; null if it has stopped, or if this state machine was deleted.</summary>
+    public IRaftGroup? Running =>
+        guards.Find(id) == this && host.ReplicaOf(id) is { Status.Failure: null } raft ? raft : null;
+
+    /// <summary>Whether the replica has recently taken the state of the majority.</summary>
     public bool WasRepaired => RecentRepair is not null;
 
     /// <summary>The worst finding, and whether callers should use another store; null without findings.</summary>
@@ -65,11 +50,11 @@ internal sealed class GuardedGroup : IGuardHost
     {
         get
         {
-            var (state, refusal, repair) = (Trust.State, Trust.Refusal, RecentRepair);
+            var (facts, refusal, repair) = (Trust.Facts, Trust.Now.Refusal, RecentRepair);
             lock (_gate)
             {
-                return (refusal?.Reason ?? _difference?.Text ?? state.Loss ?? state.Mismatch ?? repair) is { } text
-                    ? ($"group {Id}: {text}", refusal is not null || _difference?.IsOutvoted == true)
+                return (refusal?.Reason ?? _difference?.Text ?? facts.Loss ?? facts.Mismatch ?? repair) is { } text
+                    ? ($"group {id}: {text}", refusal is not null || _difference?.IsOutvoted == true)
                     : null;
             }
         }
@@ -81,35 +66,61 @@ internal sealed class GuardedGroup : IGuardHost
         {
             lock (_gate)
             {
-                return _repair is var (text, timestamp)
-                    && _time.GetElapsedTime(timestamp) < _repairMemory ? text : null;
+                return _repair is var (text, at) && host.Time.GetElapsedTime(at) < _repairMemory ? text : null;
             }
         }
     }
 
-    /// <summary>
-    /// Lets the state machine see a change of its <see cref="Trust"/>, which it does after each step.
-    /// </summary>
-    public static async Task WakeAsync(IRaftGroup raft, CancellationToken cancellation)
+    /// <summary>Proposes an entry of the guards, and returns why that has failed, if it is known.</summary>
+    public static async Task<RaftException?> TryProposeAsync(IRaftGroup raft, byte[] entry, CancellationToken limit)
     {
-        Task read = raft.ReadAsync(new GroupAccess.Barrier(), ReadConsistency.Local, cancellation).AsTask();
-        await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task proposal = raft.ProposeAsync(entry, limit).AsTask();
+        await proposal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return proposal.Exception?.InnerException as RaftException;
     }
 
+    /// <summary>Lets the state machine see a change of its <see cref="Trust"/>, as it does after each step.</summary>
+    public async Task WakeAsync(CancellationToken cancellation)
+    {
+        var read = Running?.ReadAsync(new GroupAccess.Barrier(), ReadConsistency.Local, cancellation).AsTask();
+        await (read ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>
+    /// Asks the other members about a check entry. Returns the answers of running replicas, the stores of release 0.2,
+    /// and whether all stores have answered.
+    /// </summary>
+    public async Task<(Dictionary<ulong, DigestAnswer> Answers, ulong[] Earlier, bool IsComplete)> AskAsync(
+        IRaftGroup raft, ulong index, CancellationToken cancellation)
+    {
+        var others = OthersOf(raft);
+        var body = StoreQuestions.Encode(id.Value, index);
+        var all = await host.Questions.AskAsync(others, Question.Digest, body, cancellation).ConfigureAwait(false);
+        var answers = from one in all
+                      let answer = DigestAnswer.TryDecode(one.Value)
+                      where answer.HasValue
+                      select (one.Key, answer.Value);
+        return (answers.ToDictionary(), [.. all.Keys.Where(store => all[store] is [])], all.Count == others.Length);
+    }
+
+    /// <summary>The other stores of the group.</summary>
+    public ulong[] OthersOf(IRaftGroup raft) =>
+        [.. raft.Status.Configuration.Members.ToArray().Select(member => member.Store.Value).Except([rules.Store])];
+
     /// <inheritdoc/>
-    public void Report(string problem) => _guards.Report(Id, problem);
+    public void Report(string problem, Exception? cause = null) => guards.Log.StateProblem(id.Value, problem, cause);
 
     /// <inheritdoc/>
     public void Save(ReadOnlySpan<byte> record, bool isUrgent)
     {
         try
         {
-            File.Write(record, isUrgent);
+            file.Write(record, isUrgent);
 
             // The records of new groups can wait for the next round, which syncs many together.
-            if (isUrgent && Rules.IsRecovered)
+            if (isUrgent && rules.IsRecovered)
             {
-                _guards.Urged.Raise();
+                guards.Urged.Raise();
             }
         }
         catch (FileSystemException failure)
@@ -125,13 +136,42 @@ internal sealed class GuardedGroup : IGuardHost
     }
 
     /// <inheritdoc/>
-    public void OnDoubt() => _guards.Doubted.Raise();
+    public void OnTrustChanged(TrustStatus before, TrustStatus after, TrustActions actions)
+    {
+        if (actions.HasFlag(TrustActions.Report) && after.Refusal is { } refusal)
+        {
+            Report(refusal.Reason);
+        }
+
+        if (actions.HasFlag(TrustActions.SaveState))
+        {
+            host.Jobs.Begin("save a state", id.Value, stopping =>
+                Running?.TakeSnapshotAsync(stopping).AsTask() ?? Task.CompletedTask);
+        }
+
+        if (before.Trust.Serves && !after.Trust.Serves)
+        {
+            guards.Doubted.Raise();
+        }
+        else if (before.Trust.IsWrong && after.Trust.Serves)
+        {
+            OnRepaired(before);
+        }
+    }
 
     /// <inheritdoc/>
-    public void RunAside(Action work) => _guards.RunAside(work);
+    public void RunAside(Action work) => host.Jobs.Begin("handle a large state", host.NextRandom(), _ =>
+        host.RunBlockingAsync("large-state", () =>
+        {
+            work();
+            return true;
+        }));
 
     /// <inheritdoc/>
-    public bool MaySpend(long bytes) => _guards.Budget.TrySpend(bytes);
+    public bool MaySpend(long bytes) => guards.Budget.TrySpend(bytes);
+
+    /// <inheritdoc/>
+    public bool HasOtherShape(StoredType command) => guards.Shapes.FindOthers(id, command).Length > 0;
 
     /// <summary>Records a comparison. It is complete if every member has answered for the same index.</summary>
     public void OnCompared((string Text, bool IsOutvoted)? difference, bool isComplete)
@@ -144,22 +184,22 @@ internal sealed class GuardedGroup : IGuardHost
             differs = _difference is not null;
         }
 
-        Trust.Change(state => state with { Differs = differs || (state.Differs && !isComplete) });
+        Trust.Change(facts => facts with { Differs = differs || (facts.Differs && !isComplete) });
         if (isNew && difference is var (text, _))
         {
             Report(text);
         }
     }
 
-    /// <summary>The replica has taken the state of its leader, for this reason.</summary>
-    public void OnRepaired(string reason, bool wasOutvoted)
+    private void OnRepaired(TrustStatus wrong)
     {
-        var text = $"The store has replaced its state with that of the leader, and serves again. {reason}";
+        var text = $"The store has replaced its state with that of the leader, and serves again. {wrong.Cause}";
+        var wasOutvoted = wrong.Trust.Has(Doubts.Outvoted);
         var isRepeated = wasOutvoted && WasRepaired;
         lock (_gate)
         {
             _difference = isRepeated ? (text, true) : null;
-            _repair = wasOutvoted ? (text, _time.GetTimestamp()) : _repair;
+            _repair = wasOutvoted ? (text, host.Time.GetTimestamp()) : _repair;
         }
 
         Report(text);

@@ -4,7 +4,7 @@ using Sampan.Model;
 namespace Sampan.Guarding;
 
 /// <summary>
-/// The file with the <see cref="Guard.AppliedRecord"/> of a group. The thread that applies commands overwrites it, and
+/// The file with the <see cref="AppliedRecord"/> of a group. The thread that applies commands overwrites it, and
 /// one job syncs and closes it.
 /// </summary>
 internal sealed class RecordFile(IFileSystem files, string dataPath, GroupId group) : IDisposable
@@ -21,13 +21,6 @@ internal sealed class RecordFile(IFileSystem files, string dataPath, GroupId gro
     private bool _isInUse;
     private bool _isUrgent;
 
-    /// <summary>Makes the folder and the names in it durable.</summary>
-    public static void SyncNames(IFileSystem files, string dataPath)
-    {
-        files.SyncDirectory(Path.Combine(dataPath, Folder));
-        files.SyncDirectory(dataPath);
-    }
-
     /// <summary>Returns the bytes; null if there is no file.</summary>
     public byte[]? Read()
     {
@@ -42,9 +35,7 @@ internal sealed class RecordFile(IFileSystem files, string dataPath, GroupId gro
         return bytes;
     }
 
-    /// <summary>
-    /// Overwrites the start of the file. Throws a <see cref="FileSystemException"/> if the disk fails.
-    /// </summary>
+    /// <summary>Overwrites the start of the file, or throws a <see cref="FileSystemException"/>.</summary>
     public void Write(ReadOnlySpan<byte> record, bool isUrgent)
     {
         lock (_gate)
@@ -55,8 +46,8 @@ internal sealed class RecordFile(IFileSystem files, string dataPath, GroupId gro
     }
 
     /// <summary>
-    /// Closes the file if nothing was written since the last call. Returns whether <see cref="Sync"/> must follow. It
-    /// never waits for the disk.
+    /// Closes the file if nothing was written since the last call. Returns whether <see cref="TrySync"/> must follow.
+    /// It never waits for the disk.
     /// </summary>
     public bool Tend()
     {
@@ -82,22 +73,30 @@ internal sealed class RecordFile(IFileSystem files, string dataPath, GroupId gro
         }
     }
 
-    /// <summary>Makes files and their names durable.</summary>
-    public static void Sync(List<RecordFile> records, IFileSystem files, string dataPath)
+    /// <summary>Makes records durable, and an empty file beside them. The log reports a disk that fails.</summary>
+    public static bool TrySync(IEnumerable<RecordFile> records, IFileSystem files, string dataPath, string? mark = null)
     {
         try
         {
+            files.CreateDirectory(Path.Combine(dataPath, Folder));
+            if (mark is not null)
+            {
+                files.Open(mark, FileOpenMode.CreateNew).Dispose();
+            }
+
             foreach (var record in records.Where(record => files.FileExists(record._path)))
             {
                 using var file = files.Open(record._path, FileOpenMode.ReadWrite);
                 file.Sync();
             }
 
-            SyncNames(files, dataPath);
+            files.SyncDirectory(Path.Combine(dataPath, Folder));
+            files.SyncDirectory(dataPath);
+            return true;
         }
         catch (FileSystemException)
         {
-            // The log reports a disk that fails.
+            return false;
         }
     }
 

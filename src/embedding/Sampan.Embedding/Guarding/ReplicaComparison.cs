@@ -1,36 +1,57 @@
 using Sampan.Base;
-using Sampan.Composition;
-using Sampan.Guard;
-using Sampan.Health;
+using Sampan.Json;
+using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Sessions;
 
 namespace Sampan.Guarding;
 
-/// <summary>Compares a state with those of the other members, and stops a replica that is outvoted.</summary>
-internal sealed class ReplicaComparison(StoreHost host, SampanOptions options)
+/// <summary>Compares a serving replica with the other members, and finds out whether it is outvoted.</summary>
+internal static class ReplicaComparison
 {
-    /// <summary>The other stores of a group.</summary>
-    public ulong[] OthersOf(IRaftGroup raft) =>
-        [.. raft.Status.Configuration.Members.ToArray().Select(member => member.Store.Value).Except([options.Store])];
-
-    /// <summary>Asks the other stores about a check entry. Returns the bytes of those that answer.</summary>
-    public Task<Dictionary<ulong, byte[]>> AskAsync(IRaftGroup raft, ulong index, CancellationToken cancellation) =>
-        host.Questions.AskAsync(
-            OthersOf(raft), Question.Digest, StoreQuestions.Encode(raft.Id.Value, index), cancellation);
-
-    /// <summary>Compares a check of a replica that serves.</summary>
-    public async Task CompareAsync(
-        GuardedGroup group, IRaftGroup raft, StateCheck check, CancellationToken cancellation)
+    /// <summary>Compares the latest check, and lets a leader propose the entries that are due.</summary>
+    public static async Task RunAsync(
+        GuardedGroup group, (bool IsDue, StateCheck? Uncompared) round, CancellationToken limit)
     {
-        var members = OthersOf(raft).Length + 1;
-        var answers = await AskAsync(raft, check.Index, cancellation).ConfigureAwait(false);
-        group.HasEarlierMember = answers.Values.Any(bytes => bytes.Length == 0)
-            || (group.HasEarlierMember && answers.Count < members - 1);
+        if (group.Running is not { } raft)
+        {
+            return;
+        }
+
+        if (round.Uncompared is { } check)
+        {
+            await CompareAsync(group, raft, check, limit).ConfigureAwait(false);
+            await group.WakeAsync(limit).ConfigureAwait(false);
+        }
+
+        var (status, need) = (raft.Status, group.Trust.Need);
+        if (status.IsLeader && (need == ReloadNeed.Due || (need == ReloadNeed.Overdue && round.IsDue)))
+        {
+            await raft.ProposeAsync(RequestFormat.EncodeReload(need), status.Term, limit).ConfigureAwait(false);
+        }
+
+        if (status.IsLeader && round.IsDue)
+        {
+            await raft.ProposeAsync(RequestFormat.EncodeCheck(proposer: 0), status.Term, limit).ConfigureAwait(false);
+        }
+
+        // After a crash, the next version could otherwise replay the commands on other initial values.
+        if (group.Trust is { Facts.HasInitialValues: true, CommandBytes: > 0 })
+        {
+            await raft.TakeSnapshotAsync(limit).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task CompareAsync(
+        GuardedGroup group, IRaftGroup raft, StateCheck check, CancellationToken limit)
+    {
+        var (seen, members) = (group.Trust.Now, group.OthersOf(raft).Length + 1);
+        var (answers, earlier, haveAnswered) = await group.AskAsync(raft, check.Index, limit).ConfigureAwait(false);
+        group.HasEarlierMember = earlier.Length > 0 || (group.HasEarlierMember && !haveAnswered);
         var votes = (from one in answers.OrderBy(pair => pair.Key)
-                     let answer = DigestAnswer.TryDecode(one.Value)
-                     where answer is { IsTrusted: true, Digest.IsEmpty: false }
-                     select (Store: one.Key, Answer: answer, Path: check.Digest?.FindDifference(answer.Digest.Span)))
-            .ToArray();
+                     where one.Value is { Serves: true, Digest.IsEmpty: false }
+                     let path = check.Digest?.FindDifference(one.Value.Digest.Span)
+                     select (Store: one.Key, one.Value.Digest, one.Value.CopiedIndex, Path: path)).ToArray();
         var isComplete = votes.Length == members - 1;
         if (isComplete)
         {
@@ -39,49 +60,38 @@ internal sealed class ReplicaComparison(StoreHost host, SampanOptions options)
 
         if (2 * (1 + votes.Count(vote => vote.Path is null)) > members)
         {
-            group.Trust.Change(state => state with { AgreedIndex = Math.Max(state.AgreedIndex, check.Index) });
+            group.Trust.Change(facts => facts with { AgreedIndex = Math.Max(facts.AgreedIndex, check.Index) });
         }
 
-        var opposed = votes.Where(vote => vote.Path is not null).ToArray();
-        var largest = opposed.Select(one => opposed.Where(other => Agree(one.Answer, other.Answer)).ToArray())
+        var opposed = Array.FindAll(votes, vote => vote.Path is not null);
+        var largest = opposed
+            .Select(one => Array.FindAll(opposed, other => StateDigest.AreAlike(one.Digest.Span, other.Digest.Span)))
             .MaxBy(same => same.Length);
         if (largest is null)
         {
             group.OnCompared(difference: null, isComplete);
-        }
-        else
-        {
-            // A copy of another replica only repeats that replica's vote, unless this one was right at the time.
-            var agreedIndex = group.Trust.State.AgreedIndex;
-            var independent = Math.Max(largest.Count(vote => vote.Answer.CopiedIndex <= agreedIndex), 1);
-            var text = $"After entry {check.Index}, the state differs from that of store "
-                + $"{string.Join(" and ", largest.Select(vote => vote.Store))} at {largest[0].Path}. A command is not "
-                + "deterministic or has changed, or a read has changed the state.";
-            Differ(group, check, text, isOutvoted: 2 * independent > members, isComplete);
-        }
-
-        await GuardedGroup.WakeAsync(raft, cancellation).ConfigureAwait(false);
-    }
-
-    private static bool Agree(DigestAnswer one, DigestAnswer other) =>
-        Json.StateDigest.AreAlike(one.Digest.Span, other.Digest.Span);
-
-    // A repair is useless if the replica differs again, and impossible while JSON cannot restore the state.
-    private void Differ(GuardedGroup group, StateCheck check, string text, bool isOutvoted, bool isComplete)
-    {
-        var mayHelp = !group.WasRepaired && group.Trust.State.Loss is null;
-        if (isOutvoted && (mayHelp || options.ReleaseDefaults.Has(DefaultCase.RepeatedDivergence)))
-        {
-            group.Report($"{text} This store stops serving the group, and takes the state of the majority.");
-            group.Schedule.EndComparisons();
-            group.Trust.Change(state => state.Checks.Contains(check)
-                ? state with { Level = TrustLevel.Wrong, IsOutvoted = true, Reason = text }
-                : state);
             return;
         }
 
-        var remedy = "Correct the application, and then readmit "
-            + (isOutvoted ? "this store." : "the stores whose state is wrong.");
-        group.OnCompared(($"{text} {remedy}", isOutvoted), isComplete || isOutvoted);
+        // A copy of another replica only repeats that replica's vote, unless this one was right at the time.
+        var facts = group.Trust.Facts;
+        var isOutvoted = 2 * Math.Max(largest.Count(vote => vote.CopiedIndex <= facts.AgreedIndex), 1) > members;
+        var text = $"After entry {check.Index}, the state differs from that of store "
+            + $"{string.Join(" and ", largest.Select(vote => vote.Store))} at {largest[0].Path}. A command is not "
+            + "deterministic or has changed, or a read has changed the state.";
+
+        // A repair is useless if the replica differs again, and impossible while JSON cannot restore the state.
+        var mayHelp = !group.WasRepaired && facts.Loss is null;
+        if (!isOutvoted || !(mayHelp || group.Rules.Defaults.Has(DefaultCase.RepeatedDivergence)))
+        {
+            var wrong = isOutvoted ? "this store" : "the stores whose state is wrong";
+            group.OnCompared(
+                ($"{text} Correct the application, and then readmit {wrong}.", isOutvoted), isComplete || isOutvoted);
+        }
+        else if (facts.Checks.Contains(check))
+        {
+            group.Schedule.EndComparisons();
+            group.Trust.Raise(TrustEvent.Found, Doubts.Outvoted, text, seen);
+        }
     }
 }

@@ -1,220 +1,154 @@
-using Sampan.Base;
 using Sampan.Composition;
-using Sampan.Guard;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
 
 namespace Sampan.Guarding;
 
 /// <summary>
-/// Ends the doubt of one replica. A replica that agrees with a trusted one serves again. One that does not takes the
-/// snapshot of a trusted leader. Without a trusted replica, it serves only if nothing speaks against its state.
+/// Asks the other members for as long as a replica does not serve, and raises the events of its <see cref="Trust"/>.
 /// </summary>
-internal sealed class StateVerification(
-    GuardedGroup group, StoreHost host, ReplicaComparison comparison, TimeSpan electionTimeout)
+internal sealed class StateVerification(GuardedGroup group, StoreHost host, TimeSpan electionTimeout)
 {
-    // Stores of a cluster rarely start at the same moment. One that is applying its log is awaited longer.
-    private const int SilentTimeouts = 2;
-    private const int LostTimeouts = 15;
-    private const int PendingTimeouts = 60;
-
     private static readonly TimeSpan _firstDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly long _begin = host.Time.GetTimestamp();
-    private TrustState? _wrong;
     private long? _checkedAt;
-    private long _pushedAt;
+    private long _proposedAt;
     private bool _needsCheck = true;
     private bool _hadLeader;
 
     /// <summary>Returns when the replica serves, or has stopped.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        while (!group.Trust.State.Serves && host.ReplicaOf(group.Id) is { Status.Failure: null } raft
-            && group.IsCurrent)
+        while (!group.Trust.Now.Trust.Serves && group.Running is { } raft)
         {
             using var limit = new CancellationTokenSource(electionTimeout, host.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stopping);
-            await StepAsync(raft, either.Token, stopping).ConfigureAwait(false);
-            await GuardedGroup.WakeAsync(raft, either.Token).ConfigureAwait(false);
+            _hadLeader |= LeaderOf(raft.Status) > 0;
+            await (group.Trust.Now is { Trust.IsWrong: true } wrong
+                ? RepairAsync(raft, wrong, either.Token, stopping)
+                : CompareAsync(raft, either.Token, stopping)).ConfigureAwait(false);
+            await group.WakeAsync(either.Token).ConfigureAwait(false);
 
             // The longer the doubt lasts, the rarer the questions.
             var delay = _firstDelay + (host.Time.GetElapsedTime(_begin) / 20);
             await Task.Delay(delay < electionTimeout ? delay : electionTimeout, host.Time, stopping)
                 .ConfigureAwait(false);
         }
-
-        if (_wrong is not null && group.Trust.State.Serves)
-        {
-            group.OnRepaired(_wrong.Reason, _wrong.IsOutvoted);
-        }
     }
 
     private static ulong LeaderOf(GroupStatus status) =>
         status.Configuration.TryGetMember(status.Leader, out var leader) ? leader.Store.Value : 0;
 
-    private async Task StepAsync(IRaftGroup raft, CancellationToken limit, CancellationToken stopping)
+    private double TimeoutsSince(long timestamp) => host.Time.GetElapsedTime(timestamp) / electionTimeout;
+
+    private async Task CompareAsync(IRaftGroup raft, CancellationToken limit, CancellationToken stopping)
     {
-        _hadLeader |= LeaderOf(raft.Status) > 0;
-        if (group.Trust.State.Level != TrustLevel.Wrong && _needsCheck)
+        if (_needsCheck)
         {
             // The replica withholds the result, so only the outcome tells whether the entry can be in the log.
-            Task proposal = raft.ProposeAsync(RequestFormat.EncodeCheck(group.Rules.Proposer), limit).AsTask();
-            await proposal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _needsCheck = proposal.Exception?.InnerException is RaftException { Outcome: RequestOutcome.NotApplied };
-            _pushedAt = host.Time.GetTimestamp();
+            var entry = RequestFormat.EncodeCheck(group.Rules.Proposer);
+            var failure = await GuardedGroup.TryProposeAsync(raft, entry, limit).ConfigureAwait(false);
+            _needsCheck = failure?.Outcome == RequestOutcome.NotApplied;
+            _proposedAt = host.Time.GetTimestamp();
         }
 
-        var state = group.Trust.State;
-        var check = state.Level == TrustLevel.Wrong ? null : state.Checks.LastOrDefault(one => one.IsOwn);
-        var bytes = await comparison.AskAsync(raft, check?.Index ?? 0, stopping).ConfigureAwait(false);
-        var answers = (from one in bytes
-                       let answer = DigestAnswer.TryDecode(one.Value)
-                       where answer is not null
-                       select (one.Key, answer)).ToDictionary();
-        var isComplete = bytes.Count == comparison.OthersOf(raft).Length;
-        if (state.Level == TrustLevel.Wrong)
+        var seen = group.Trust.Now;
+        var check = group.Trust.Facts.Checks.LastOrDefault(one => one.IsOwn);
+        var (answers, earlier, isComplete) =
+            await group.AskAsync(raft, check?.Index ?? 0, stopping).ConfigureAwait(false);
+        var status = raft.Status;
+        if (check is { Digest: not null })
         {
-            _wrong = state;
-            await RepairAsync(raft, answers, isComplete, limit).ConfigureAwait(false);
+            Decide(seen, check, answers, isComplete, LeaderOf(status));
         }
-        else if (check is { Digest: not null })
+        else if (earlier.Contains(LeaderOf(status)))
         {
-            // If late replicas differ, the leader decides first, and the others then take its state.
-            var followsLeader = answers.GetValueOrDefault(LeaderOf(raft.Status)) is { Level: TrustLevel.Late } leader
-                && check.Digest.FindDifference(leader.Digest.Span) is not null;
-            Decide(state, check, [.. answers.Values], isComplete, followsLeader);
+            // A leader of release 0.2 refuses the check entry.
+            group.Trust.Raise(TrustEvent.NoPeerServes, seen: seen);
         }
-        else if (!state.IsReplaying && bytes.GetValueOrDefault(LeaderOf(raft.Status)) is [])
+        else if (!_hadLeader && TimeoutsSince(_begin) > PeerFindings.SilentTimeouts)
         {
-            // A leader of an earlier release refuses the check entry.
-            DecideAlone(state, TrustLevel.Late);
+            group.Trust.Raise(TrustEvent.NoLeader, seen: seen);
         }
-        else if (state is { Level: TrustLevel.Late, Reason: ReplayCheck.MissedReason } && !_hadLeader
-            && host.Time.GetElapsedTime(_begin) > SilentTimeouts * electionTimeout)
+        else if (check is null && status.AppliedIndex >= status.LastIndex)
         {
-            // Local reads need no majority. The next command from before the start raises the doubt again.
-            Replace(state, state with { Level = TrustLevel.Trusted });
-        }
-        else if (check is null && raft.Status is var status && status.AppliedIndex >= status.LastIndex)
-        {
-            _needsCheck |= host.Time.GetElapsedTime(_pushedAt) > electionTimeout;
+            _needsCheck |= TimeoutsSince(_proposedAt) > 1;
         }
     }
 
-    private void Decide(TrustState state, StateCheck check, DigestAnswer[] answers, bool isComplete, bool followsLeader)
+    private void Decide(
+        TrustStatus seen, StateCheck check, Dictionary<ulong, DigestAnswer> all, bool isComplete, ulong leader)
     {
-        var waited = host.Time.GetElapsedTime(_checkedAt ??= host.Time.GetTimestamp());
-        var trusted = Array.FindAll(answers, answer => answer.IsTrusted);
-        var paths = trusted.Where(answer => !answer.Digest.IsEmpty)
-            .Select(answer => check.Digest?.FindDifference(answer.Digest.Span)).ToArray();
-        var waits = (!isComplete && waited < SilentTimeouts * electionTimeout)
-            || (Array.Exists(answers, answer => answer.IsPending) && waited < PendingTimeouts * electionTimeout);
-        if (paths.Contains(null, StringComparer.Ordinal) || (trusted.Length > 0 && state.Loss is not null))
+        var serving = all.Values.Where(answer => answer.Serves).ToArray();
+        var paths = serving.Where(answer => !answer.Digest.IsEmpty).Select(PathOf).ToArray();
+        var findings = new PeerFindings(
+            Agrees: paths.Contains(null, StringComparer.Ordinal)
+                || (serving.Length > 0 && group.Trust.Facts.Loss is not null),
+            Differs: paths.Length > 0,
+            Serves: serving.Length > 0,
+            isComplete,
+            IsPending: all.Values.Any(answer => answer.IsPending),
+            Precedes: all.Any(one => one.Value.Trust.Compares && PathOf(one.Value) is not null && Precedes(one)),
+            TimeoutsSince(_checkedAt ??= host.Time.GetTimestamp()));
+        if (findings.AfterComparison == TrustEvent.Found)
         {
-            Trust(state);
+            var detail = $"{seen.Cause} After entry {check.Index}, the state differs from theirs at {paths[0]}.";
+            group.Trust.Raise(TrustEvent.Found, Doubts.Differs, detail, seen);
         }
-        else if (paths is [var path, ..] && !waits)
+        else if (findings.AfterComparison is { } happened)
         {
-            var reason = $"{state.Reason} After entry {check.Index}, the state differs from theirs at {path}.";
-            Replace(state, state with { Level = TrustLevel.Wrong, Reason = reason, Remedy = null });
+            var doubts = all.Values.Where(answer => (answer.Build ?? group.Rules.Build) == group.Rules.Build)
+                .Aggregate(Doubts.None, (sum, answer) => sum | answer.Trust.Causes);
+            group.Trust.Raise(happened, doubts, seen: seen);
         }
-        else if (paths.Length == 0 && trusted.Length > 0 && !waits)
-        {
-            // The trusted replicas have skipped the entry, or forgotten it.
-            _needsCheck |= host.Time.GetElapsedTime(_pushedAt) > electionTimeout;
-        }
-        else if (!waits && !(followsLeader && waited < SilentTimeouts * electionTimeout))
-        {
-            var own = !isComplete && state.Reason is ReplayCheck.CrashReason ? TrustLevel.Unverified : TrustLevel.Late;
-            DecideAlone(state, answers.Select(answer => answer.Level).Append(own).Max());
-        }
-    }
 
-    // Another replica may have acknowledged the commands that this one has applied late.
-    private void DecideAlone(TrustState state, TrustLevel others)
-    {
-        var worst = others > state.Level ? others : state.Level;
-        if (worst == TrustLevel.Late)
-        {
-            Trust(state);
-        }
-        else if (group.Rules.AcceptsChanges
-            || (worst == TrustLevel.Unverified && !group.Rules.IsStrictAbout(DefaultCase.UnverifiedReplay)))
-        {
-            group.Trust.Note($"{state.Reason} The store continues, although it cannot verify its state.");
-            Trust(state);
-        }
-        else
-        {
-            GiveUp(state);
-        }
+        // The serving replicas have skipped the entry, or forgotten it.
+        _needsCheck |= findings is { Serves: true, Differs: false, IsPending: false } && TimeoutsSince(_proposedAt) > 1;
+
+        string? PathOf(DigestAnswer answer) => check.Digest?.FindDifference(answer.Digest.Span);
+
+        // A replica that has kept its build decides first. Among equals, the leader does.
+        bool Precedes(KeyValuePair<ulong, DigestAnswer> peer) =>
+            seen.Trust.Has(Doubts.OfNewBuild) == peer.Value.Trust.Has(Doubts.OfNewBuild)
+                ? peer.Key == leader
+                : seen.Trust.Has(Doubts.OfNewBuild);
     }
 
     private async Task RepairAsync(
-        IRaftGroup raft, Dictionary<ulong, DigestAnswer> answers, bool isComplete, CancellationToken limit)
+        IRaftGroup raft, TrustStatus seen, CancellationToken limit, CancellationToken stopping)
     {
-        var (state, status) = (group.Trust.State, raft.Status);
-        var trusted = status.Configuration.Members.ToArray().Where(
-            member => status.Configuration.IsVoter(member.Replica)
-            && answers.GetValueOrDefault(member.Store.Value)?.IsTrusted == true).ToArray();
-        if (trusted.Length == 0)
+        var (answers, _, isComplete) = await group.AskAsync(raft, index: 0, stopping).ConfigureAwait(false);
+        var status = raft.Status;
+        var serving = Array.FindAll(status.Configuration.Members.ToArray(), member =>
+            status.Configuration.IsVoter(member.Replica) && answers.TryGetValue(member.Store.Value, out var answer)
+            && answer.Serves);
+        var findings = default(PeerFindings) with
         {
-            // A store that is lost must not hide the remedy.
-            var hasWaited = !state.IsOutvoted && host.Time.GetElapsedTime(_begin) > LostTimeouts * electionTimeout;
-            if ((isComplete || hasWaited)
-                && answers.Values.All(answer => !answer.IsPending && answer.Level != TrustLevel.Late))
-            {
-                GiveUp(state);
-            }
+            Serves = serving.Length > 0,
+            IsComplete = isComplete,
+            IsPending = answers.Values.Any(answer => answer.IsPending || answer.Trust.State == TrustState.Comparing),
 
-            return;
+            // The majority that has outvoted this replica serves when it is back, so no operator must act.
+            Timeouts = seen.Trust.Has(Doubts.Outvoted) ? 0 : TimeoutsSince(_begin),
+        };
+        var leaderServes = Array.Exists(serving, member => member.Replica == status.Leader);
+        if (findings.ForWrongState is { } happened)
+        {
+            group.Trust.Raise(leaderServes ? TrustEvent.LeaderServes : happened, seen: seen);
         }
 
-        // A replica that waits for a snapshot cannot lead, so a trusted one must have the whole log first.
-        var leader = LeaderOf(status);
-        var asks = Array.Exists(trusted, member => member.Store.Value == leader);
-        group.Trust.Change(
-            now => now.Level == TrustLevel.Wrong ? now with { WantsSnapshot = asks, Remedy = null } : now);
-        if (status.IsLeader)
+        if (status.IsLeader && serving.Length > 0)
         {
-            var target = trusted[(int)(host.NextRandom() % (ulong)trusted.Length)].Replica;
+            var target = serving[(int)(host.NextRandom() % (ulong)serving.Length)].Replica;
             await LeaderHandOver.RunAsync([(raft, target)], electionTimeout, host.Events, host.Time, limit)
                 .ConfigureAwait(false);
         }
-        else if (asks && status.CommitIndex <= status.AppliedIndex)
+        else if (leaderServes && status.CommitIndex <= status.AppliedIndex)
         {
             // The snapshot must be newer than the wrong state. Every release accepts the opening of a session.
-            await GuardedGroup.WakeAsync(raft, limit).ConfigureAwait(false);
-            Task push = raft.ProposeAsync(RequestFormat.EncodeOpen(), limit).AsTask();
-            await push.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await group.WakeAsync(limit).ConfigureAwait(false);
+            await GuardedGroup.TryProposeAsync(raft, RequestFormat.EncodeOpen(), limit).ConfigureAwait(false);
         }
     }
-
-    private void Trust(TrustState state) =>
-        Replace(state, state with { Level = TrustLevel.Trusted, IsConfirmed = true, Remedy = null });
-
-    private void GiveUp(TrustState state)
-    {
-        var remedy = "No running store has a verified state, so this store refuses the group. Its data is unchanged. "
-            + "Start any missing stores, or start the previous version, stop it in an orderly way, and deploy again. "
-            + $"If that is impossible, or to continue with the results of this version, {group.Rules.HowToAccept}.";
-        if (state.Remedy is null && Replace(state, state with { Remedy = remedy }))
-        {
-            group.Report($"{state.Reason} {remedy}");
-        }
-    }
-
-    // The state machine may have found out more, or installed a snapshot, while the others were asked.
-    private bool Replace(TrustState seen, TrustState outcome) =>
-        IsAsSeen(seen, group.Trust.Change(now => !IsAsSeen(seen, now) ? now : now with
-        {
-            Level = outcome.Level,
-            Reason = outcome.Reason,
-            Remedy = outcome.Remedy,
-            IsConfirmed = outcome.IsConfirmed,
-        }));
-
-    private static bool IsAsSeen(TrustState seen, TrustState now) =>
-        (now.Level, now.IsReplaying, now.CopiedIndex) == (seen.Level, seen.IsReplaying, seen.CopiedIndex);
 }

@@ -12,7 +12,7 @@ namespace Sampan.Health;
 /// Until a majority agrees, the store uses the earliest clock that it has read, unless that is behind its own log. A
 /// vote counts only after the voter's clock was read. So a leader never has a time that only its own clock has reached.
 /// </remarks>
-internal sealed class ClockComparison(StoreHost host, StoreClock clock)
+internal sealed class ClockComparison(LocalStore host, StoreQuestions questions, StoreClock clock)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromMinutes(1), _roundTripMax = TimeSpan.FromSeconds(1);
 
@@ -112,7 +112,7 @@ internal sealed class ClockComparison(StoreHost host, StoreClock clock)
 
     private async Task<DateTimeOffset?> AskAsync(StoreId store, CancellationToken stopping)
     {
-        var answers = await host.Questions.AskAsync([store.Value], Question.Clock, [], stopping).ConfigureAwait(false);
+        var answers = await questions.AskAsync([store.Value], Question.Clock, [], stopping).ConfigureAwait(false);
         var time = answers.TryGetValue(store.Value, out var answer) ? Decode(answer) : null;
         lock (_gate)
         {

@@ -10,7 +10,7 @@ namespace Sampan.Health;
 /// sends its clients away, but only where a majority of the voters has better disks. Otherwise it serves what it can.
 /// Healthy stores exchange no messages for this. Any thread.
 /// </summary>
-internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
+internal sealed class DiskHealth(LocalStore host, StoreQuestions questions, TimeSpan electionTimeout)
 {
     private const int TransfersMax = 256;
 
@@ -34,8 +34,8 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
     /// <summary>The durations of the latest syncs.</summary>
     public SyncTimes Syncs { get; } = new(host.Time);
 
-    /// <summary>The interval between two checks: half an election timeout, and at least 500 ms.</summary>
-    public TimeSpan Interval { get; } = TimeSpan.FromSeconds(Math.Max(electionTimeout.TotalSeconds, 1) / 2);
+    /// <summary>The interval between two checks.</summary>
+    public TimeSpan Interval { get; } = IntervalFor(electionTimeout);
 
     /// <summary>Whether a write of the log has not returned for six checks.</summary>
     public bool IsStalled
@@ -57,6 +57,10 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
         { IsOutOfSpace: true } => DiskState.Full,
         _ => host.IsShortOfSpace || host.IsDamaged || _isOutpaced ? DiskState.Impaired : DiskState.Healthy,
     };
+
+    /// <summary>Returns half an election timeout, and at least 500 ms.</summary>
+    public static TimeSpan IntervalFor(TimeSpan electionTimeout) =>
+        TimeSpan.FromSeconds(Math.Max(electionTimeout.TotalSeconds, 1) / 2);
 
     /// <summary>
     /// Returns the voters that can take over a group. There are none unless a majority is on the better stores: a new
@@ -84,6 +88,20 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
                 : DiskState.Healthy;
         }
     }
+
+    /// <summary>Returns the <see cref="LeaderRank"/> of a store in a group.</summary>
+    public int RankOf(GroupId group, StoreId store)
+    {
+        var isSelf = store == host.Self;
+        return LeaderRank.Of(
+            isSelf || host.Transport?.IsConnected(store) != false,
+            isSelf ? State : StateOf(store.Value),
+            host.Find(group)?.ServesClientsOn(store.Value) != false);
+    }
+
+    /// <summary>Whether a member outranks the leader of a group (positive), or the leader outranks it.</summary>
+    public int CompareWithLeader(GroupStatus status, Member member) => RankOf(status.Group, member.Store)
+        - (status.Configuration.TryGetMember(status.Leader, out var leader) ? RankOf(status.Group, leader.Store) : 0);
 
     /// <summary>
     /// Returns why a client should use another store for a request that fails in this state or a worse one; null if
@@ -123,9 +141,9 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
             return;
         }
 
-        var peers = (host.Transport?.GetTraffic() ?? []).Select(peer => peer.Store.Value).Except([self]);
+        var peers = host.Peers.Except([self]);
         byte[] report = [.. StoreQuestions.Encode(self), (byte)state];
-        var answers = await host.Questions.AskAsync(peers, Question.Disk, report, stopping).ConfigureAwait(false);
+        var answers = await questions.AskAsync(peers, Question.Disk, report, stopping).ConfigureAwait(false);
 
         var groups = host.Store.Groups.List();
         var faster = answers.Where(one => IsFaster(one.Value, sync)).Select(one => one.Key).ToHashSet();
@@ -168,7 +186,7 @@ internal sealed class DiskHealth(StoreHost host, TimeSpan electionTimeout)
             let status = led.Status
             where status.IsLeader
             let successors = Array.FindAll(FindSuccessors(status.Configuration, better), replica =>
-                status.Configuration.TryGetMember(replica, out var next) && host.CompareWithLeader(status, next) > 0)
+                status.Configuration.TryGetMember(replica, out var next) && CompareWithLeader(status, next) > 0)
             where successors.Length > 0
             select (led, successors[unchecked(led.Id.Value + _attempts) % (ulong)successors.Length]);
         await LeaderHandOver.RunAsync(transfers.Take(TransfersMax), electionTimeout, host.Events, host.Time, stopping)

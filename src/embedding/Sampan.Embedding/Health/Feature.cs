@@ -41,7 +41,10 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The commands and the state with which the offsets of a queue region jump without a gap.</summary>
     public static readonly Feature OffsetJumps = new("offset-jumps", "offsets that jump without an empty batch");
 
-    /// <summary>The features of this release, the oldest first.</summary>
+    /// <summary>Enums as names in the states and commands of an application. Members of a cluster have none.</summary>
+    public static readonly Feature EnumNames = new("enum-names", "enums as names");
+
+    /// <summary>The features that members of this release list, the oldest first.</summary>
     public static IReadOnlyList<Feature> All =>
     [
         KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,

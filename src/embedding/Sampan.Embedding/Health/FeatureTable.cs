@@ -1,6 +1,5 @@
 using System.Text;
 using Sampan.Base;
-using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
@@ -11,7 +10,7 @@ namespace Sampan.Health;
 /// administrator must not hold it back. Any thread.
 /// </summary>
 /// <remarks>The engine's check of command names covers neither learners nor stores that it has not seen.</remarks>
-internal sealed class FeatureTable(StoreHost host, Func<CancellationToken, Task<string?>> readHold)
+internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationToken, Task<string?>> readHold)
 {
     /// <summary>The etcd key of a hold. Its value lists the features that stay allowed, with commas.</summary>
     public const string HoldKey = "/sampan/upgrade/hold";
@@ -117,7 +116,7 @@ internal sealed class FeatureTable(StoreHost host, Func<CancellationToken, Task<
     private async Task<bool?> AskAsync(
         StoreId member, Feature feature, Configuration group, CancellationToken cancellation)
     {
-        var answers = await host.Questions.AskAsync([member.Value], Question.Features, [], cancellation)
+        var answers = await questions.AskAsync([member.Value], Question.Features, [], cancellation)
             .ConfigureAwait(false);
         if (answers.TryGetValue(member.Value, out var names))
         {
@@ -129,7 +128,7 @@ internal sealed class FeatureTable(StoreHost host, Func<CancellationToken, Task<
             ? group.Members.ToArray().Select(other => other.Store.Value).Except([member.Value])
             : [];
         var body = StoreQuestions.Encode(member.Value);
-        answers = await host.Questions.AskAsync(others, Question.FeaturesOfAnother, body, cancellation)
+        answers = await questions.AskAsync(others, Question.FeaturesOfAnother, body, cancellation)
             .ConfigureAwait(false);
         return answers.Values.Any(heard => Lists(Encoding.UTF8.GetString(heard), feature)) ? true : null;
     }

@@ -50,6 +50,9 @@ internal enum Question : byte
     /// </summary>
     Readmission = 35,
 
+    /// <summary>The receiver tells whether its replica of one group can serve.</summary>
+    Serving = 36,
+
     /// <summary>The receiver sends an index, and the hash of the keys that a region had there.</summary>
     RegionHash = 40,
 

@@ -9,7 +9,7 @@ namespace Sampan.Health;
 /// Questions between stores. They need no disk and no majority, and wake no group, so they also work in a cluster that
 /// cannot commit. Any thread.
 /// </summary>
-internal sealed class StoreQuestions(StoreHost host)
+internal sealed class StoreQuestions(LocalStore host, TimeSpan usualTimeLimit)
 {
     private readonly Dictionary<Question, Func<ByteReader, Task<byte[]>>> _handlers = [];
 
@@ -36,7 +36,7 @@ internal sealed class StoreQuestions(StoreHost host)
     /// </summary>
     public Task<Dictionary<ulong, byte[]>> AskAsync(
         IEnumerable<ulong> stores, Question question, byte[] body, CancellationToken cancellation) =>
-        AskAsync(stores, question, body, 4 * host.Disk.Interval, cancellation);
+        AskAsync(stores, question, body, usualTimeLimit, cancellation);
 
     /// <summary>The same with another time limit.</summary>
     public async Task<Dictionary<ulong, byte[]>> AskAsync(

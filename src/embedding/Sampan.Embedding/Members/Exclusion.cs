@@ -7,7 +7,7 @@ namespace Sampan.Members;
 /// Remembers on disk that its cluster has excluded this store. Otherwise, it would serve clients as a second cluster
 /// when it starts while it cannot reach that cluster. Any thread.
 /// </summary>
-internal sealed class Exclusion(StoreHost host, HostOptions options, IFileSystem files)
+internal sealed class Exclusion(LocalStore host, HostOptions options, IFileSystem files)
 {
     private readonly string _path = Path.Combine(options.DataPath, "excluded");
 

@@ -47,7 +47,7 @@ internal sealed class GroupPresence
     /// <summary>Asks the other stores which groups this store should have.</summary>
     public async Task CompareAsync(CancellationToken stopping)
     {
-        var all = await AskAsync(Peers, _host.Self.Value, stopping).ConfigureAwait(false);
+        var all = await AskAsync(_host.Peers, _host.Self.Value, stopping).ConfigureAwait(false);
         HashSet<GroupId> missing =
             [.. all.Where(one => one.Condition == Condition.Led).Select(one => one.Group).Where(Lacks)];
 
@@ -61,7 +61,7 @@ internal sealed class GroupPresence
     /// <summary>Replaces the members that a store has lost with its disk, and returns their number.</summary>
     public async Task<int> ReadmitAsync(ulong store, CancellationToken cancellation)
     {
-        var others = Peers.Append(_host.Self.Value).Except([store]).ToArray();
+        var others = _host.Peers.Append(_host.Self.Value).Except([store]).ToArray();
         var known = await AskAsync(others, store, cancellation).ConfigureAwait(false);
         var open = known.Where(one => one.Condition != Condition.Failed).GroupBy(one => one.Group)
             .Select(same => same.MaxBy(one => (one.Condition, one.Store == _host.Self.Value))).OrderBy(one => one.Group)
@@ -90,8 +90,6 @@ internal sealed class GroupPresence
         return answers.Count > 0 || count == open.Count ? count : throw new RaftException(
             RaftErrorCode.Unavailable, RequestOutcome.Unknown, $"Store {store} does not answer. Try again.");
     }
-
-    private ulong[] Peers => [.. (_host.Transport?.GetTraffic() ?? []).Select(peer => peer.Store.Value)];
 
     private bool Lacks(GroupId group) => _host.StatusOf(group) is not { Failure: null };
 

@@ -27,7 +27,7 @@ internal static class LeaderSpread
             await Task.Delay(interval, host.Time, stopping).ConfigureAwait(false);
             groups.RemoveAll(group => group.Status.Failure is not null);
             var all = groups.ConvertAll(group => group.Status);
-            var moves = Plan(all, (status, member) => host.CompareWithLeader(status, member) >= 0);
+            var moves = Plan(all, (status, member) => host.Disk.CompareWithLeader(status, member) >= 0);
             if (moves.Count == 0 && all.TrueForAll(status => LeaderOf(status) is not null))
             {
                 return;
@@ -82,7 +82,7 @@ internal static class LeaderSpread
     {
         var status = await host.Replicas.InspectAsync(group.Status, stopping).ConfigureAwait(false);
         if (!status.Members.Any(member => member.Store == target.Store && member.Lag <= LagMax)
-            || host.CompareWithLeader(status, target) < 0 || host.IsLeaving)
+            || host.Disk.CompareWithLeader(status, target) < 0 || host.IsLeaving)
         {
             return false;
         }

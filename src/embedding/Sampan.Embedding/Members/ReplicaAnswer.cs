@@ -3,14 +3,17 @@ using Sampan.Health;
 
 namespace Sampan.Members;
 
-/// <summary>The answer to <see cref="Question.Replica"/>. Release 0.2 omits the last two fields.</summary>
+/// <summary>
+/// The answer to <see cref="Question.Replica"/>. Release 0.2 omits the last three fields, and release 0.3 the last one.
+/// </summary>
 internal sealed record ReplicaAnswer(
     bool IsRunning,
     ulong CommitIndex,
     ulong AppliedIndex,
     IReadOnlyList<ulong> Stores,
     IReadOnlyList<ulong> Voters,
-    ulong HighestCommitted)
+    ulong HighestCommitted,
+    bool? IsDeclared)
 {
     /// <summary>Decodes an answer; null if it is that of a release without the question.</summary>
     public static ReplicaAnswer? TryDecode(byte[] bytes)
@@ -22,7 +25,8 @@ internal sealed record ReplicaAnswer(
             reader.UInt64(),
             ReadStores(ref reader),
             reader.HasMore ? ReadStores(ref reader) : [],
-            reader.HasMore ? reader.UInt64() : 0);
+            reader.HasMore ? reader.UInt64() : 0,
+            reader.HasMore ? reader.Flag() : null);
         return reader.IsDamaged ? null : answer;
     }
 
@@ -32,6 +36,7 @@ internal sealed record ReplicaAnswer(
         IsRunning ? (byte)1 : (byte)0, .. StoreQuestions.Encode(CommitIndex, AppliedIndex),
         (byte)Stores.Count, .. StoreQuestions.Encode([.. Stores]),
         (byte)Voters.Count, .. StoreQuestions.Encode([.. Voters, HighestCommitted]),
+        IsDeclared == true ? (byte)1 : (byte)0,
     ];
 
     private static ulong[] ReadStores(ref ByteReader reader)

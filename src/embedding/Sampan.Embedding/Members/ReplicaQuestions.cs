@@ -11,28 +11,18 @@ namespace Sampan.Members;
 /// Inspects and deletes the replicas of a group on all stores. It needs no leader, so it also works for a group that
 /// has failed, and it wakes no group. Any thread.
 /// </summary>
-internal sealed class ReplicaQuestions
+internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions)
 {
     private const int SuspectsMax = 16;
 
     // A silent member must not use up the time limit of the caller.
     private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(2);
 
-    private readonly StoreHost _host;
-    private readonly ulong _self;
+    private readonly ulong _self = host.Self.Value;
     private readonly ConcurrentDictionary<StoreId, (long Bytes, long Timestamp)> _received = new();
 
     // The groups that this store has deleted since its start.
     private readonly ConcurrentDictionary<GroupId, bool> _deleted = new(), _left = new();
-
-    /// <summary>Creates it for a store that has not started.</summary>
-    public ReplicaQuestions(StoreHost host)
-    {
-        _host = host;
-        _self = host.Self.Value;
-        host.Questions.Answer(Question.Replica, Describe);
-        host.Questions.AnswerLater(Question.Deletion, reader => DeleteOwnAsync(new GroupId(reader.UInt64())));
-    }
 
     /// <summary>Whether a dynamic group of the application was deleted on all stores since this one started.</summary>
     public bool WasDeleted(GroupId group) => _deleted.ContainsKey(group);
@@ -46,11 +36,11 @@ internal sealed class ReplicaQuestions
     /// <summary>Notes which stores have sent something since the last call. Idle stores send heartbeats.</summary>
     public Task NoteContactsAsync(CancellationToken stopping)
     {
-        foreach (var peer in _host.Transport?.GetTraffic() ?? [])
+        foreach (var peer in host.Transport?.GetTraffic() ?? [])
         {
             if (peer.ReceivedBytes > _received.GetValueOrDefault(peer.Store).Bytes)
             {
-                _received[peer.Store] = (peer.ReceivedBytes, _host.Time.GetTimestamp());
+                _received[peer.Store] = (peer.ReceivedBytes, host.Time.GetTimestamp());
             }
         }
 
@@ -66,7 +56,7 @@ internal sealed class ReplicaQuestions
         var members = stores.Select(store => new StoreId(store)).Select(store => new MemberStatus(
             store,
             replicas.TryGetValue(store.Value, out var replica) ? TimeSpan.Zero
-            : _received.TryGetValue(store, out var last) ? _host.Time.GetElapsedTime(last.Timestamp)
+            : _received.TryGetValue(store, out var last) ? host.Time.GetElapsedTime(last.Timestamp)
             : null,
             replica is { IsRunning: true } ? committed - Math.Min(replica.AppliedIndex, committed) : null));
         return status with { Members = [.. members] };
@@ -81,8 +71,20 @@ internal sealed class ReplicaQuestions
         var replicas = await ReadAsync(stores, group, cancellation).ConfigureAwait(false);
 
         // Release 0.1 cannot tell. It must not block an upgrade, but it never allowed a new group after a recovery.
-        return replicas.Where(one => one.Value is not null || _host.Store.RecoveryGeneration == 0)
+        return replicas.Where(one => one.Value is not null || host.Store.RecoveryGeneration == 0)
             .ToDictionary(one => one.Key, one => one.Value is { Stores.Count: > 0 } found ? found.Voters : null);
+    }
+
+    /// <summary>Whether another store runs a version of the application that does not declare a group.</summary>
+    public async Task<bool> IsUndeclaredAsync(GroupId group, TimeSpan timeLimit, CancellationToken cancellation)
+    {
+        var answers = await questions
+            .AskAsync(host.Peers, Question.Replica, StoreQuestions.Encode(group.Value), timeLimit, cancellation)
+            .ConfigureAwait(false);
+
+        // An earlier release only tells that it has no replica.
+        return answers.Values.Select(ReplicaAnswer.TryDecode)
+            .Any(answer => answer is null or { IsDeclared: false } or { IsDeclared: null, Stores.Count: 0 });
     }
 
     /// <summary>Deletes all replicas of a group. It begins only when all members have answered.</summary>
@@ -115,18 +117,54 @@ internal sealed class ReplicaQuestions
     /// </summary>
     public async Task DeleteRemovedAsync(CancellationToken stopping)
     {
-        var suspects = _host.Statuses
-            .Where(status => status.Leader == ReplicaId.None && _host.Find(status.Group)?.IsMovable == true);
-        foreach (var own in suspects.OrderBy(_ => _host.NextRandom()).Take(SuspectsMax))
+        var suspects = host.Statuses
+            .Where(status => status.Leader == ReplicaId.None && host.Find(status.Group)?.IsMovable == true);
+        foreach (var own in suspects.OrderBy(_ => host.NextRandom()).Take(SuspectsMax))
         {
-            ulong[] others = [.. (_host.Transport?.GetTraffic() ?? []).Select(peer => peer.Store.Value)];
+            var others = host.Peers;
             var replicas = await ReadAsync(others, own.Group, stopping).ConfigureAwait(false);
             if (replicas.Values.Any(one => one?.HighestCommitted >= own.Replica.Value && !one.Stores.Contains(_self))
-                && _host.StatusOf(own.Group)?.Replica == own.Replica)
+                && host.StatusOf(own.Group)?.Replica == own.Replica)
             {
-                await _host.Groups.AbandonAsync(own.Group, stopping).ConfigureAwait(false);
+                await host.Store.Groups.AbandonAsync(own.Group, stopping).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>Answers <see cref="Question.Deletion"/>.</summary>
+    public async Task<byte[]> DeleteOwnAsync(GroupId group)
+    {
+        if (host.Find(group) is not { IsDynamic: true, IsOfApplication: true })
+        {
+            return [0];
+        }
+
+        try
+        {
+            await host.Store.Groups.AbandonAsync(group, CancellationToken.None).ConfigureAwait(false);
+            _deleted[group] = true;
+            return [1];
+        }
+        catch (RaftException exception)
+        {
+            return exception.Code == RaftErrorCode.UnknownGroup ? [1] : [0];
+        }
+    }
+
+    /// <summary>Answers <see cref="Question.Replica"/>.</summary>
+    public byte[] Describe(ByteReader question)
+    {
+        var group = new GroupId(question.UInt64());
+        var status = host.StatusOf(group);
+        var members = status?.Configuration ?? Configuration.Empty;
+        return new ReplicaAnswer(
+            IsRunning: status is { Failure: null },
+            status?.CommitIndex ?? 0,
+            status?.AppliedIndex ?? 0,
+            Stores: status is null ? [] : [.. StoresOf(status).Union([_self])],
+            [.. members.Members.ToArray().Where(one => members.IsVoter(one.Replica)).Select(one => one.Store.Value)],
+            status is { IsLeader: true, IsConfigurationCommitted: true } ? members.HighestReplica.Value : 0,
+            IsDeclared: host.Find(group) is not null).Encode();
     }
 
     private static ulong[] StoresOf(GroupStatus? status) =>
@@ -138,7 +176,7 @@ internal sealed class ReplicaQuestions
     // All stores are asked, because this store may have no replica, or may have missed a change of the members.
     private async ValueTask<ulong[]> FindStoresAsync(GroupId group, CancellationToken cancellation)
     {
-        ulong[] all = [.. (_host.Transport?.GetTraffic() ?? []).Select(peer => peer.Store.Value).Union([_self])];
+        ulong[] all = [.. host.Peers.Union([_self])];
         var replicas = await ReadAsync(all, group, cancellation).ConfigureAwait(false);
         ulong[] stores = [.. replicas.Values.SelectMany(replica => replica?.Stores ?? []).Distinct()];
         var silent = Array.Find(stores.Length > 0 ? stores : all, store => replicas.GetValueOrDefault(store) is null);
@@ -156,38 +194,6 @@ internal sealed class ReplicaQuestions
         return open == 0 ? true : throw Retry($"store {open} has not confirmed the deletion");
     }
 
-    private async Task<byte[]> DeleteOwnAsync(GroupId group)
-    {
-        if (_host.Find(group) is not { IsDynamic: true, IsOfApplication: true })
-        {
-            return [0];
-        }
-
-        try
-        {
-            await _host.Groups.AbandonAsync(group, CancellationToken.None).ConfigureAwait(false);
-            _deleted[group] = true;
-            return [1];
-        }
-        catch (RaftException exception)
-        {
-            return exception.Code == RaftErrorCode.UnknownGroup ? [1] : [0];
-        }
-    }
-
-    private byte[] Describe(ByteReader question)
-    {
-        var status = _host.StatusOf(new GroupId(question.UInt64()));
-        var members = status?.Configuration ?? Configuration.Empty;
-        return new ReplicaAnswer(
-            IsRunning: status is { Failure: null },
-            status?.CommitIndex ?? 0,
-            status?.AppliedIndex ?? 0,
-            Stores: status is null ? [] : [.. StoresOf(status).Union([_self])],
-            [.. members.Members.ToArray().Where(one => members.IsVoter(one.Replica)).Select(one => one.Store.Value)],
-            status is { IsLeader: true, IsConfigurationCommitted: true } ? members.HighestReplica.Value : 0).Encode();
-    }
-
     // The value is null for a store of an earlier release.
     private async Task<Dictionary<ulong, ReplicaAnswer?>> ReadAsync(
         ulong[] stores, GroupId group, CancellationToken cancellation)
@@ -197,6 +203,6 @@ internal sealed class ReplicaQuestions
     }
 
     private Task<Dictionary<ulong, byte[]>> AskAsync(
-        ulong[] stores, Question question, GroupId group, CancellationToken cancellation) => _host.Questions.AskAsync(
+        ulong[] stores, Question question, GroupId group, CancellationToken cancellation) => questions.AskAsync(
             stores, question, StoreQuestions.Encode(group.Value), _timeLimit, cancellation);
 }

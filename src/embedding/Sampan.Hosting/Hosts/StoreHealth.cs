@@ -41,44 +41,66 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
         var working = groups.Except(stopped.Select(one => one.Group))
             .Where(group => !IsTenant(group) || !store.Presence.HasFailedElsewhere(group.Group)).ToArray();
         var added = await AddedGroups.FindAsync(store, working, cancellationToken).ConfigureAwait(false);
-        var waiting = added.Count == 0 ? null : $"{added.Count} new ones wait until more stores are upgraded";
+        var waiting = added.Length == 0 ? null : $"{added.Length} new ones wait until more stores are upgraded";
         var notes = new[] { waiting, stopped.FirstOrDefault().Text ?? store.Guards.Problems.FirstOrDefault().Text };
-        return FindDegradation(groups, [.. working.Except(added)])
-            ?? await FindLateAsync(working, cancellationToken).ConfigureAwait(false)
+        return FindDegradation(groups, [.. working.ExceptBy(added, group => group.Group)], added)
+            ?? await FindLateAsync(working).WaitAsync(cancellationToken).ConfigureAwait(false)
             ?? HealthCheckResult.Healthy(string.Join(
                 "; ",
                 notes.OfType<string>()
                     .Prepend($"{groups.Length} groups, {groups.Count(group => group.IsLeader)} led by this store")));
     }
 
-    private HealthCheckResult? FindDegradation(GroupStatus[] groups, GroupStatus[] working) =>
-        working.Select(group => store.Guards.Find(group.Group)?.Problem).FirstOrDefault(one => one?.IsUnready == true)
-            is var (problem, _)
-            ? HealthCheckResult.Degraded(problem, data: _unready)
-            : groups.Any(group => group.IsOutOfSpace)
-            ? HealthCheckResult.Degraded("the disk is full: commands are refused until it has free space")
-            : store.Host.FindMissing().FirstOrDefault(IsRequired) is { Value: > 0 } missing
-            ? HealthCheckResult.Degraded(
+    private HealthCheckResult? FindDegradation(GroupStatus[] groups, GroupStatus[] working, GroupId[] added)
+    {
+        var problems = working.Select(group => store.Guards.Find(group.Group)?.Problem);
+        if (problems.FirstOrDefault(one => one?.IsUnready == true) is var (problem, _))
+        {
+            return HealthCheckResult.Degraded(problem, data: _unready);
+        }
+
+        if (groups.Any(group => group.IsOutOfSpace))
+        {
+            return HealthCheckResult.Degraded("the disk is full: commands are refused until it has free space");
+        }
+
+        if (store.Host.FindMissing().Except(added).FirstOrDefault(IsRequired) is { Value: > 0 } missing)
+        {
+            return HealthCheckResult.Degraded(
                 $"this store is not a member of group {missing}: {store.Obstacle ?? "a membership change can add it"}",
-                data: _unready)
-            : store.Presence.Lacking.ToArray() is [var lacking, ..] all
-            ? HealthCheckResult.Degraded(
+                data: _unready);
+        }
+
+        if (store.Presence.Lacking.ToArray() is [var lacking, ..] all)
+        {
+            return HealthCheckResult.Degraded(
                 $"this store is a member of {all.Length} groups that do not run on it, such as group {lacking}: run "
-                + $"`sampan group readmit {store.Options.Store}`")
-            : groups.Length == 0 && store.Obstacle is { } obstacle
-            ? HealthCheckResult.Degraded($"this store has no group: {obstacle}", data: _unready)
-            : Array.Find(working, group => group.Leader == ReplicaId.None) is { } leaderless
-            ? HealthCheckResult.Degraded(
+                + $"`sampan group readmit {store.Options.Store}`");
+        }
+
+        if (groups.Length == 0 && store.Obstacle is { } obstacle)
+        {
+            return HealthCheckResult.Degraded($"this store has no group: {obstacle}", data: _unready);
+        }
+
+        if (Array.Find(working, group => group.Leader == ReplicaId.None) is { } leaderless)
+        {
+            return HealthCheckResult.Degraded(
                 $"group {leaderless.Group} has no known leader: {store.Obstacle ?? "an election is in progress"}",
-                data: leaderless.CommitIndex == 0 ? _unready : null)
-            : (store.Guards.Memory.Refusal ?? store.Host.Refusal ?? store.Host.Warning) is { } warning
+                data: leaderless.CommitIndex == 0 ? _unready : null);
+        }
+
+        return (store.Guards.Memory.Refusal ?? store.Host.Refusal ?? store.Host.Warning) is { } warning
             ? HealthCheckResult.Degraded(warning)
             : null;
+    }
 
-    private async Task<HealthCheckResult?> FindLateAsync(GroupStatus[] working, CancellationToken cancellation) =>
-        await store.Readiness.FindLateAsync(working.Where(group => IsRequired(group.Group)), cancellation)
-            .ConfigureAwait(false) is { } late
-            ? HealthCheckResult.Degraded($"group {late} is still catching up on this store", data: _unready)
+    // A large state pauses on all stores at the same moment, so one late answer does not send the callers away.
+    private async Task<HealthCheckResult?> FindLateAsync(GroupStatus[] working) =>
+        await store.Host.Readiness.FindLateAsync(working.Where(group => IsRequired(group.Group))).ConfigureAwait(false)
+            is var (late, hasServed)
+            ? HealthCheckResult.Degraded(
+                $"group {late} is still catching up on this store", data: hasServed ? null : _unready)
             : null;
 
     private bool IsTenant(GroupStatus group) => store.Find(group.Group) is { IsDynamic: true } range

@@ -327,7 +327,7 @@ internal sealed class ApplyWorker : IWorker
             source.Fault.ThrowIfAny();
             if (thrown is not null)
             {
-                Fail(queue, $"the state machine failed to install {snapshot.Last}: {thrown.Message}");
+                Fail(queue, $"the state machine failed to install {snapshot.Last}: {thrown.Message}", thrown);
                 return;
             }
 
@@ -442,7 +442,8 @@ internal sealed class ApplyWorker : IWorker
                 System.Runtime.InteropServices.CollectionsMarshal.AsSpan(given.Worker._commands)));
         if (thrown is not null)
         {
-            Fail(queue, $"the state machine threw at or above index {queue.Applied.Index + 1}: {thrown.Message}");
+            var index = queue.Applied.Index + 1;
+            Fail(queue, $"the state machine threw at or above index {index}: {thrown.Message}", thrown);
         }
         else if (_taken != _commands.Count)
         {
@@ -454,13 +455,14 @@ internal sealed class ApplyWorker : IWorker
         return !queue.IsFailed;
     }
 
-    private void Fail(ApplyQueue queue, string reason)
+    private void Fail(ApplyQueue queue, string reason, Exception? cause = null)
     {
         if (!queue.IsFailed)
         {
             queue.IsFailed = true;
             queue.Failure = reason;
-            queue.Host.Mailbox.Complete(queue.Host.Slot, reason, static (slot, text) => slot.Failed(text));
+            queue.Host.Mailbox.Complete(
+                queue.Host.Slot, (reason, cause), static (slot, failure) => slot.Failed(failure.reason, failure.cause));
             FailWaiting(queue, RaftErrorCode.Poisoned, reason);
         }
     }

@@ -108,6 +108,11 @@ internal sealed class SnapshotTaker
             failure = Begin(queue);
         }
 
+        if (IsWanted(queue) && !queue.IsSnapshotUnderWay && IsImpossible(queue))
+        {
+            Tell(queue, WantedSnapshot.Impossible);
+        }
+
         if (work.SnapshotEnd == SnapshotEnd.TryAgain && !queue.IsSnapshotUnderWay)
         {
             _snapshotWorker.NeedsNone(queue);
@@ -181,6 +186,15 @@ internal sealed class SnapshotTaker
         queue.RecordedSnapshotIndex = Math.Max(queue.RecordedSnapshotIndex, work.SnapshotIndex);
     }
 
+    private static bool IsWanted(ApplyQueue queue) => queue.WantedSnapshotIndex > queue.CompleteSnapshotIndex;
+
+    // A replica that is verifying its state takes the snapshot afterward.
+    private static bool IsImpossible(ApplyQueue queue) =>
+        queue.IsSnapshotHeldBack || queue.Guarded is { Refusal: null, SnapshotObjection: not null };
+
+    private static void Tell(ApplyQueue queue, WantedSnapshot outlook) =>
+        queue.Host.Mailbox.Complete(queue.Host.Slot, outlook, static (slot, told) => slot.SnapshotOutlook(told));
+
     private bool IsDue(ApplyQueue queue)
     {
         if (queue.CompleteSnapshotIndex >= queue.Applied.Index || queue.Configuration.Index > queue.Applied.Index)
@@ -188,9 +202,8 @@ internal sealed class SnapshotTaker
             return false;
         }
 
-        var isWanted = queue.WantedSnapshotIndex > queue.CompleteSnapshotIndex;
         return queue.SnapshotRequests.Count > 0 || (!queue.IsSnapshotHeldBack
-            && (isWanted || (queue.Machine is not IDurableStateMachine && HasLogGrown(queue))));
+            && (IsWanted(queue) || (queue.Machine is not IDurableStateMachine && HasLogGrown(queue))));
     }
 
     // Writing a large state too often would cost more than everything else. So the log since the last snapshot must
@@ -256,6 +269,11 @@ internal sealed class SnapshotTaker
 
     private string? Begin(ApplyQueue queue)
     {
+        if (IsWanted(queue))
+        {
+            Tell(queue, WantedSnapshot.Begun);
+        }
+
         ISnapshotWriter? writer = null;
         var thrown = MachineCall.Try(queue.Machine, machine => writer = machine is IGuardedStateMachine guarded
             ? guarded.TryBeginSnapshot()

@@ -70,7 +70,9 @@ internal sealed class CommandCheck
             }
         }
 
-        return null;
+        return isForwarded && view.OtherCommands.Count > 0
+            ? (_catalog as ICommandShapes)?.ObjectionTo(group, command)
+            : null;
     }
 
     private static bool Contains(IReadOnlyList<CommandNames> all, GroupId group, string name) =>

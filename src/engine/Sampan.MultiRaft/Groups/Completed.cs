@@ -45,11 +45,14 @@ internal readonly record struct Completed
     /// <summary>Whether a snapshot is being written or sent.</summary>
     public required bool HasSnapshotProgressed { get; init; }
 
+    /// <summary>What has become of the snapshot that a member waits for.</summary>
+    public required WantedSnapshot WantedSnapshot { get; init; }
+
     /// <summary>The state machine has found that its state at this index is wrong; null if it has not.</summary>
     public required ulong? WrongIndex { get; init; }
 
-    /// <summary>Why the state machine failed; null if it did not.</summary>
-    public required string? Failure { get; init; }
+    /// <summary>Why the state machine failed, and its exception if it threw one; null if it did not fail.</summary>
+    public required (string Reason, Exception? Cause)? Failure { get; init; }
 
     /// <summary>
     /// A warning about the deletion of the state machine, empty if there is none; null if it was not deleted.

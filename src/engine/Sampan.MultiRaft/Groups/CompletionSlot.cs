@@ -22,8 +22,9 @@ internal sealed class CompletionSlot
     private ulong _droppedStateIndex;
     private ulong _compactedFirstIndex;
     private bool _hasSnapshotProgressed;
+    private WantedSnapshot _wantedSnapshot;
     private ulong? _wrongIndex;
-    private string? _failure;
+    private (string Reason, Exception? Cause)? _failure;
     private string? _machineDeleted;
 
     /// <summary>The slot of a replica.</summary>
@@ -70,6 +71,9 @@ internal sealed class CompletionSlot
     /// <summary>A snapshot is being written or sent.</summary>
     public void SnapshotProgressed() => _hasSnapshotProgressed = true;
 
+    /// <summary>Reports on the snapshot that a member waits for.</summary>
+    public void SnapshotOutlook(WantedSnapshot outlook) => _wantedSnapshot = outlook;
+
     /// <summary>A snapshot was received completely and its files are durable.</summary>
     public void SnapshotReceived(Message message) => _receivedSnapshots.Add(message);
 
@@ -77,7 +81,7 @@ internal sealed class CompletionSlot
     public void StateWanted(ulong index) => _wrongIndex = index;
 
     /// <summary>The state machine failed: the group stops on this store.</summary>
-    public void Failed(string reason) => _failure ??= reason;
+    public void Failed(string reason, Exception? cause) => _failure ??= (reason, cause);
 
     /// <summary>
     /// The replica and its state machine are deleted; <paramref name="warning"/> is empty if there was no problem.
@@ -102,6 +106,7 @@ internal sealed class CompletionSlot
             SnapshotResults = _snapshotResults.Count == 0 ? [] : _snapshotResults.ToArray(),
             ReceivedSnapshots = _receivedSnapshots.Count == 0 ? [] : _receivedSnapshots.ToArray(),
             HasSnapshotProgressed = _hasSnapshotProgressed,
+            WantedSnapshot = _wantedSnapshot,
             WrongIndex = _wrongIndex,
             Failure = _failure,
             MachineDeleted = _machineDeleted,
@@ -118,6 +123,7 @@ internal sealed class CompletionSlot
         _droppedStateIndex = 0;
         _compactedFirstIndex = 0;
         _hasSnapshotProgressed = false;
+        _wantedSnapshot = WantedSnapshot.Unchanged;
         _wrongIndex = null;
         _failure = null;
         _machineDeleted = null;

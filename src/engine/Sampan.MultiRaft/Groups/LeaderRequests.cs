@@ -45,7 +45,7 @@ internal sealed class LeaderRequests
         _proposals = proposals;
         _peers = peers;
         _reads = reads;
-        _changes = new MembershipChanges(store, core);
+        _changes = new MembershipChanges(store, host.Group, core);
     }
 
     /// <summary>When a membership change must continue at the latest.</summary>

@@ -180,7 +180,10 @@ internal sealed class ReplicaFactory
         var state = recovery.State;
         var machine = recovery.Machine;
         var failure = machine.Failure;
-        var options = _store.Options.OfReplica(group, replica, _storedElectionTimeout);
+        var options = _store.Options.OfReplica(group, replica, _storedElectionTimeout) with
+        {
+            SendsStateToLearners = machine.Machine is IGuardedStateMachine,
+        };
         var host = new ReplicaHost(_store, mailbox, _share, options, state, _prng.Fork());
         host.Queue = new ApplyQueue(
             host, machine.Machine, recovery.Applied, ConfigurationAt(state, recovery.Applied.Index))

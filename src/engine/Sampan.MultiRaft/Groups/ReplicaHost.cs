@@ -304,9 +304,9 @@ internal sealed partial class ReplicaHost
     {
         IsActive = true;
         _applies.Applied(completed.AppliedEntriesReturned, completed.AppliedBytesReturned);
-        if (completed.Failure is not null)
+        if (completed.Failure is var (reason, cause))
         {
-            Fail(completed.Failure);
+            Fail(reason, cause);
         }
 
         if (completed.PersistedNumber > 0)
@@ -495,6 +495,11 @@ internal sealed partial class ReplicaHost
     public void FlushRequests(Instant now)
     {
         var view = _store.Membership.View;
+        if (_snapshots.IsTakingWanted)
+        {
+            _leaderRequests.SnapshotProgressed(now);
+        }
+
         _leaderRequests.Continue(view, now);
         if (_roundProposals.MaybeAppend(view) && Queue?.Machine is IDurableStateMachine)
         {
@@ -551,12 +556,12 @@ internal sealed partial class ReplicaHost
     }
 
     /// <summary>Stops the replica because its state machine failed. The store continues.</summary>
-    public void Fail(string reason)
+    public void Fail(string reason, Exception? cause = null)
     {
         if (_failure is null)
         {
             _isFailed = true;
-            _store.Observer.OnRemark($"group {Group} is stopped on this store: {reason}");
+            _store.Observer.OnGroupStopped($"group {Group} is stopped on this store: {reason}", cause);
             Stop(RaftErrorCode.Poisoned, reason);
         }
     }

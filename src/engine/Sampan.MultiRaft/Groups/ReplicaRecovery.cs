@@ -55,7 +55,7 @@ internal readonly record struct ReplicaRecovery(
         var configurations = RecoveredConfigurations.Of(found);
         var state = new ReplicaState
         {
-            HardState = found.HardState with { Commit = RecoveredConfigurations.CommitOf(found) },
+            HardState = found.HardState with { Commit = CommitOf(found, machine.Machine) },
             Base = found.Base,
             TermRuns = found.TermRuns,
             LastIndex = found.LastIndex,
@@ -99,6 +99,15 @@ internal readonly record struct ReplicaRecovery(
         null,
         LogId.Zero,
         Warning: null);
+
+    // The stored commit index can be older than what the replica has applied and answered.
+    private static ulong CommitOf(RecoveredGroup found, IStateMachine machine)
+    {
+        var stored = RecoveredConfigurations.CommitOf(found);
+        var recorded = (machine as IGuardedStateMachine)?.Recorded ?? LogId.Zero;
+        var isInLog = recorded.Index <= found.LastIndex && IdAt(found, recorded.Index) == recorded;
+        return isInLog ? Math.Max(stored, recorded.Index) : stored;
+    }
 
     // The term is known from the base on. Below, a snapshot replaces the state anyway.
     private static LogId IdAt(RecoveredGroup found, ulong index)

@@ -41,6 +41,9 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
         _core = core;
     }
 
+    /// <summary>Whether the state machine freezes or writes a snapshot that a member waits for.</summary>
+    public bool IsTakingWanted { get; private set; }
+
     /// <summary>At start: the sound snapshots of the group, ascending.</summary>
     public void Recovered(IReadOnlyList<SnapshotMeta> snapshots)
     {
@@ -60,7 +63,19 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
     {
         if (completed.SnapshotWritten is not null)
         {
+            IsTakingWanted = false;
             RecordOrDrop(completed.SnapshotWritten);
+        }
+
+        if (completed.WantedSnapshot != WantedSnapshot.Unchanged)
+        {
+            IsTakingWanted = completed.WantedSnapshot == WantedSnapshot.Begun;
+        }
+
+        if (completed.WantedSnapshot == WantedSnapshot.Impossible && _core.SnapshotImpossible())
+        {
+            // The next learner needs an answer of its own.
+            _askedIndex = 0;
         }
 
         if (completed.SnapshotTaken is { } taken)

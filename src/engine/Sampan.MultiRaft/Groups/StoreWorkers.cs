@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.MultiRaft.Applying;
 using Sampan.MultiRaft.Logs;
@@ -77,6 +78,12 @@ internal sealed class StoreWorkers
 
     /// <summary>Refuses commands that a member does not know.</summary>
     public CommandCheck Commands { get; }
+
+    /// <summary>
+    /// Asks the replicas of a group on some stores whether they can serve, and returns the worst answer. It is set
+    /// before the start. Without it, a learner is promoted when it has the log.
+    /// </summary>
+    public Func<GroupId, StoreId[], Task<ServingAnswer>>? AskLearners { get; set; }
 
     /// <summary>Exchanges identities with the other stores.</summary>
     public IdentityWorker Identity { get; }

@@ -23,11 +23,11 @@ internal sealed class MembershipChanges
     private readonly List<OpenChange> _open = [];
 
     /// <summary>Without changes.</summary>
-    public MembershipChanges(StoreWorkers store, RaftReplica core)
+    public MembershipChanges(StoreWorkers store, GroupId group, RaftReplica core)
     {
         _store = store;
         _core = core;
-        _promotion = new LearnerPromotion(store.Options, core);
+        _promotion = new LearnerPromotion(store, group, core);
     }
 
     /// <summary>When <see cref="Run"/> must be called at the latest.</summary>
@@ -157,8 +157,7 @@ internal sealed class MembershipChanges
         }
         else if (steps.Newcomers.Count == 0)
         {
-            var whole = new MembershipChange(steps.Steps, change.Change.Transition);
-            Propose(change, whole, OpenChangeState.Changing, now);
+            ProposeWhole(change, new MembershipChange(steps.Steps, change.Change.Transition), now);
         }
         else if (steps.Unconnected is { } store)
         {
@@ -190,6 +189,24 @@ internal sealed class MembershipChanges
                 change.Change = new MembershipChange(steps.Steps, change.Change.Transition);
             }
         }
+    }
+
+    // The caller has chosen the moment at which a learner is promoted, so the change does not wait for that learner.
+    private void ProposeWhole(OpenChange change, MembershipChange whole, Instant now)
+    {
+        if (_promotion.Ask(change, whole, now) is not { } answer)
+        {
+            return;
+        }
+
+        if (answer.State == Serving.Serves)
+        {
+            Propose(change, whole, OpenChangeState.Changing, now);
+            return;
+        }
+
+        var (code, reason) = LearnerPromotion.RefusalOf(answer);
+        Fail(change, code, reason);
     }
 
     private bool Propose(OpenChange change, MembershipChange proposed, OpenChangeState next, Instant now)

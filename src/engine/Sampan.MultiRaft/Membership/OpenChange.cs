@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.MultiRaft.Membership;
 
@@ -33,6 +34,9 @@ internal sealed class OpenChange
 
     /// <summary>The sum of the indexes up to which these learners have the log.</summary>
     public ulong Progress { get; set; }
+
+    /// <summary>The open question whether the learners that it promotes can serve; null if there is none.</summary>
+    public Task<ServingAnswer>? Question { get; set; }
 
     /// <summary>When to continue at the latest.</summary>
     public Instant Due { get; set; }

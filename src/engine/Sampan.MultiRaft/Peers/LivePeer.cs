@@ -46,6 +46,9 @@ internal sealed class LivePeer
     /// <summary>The commands of this store's program that it does not know, as it told last.</summary>
     public IReadOnlyList<CommandNames> UnknownCommands { get; private set; } = [];
 
+    /// <summary>The commands that it told last; empty if they equal those of this store's program.</summary>
+    public IReadOnlyList<CommandNames> OtherCommands { get; private set; } = [];
+
     /// <summary>The number of its newest connection that delivered a message; 0 before the first one.</summary>
     public ulong Stream { get; set; }
 
@@ -76,6 +79,7 @@ internal sealed class LivePeer
         {
             _commands = facts.Commands;
             UnknownCommands = CommandCheck.Missing(_ownCommands, _commands);
+            OtherCommands = CommandCheck.AreEqual(_ownCommands, _commands) ? [] : _commands;
         }
 
         KnowsUs |= facts.RecordedReceiver == _self || MembershipProof.IsShown(facts, _self);

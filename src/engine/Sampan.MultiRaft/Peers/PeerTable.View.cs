@@ -41,6 +41,8 @@ internal sealed partial class PeerTable
             MayBeReadmitted = MayBeReadmitted,
             UnknownCommands = _live.Where(pair => pair.Value.UnknownCommands.Count > 0)
                 .ToDictionary(pair => pair.Key, pair => pair.Value.UnknownCommands),
+            OtherCommands = _live.Where(pair => pair.Value.OtherCommands.Count > 0)
+                .ToDictionary(pair => pair.Key, pair => pair.Value.OtherCommands),
             Connected = [.. _live.Where(pair => pair.Value.OpenStream > 0).Select(pair => pair.Key)],
             HeartbeatReceivers =
             [

@@ -57,6 +57,12 @@ internal sealed class PeerView
     public IReadOnlyDictionary<StoreId, IReadOnlyList<CommandNames>> UnknownCommands { get; init; } =
         new SortedDictionary<StoreId, IReadOnlyList<CommandNames>>();
 
+    /// <summary>
+    /// The commands of the stores that have told other ones than this program has. Usually none have.
+    /// </summary>
+    public IReadOnlyDictionary<StoreId, IReadOnlyList<CommandNames>> OtherCommands { get; init; } =
+        new SortedDictionary<StoreId, IReadOnlyList<CommandNames>>();
+
     /// <summary>The addresses of other stores for the transport, the newest first.</summary>
     public IReadOnlyDictionary<StoreId, string[]> Addresses { get; init; } = new SortedDictionary<StoreId, string[]>();
 

@@ -22,6 +22,9 @@ internal sealed class FollowerLog
     // nothing is missing.
     private ulong _forgottenIndex;
 
+    // Whether the replica waits for a snapshot on request of its state machine, and could continue without one.
+    private bool _hasAsked;
+
     /// <summary>The follower's side of <paramref name="log"/>.</summary>
     public FollowerLog(
         ReplicaOptions options,
@@ -52,6 +55,20 @@ internal sealed class FollowerLog
         if (_state.Role == Role.Follower && NeedSnapshotIndex == 0 && _persist.Snapshot is null)
         {
             NeedSnapshotIndex = _log.HandedIndex + 1;
+            _hasAsked = true;
+        }
+    }
+
+    /// <summary>
+    /// Ends the wait of <see cref="AskForSnapshot"/>, because the leader is lost. The replica may have the only
+    /// complete log of a majority, so it must be able to campaign.
+    /// </summary>
+    public void WithdrawRequest()
+    {
+        if (_hasAsked)
+        {
+            NeedSnapshotIndex = 0;
+            _hasAsked = false;
         }
     }
 
@@ -156,6 +173,7 @@ internal sealed class FollowerLog
     private void Accept(SnapshotMeta snapshot, bool keepsLog)
     {
         NeedSnapshotIndex = 0;
+        _hasAsked = false;
         _forgottenIndex = 0;
         _persist.Install(snapshot, keepsLog);
         _outbox.Emit(RaftEventKind.SnapshotAccepted, snapshot.Last.Index);

@@ -55,6 +55,11 @@ internal sealed class MemberProgress
     /// <summary>The member requested a snapshot at or above this index; 0 if not.</summary>
     public ulong NeedSnapshotIndex { get; set; }
 
+    /// <summary>
+    /// The member began as a learner with an empty log, and gets no entries up to this index; null for other members.
+    /// </summary>
+    public ulong? JoinIndex { get; set; }
+
     /// <summary>The last commit index sent to the member.</summary>
     public ulong CommitSent { get; set; }
 

@@ -13,7 +13,7 @@ namespace Sampan.Raft.Progress;
 /// The leader's term is durable since its election, so these messages claim only durable state. The leader's own
 /// entries may still be in a write; they count for it only when they are durable (B14).
 /// </remarks>
-internal sealed class Replication
+internal sealed partial class Replication
 {
     private readonly ReplicaOptions _options;
     private readonly RoleState _state;
@@ -46,27 +46,6 @@ internal sealed class Replication
 
     /// <summary>The last index that a snapshot or a durable state covers, so that the log does not need it.</summary>
     public ulong CoveredIndex => Math.Max(Snapshot?.Last.Index ?? 0, _durableStateIndex);
-
-    /// <summary>
-    /// The lowest index of a snapshot that a member needs and that does not exist; 0 if none is needed.
-    /// </summary>
-    public ulong WantedSnapshotIndex
-    {
-        get
-        {
-            var wanted = 0UL;
-            foreach (var member in Tracker.Members)
-            {
-                var isStuck = member is { State: ProgressState.Snapshot, PendingSnapshotIndex: 0 };
-                if (isStuck || member.NeedSnapshotIndex > 0)
-                {
-                    wanted = Math.Max(wanted, Math.Max(member.NeedSnapshotIndex, _log.Base.Index));
-                }
-            }
-
-            return wanted > (Snapshot?.Last.Index ?? 0) ? wanted : 0;
-        }
-    }
 
     /// <summary>
     /// Starts a term as leader: the members' logs are unknown, and contact is assumed from now on. For members that
@@ -260,44 +239,6 @@ internal sealed class Replication
         }
     }
 
-    /// <summary>A snapshot of this store's state machine can be sent.</summary>
-    public void SnapshotTaken(SnapshotMeta meta)
-    {
-        Invariant.Holds(meta.Last.Index <= _log.AppliedIndex, meta.Last.Index, _log.AppliedIndex);
-        if (Snapshot is null || meta.Last.Index > Snapshot.Last.Index)
-        {
-            Snapshot = meta;
-        }
-    }
-
-    /// <summary>
-    /// The state machine keeps its state up to an index on disk. Snapshots below
-    /// <paramref name="firstSnapshotIndex"/> no longer exist.
-    /// </summary>
-    public void StateDurable(ulong index, ulong firstSnapshotIndex)
-    {
-        Invariant.Holds(index <= _log.AppliedIndex, index, _log.AppliedIndex);
-        _durableStateIndex = Math.Max(_durableStateIndex, index);
-        if (Snapshot?.Last.Index < firstSnapshotIndex)
-        {
-            Snapshot = null;
-        }
-    }
-
-    /// <summary>Processes the result of a snapshot transfer.</summary>
-    public static void SnapshotSent(MemberProgress member, bool succeeded)
-    {
-        if (member.State != ProgressState.Snapshot)
-        {
-            return;
-        }
-
-        member.BecomeProbe(succeeded ? member.PendingSnapshotIndex + 1 : member.Match + 1);
-        // After a success, the acknowledgment follows; after a failure, the next answered heartbeat triggers another
-        // attempt.
-        member.Pause();
-    }
-
     /// <summary>Processes the answer to an append or snapshot; returns whether the member's known log grew.</summary>
     public bool AppendAnswered(MemberProgress member, Message message)
     {
@@ -470,7 +411,12 @@ internal sealed class Replication
             return false;
         }
 
-        if (isAsked || member.Next < _log.FirstIndex)
+        if (member is { IsLearner: true, Next: 1, JoinIndex: null } && _options.SendsStateToLearners)
+        {
+            member.JoinIndex = _log.Commit;
+        }
+
+        if (isAsked || member.Next < _log.FirstIndex || member.Next <= member.JoinIndex)
         {
             member.BecomeSnapshot(0);
             MaybeSendSnapshot(member);
@@ -521,31 +467,6 @@ internal sealed class Replication
         member.AppendSent(last, bytes);
         member.CommitSent = Math.Max(member.CommitSent, Math.Min(_log.Commit, last));
     }
-
-    /// <summary>Sends the newest snapshot to a member that needs one, if it covers what the member lacks.</summary>
-    private void MaybeSendSnapshot(MemberProgress member)
-    {
-        Invariant.Holds(member.State == ProgressState.Snapshot);
-        if (member.PendingSnapshotIndex > 0 || Snapshot is null || !HasSnapshotFor(member))
-        {
-            return;
-        }
-
-        member.BecomeSnapshot(Snapshot.Last.Index);
-        _outbox.Send(new Message
-        {
-            Kind = MessageKind.Snapshot,
-            Group = _options.Group,
-            From = _options.Replica,
-            To = member.Replica,
-            Term = _state.Term,
-            Snapshot = Snapshot,
-            Stamp = _state.Now,
-        });
-    }
-
-    private bool HasSnapshotFor(MemberProgress member) =>
-        Snapshot is not null && Snapshot.Last.Index >= Math.Max(_log.Base.Index, member.NeedSnapshotIndex);
 
     private void AppendRejected(MemberProgress member, Message message)
     {

@@ -302,7 +302,7 @@ internal sealed class CatalogAccess
         var members = status.Configuration;
         var successors = _options.Address is not null ? [] : members.Members.ToArray()
             .Where(member => members.IsVoter(member.Replica) && View.FindMember(member.Store.Value) is not null
-                && _host.CompareWithLeader(status, member) > 0)
+                && _host.Disk.CompareWithLeader(status, member) > 0)
             .ToArray();
         if (successors.Length > 0)
         {

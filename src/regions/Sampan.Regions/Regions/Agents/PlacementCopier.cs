@@ -48,5 +48,5 @@ internal sealed class PlacementCopier(GoalSignal? goals = null) : IStateReader
 
     /// <summary>Returns the machine with the state. A group that an application declares has a guard.</summary>
     public static CommandStateMachine<PlacementState> Unwrap(IStateMachine machine) =>
-        (machine as Guard.GuardedMachine<PlacementState>)?.Inner ?? (CommandStateMachine<PlacementState>)machine;
+        (machine as Guarding.GuardedMachine<PlacementState>)?.Inner ?? (CommandStateMachine<PlacementState>)machine;
 }

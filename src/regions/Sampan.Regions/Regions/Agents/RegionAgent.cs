@@ -295,7 +295,7 @@ internal sealed class RegionAgent
                 // The region would refuse writes until the attempt ends.
                 return false;
             case StepKind.TransferLeadership when present.Members.TryGetMember(step.NextLeader, out var sick)
-                && _host.CompareWithLeader(found.Status, sick) < 0
+                && _host.Disk.CompareWithLeader(found.Status, sick) < 0
                 && _host.Disk.StateOf(sick.Store.Value) != DiskState.Healthy:
                 var reason = $"the disk of {state.NameOf(sick.Store.Value)} is nearly full, damaged, slow or hung";
                 await EndAsync(region, state, reason, stopping).ConfigureAwait(false);

@@ -5,7 +5,7 @@ using Sampan.Json;
 using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
 
-namespace Sampan.Guard;
+namespace Sampan.Guarding;
 
 /// <summary>
 /// Saves an application's state so that loading gives exactly the same objects. Only the thread that applies commands
@@ -21,7 +21,7 @@ internal sealed class StateKeeper<TState>(
     CommandSet<TState> commands,
     GuardRules rules,
     ReplicaTrust trust,
-    IGuardHost host) : IReplayedState
+    IGuardHost host)
     where TState : class, new()
 {
     /// <summary>The size of the JSON that the thread of other groups may write.</summary>
@@ -54,11 +54,8 @@ internal sealed class StateKeeper<TState>(
     /// <summary>The loss that the last inspection has found; null if it found none.</summary>
     public string? Loss { get; private set; }
 
-    /// <summary>The size of the latest JSON.</summary>
-    public long SizeBytes { get; private set; }
-
     /// <summary>Whether other groups must not wait until the state is written.</summary>
-    public bool IsLarge => SizeBytes > SmallBytes;
+    public bool IsLarge => trust.StateBytes > SmallBytes;
 
     /// <summary>Whether the replicas should reload. An overdue reload accepts a loss, to shorten the log.</summary>
     public ReloadNeed Need
@@ -82,7 +79,7 @@ internal sealed class StateKeeper<TState>(
     /// <summary>Continues with a loaded state. It may be inexact if it needed its history.</summary>
     public void Begin(CommandHistory? history, long sizeBytes, bool wasInexact)
     {
-        (History, SizeBytes, _inexactBytes) = (history, sizeBytes, history?.CommandBytes ?? 0);
+        (History, trust.StateBytes, _inexactBytes) = (history, sizeBytes, history?.CommandBytes ?? 0);
         (Loss, _isUnsavable, _needsCopy) = (null, false, wasInexact);
     }
 
@@ -108,13 +105,13 @@ internal sealed class StateKeeper<TState>(
             History = Loss is null || history.CommandBytes > rules.FreeBytes() / 4 ? null : history;
         }
         else if (Loss is null && !IsLarge && !KeepsHistory
-            && History?.CommandBytes > Math.Max(SmallBytes, 2 * SizeBytes))
+            && History?.CommandBytes > Math.Max(SmallBytes, 2 * trust.StateBytes))
         {
             Inspect(SmallBytes);
         }
     }
 
-    /// <inheritdoc/>
+    /// <summary>Returns the digest of the state, which is empty if the state cannot be saved.</summary>
     public StateDigest Digest() => TryDigest(machine.State, long.MaxValue) ?? new([]);
 
     /// <summary>Returns the digest; null if the state is larger than a limit, or cannot be saved.</summary>
@@ -126,10 +123,18 @@ internal sealed class StateKeeper<TState>(
             : null;
     }
 
-    /// <summary>Returns the digest of JSON.</summary>
-    public StateDigest DigestOf(ReadOnlySequence<byte> json) => (_scan ??= new(commands.StateJson)).Run(json);
+    /// <summary>
+    /// Returns the digest of JSON, and notes the size of its objects. Another thread brings its own scan.
+    /// </summary>
+    public StateDigest DigestOf(ReadOnlySequence<byte> json, JsonScan? scan = null, bool omitsAbsent = false)
+    {
+        scan ??= _scan ??= new(commands.StateJson);
+        var digest = scan.Run(json, omitsAbsent);
+        trust.ObjectBytes = scan.ObjectBytes;
+        return digest;
+    }
 
-    /// <inheritdoc/>
+    /// <summary>Whether two more replays agree with each other; null if the state is too large to try.</summary>
     public bool? IsRepeatable()
     {
         if (History is not { } history)
@@ -190,7 +195,7 @@ internal sealed class StateKeeper<TState>(
                 return;
             }
 
-            var copies = _needsCopy || Loss is not null || SizeBytes <= CopyBytes;
+            var copies = _needsCopy || Loss is not null || trust.StateBytes <= CopyBytes;
             (layout, loss) = _walk.Save(machine.State, findsLoss: !copies);
             if (copies)
             {
@@ -223,7 +228,7 @@ internal sealed class StateKeeper<TState>(
     private JsonImage? TryWrite(TState state, long bytesMax)
     {
         var image = JsonImage.TryWrite(state, commands.StateFor(rules.Losses), bytesMax);
-        SizeBytes = image?.LengthBytes ?? Math.Max(SizeBytes, bytesMax + 1);
+        trust.StateBytes = image?.LengthBytes ?? Math.Max(trust.StateBytes, bytesMax + 1);
         return image;
     }
 
@@ -242,9 +247,9 @@ internal sealed class StateKeeper<TState>(
             host.Report(loss);
         }
 
-        if (!string.Equals(trust.State.Loss, loss, StringComparison.Ordinal))
+        if (!string.Equals(trust.Facts.Loss, loss, StringComparison.Ordinal))
         {
-            trust.Change(state => state with { Loss = loss });
+            trust.Change(facts => facts with { Loss = loss });
         }
     }
 }

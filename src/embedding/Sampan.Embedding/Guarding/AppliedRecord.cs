@@ -1,36 +1,27 @@
 using Sampan.Base;
 using Sampan.Model;
 
-namespace Sampan.Guard;
+namespace Sampan.Guarding;
 
 /// <summary>
 /// What a replica has applied, and with which code. It is written before any caller gets a result, but rarely synced.
 /// </summary>
 /// <remarks>See docs/internals/disk-format.md. The head has its own checksum, so it outlasts a torn write.</remarks>
-internal readonly record struct AppliedRecord
+/// <param name="Build">The <see cref="GuardRules.Build"/> that has applied the last command.</param>
+/// <param name="IsOutvoted">Whether the majority had another state.</param>
+/// <param name="Differs">See <see cref="ReplicaFacts.Differs"/>.</param>
+/// <param name="AgreedIndex">See <see cref="ReplicaFacts.AgreedIndex"/>.</param>
+/// <param name="CopiedIndex">See <see cref="ReplicaFacts.CopiedIndex"/>.</param>
+internal readonly record struct AppliedRecord(
+    uint Build, bool IsOutvoted, bool Differs, ulong AgreedIndex, ulong CopiedIndex)
 {
     private const byte Format = 1;
 
-    /// <summary>The <see cref="GuardRules.Build"/> that has applied the last command.</summary>
-    public uint Build { get; init; }
-
-    /// <summary>The <see cref="GuardRules.BootTicks"/> of that store; 0 if the rest of the record is lost.</summary>
+    /// <summary>The <see cref="GuardRules.BootTicks"/> of that store; 0 if only the head above is intact.</summary>
     public long BootTicks { get; init; }
 
-    /// <summary>Whether that store was about to stop in an orderly way.</summary>
+    /// <summary>Whether that store was about to stop in an orderly way, or a command had failed.</summary>
     public bool IsClosed { get; init; }
-
-    /// <inheritdoc cref="TrustState.IsOutvoted"/>
-    public bool IsOutvoted { get; init; }
-
-    /// <inheritdoc cref="TrustState.Differs"/>
-    public bool Differs { get; init; }
-
-    /// <inheritdoc cref="TrustState.AgreedIndex"/>
-    public ulong AgreedIndex { get; init; }
-
-    /// <inheritdoc cref="TrustState.CopiedIndex"/>
-    public ulong CopiedIndex { get; init; }
 
     /// <summary>The last command.</summary>
     public LogId Last { get; init; }
@@ -49,14 +40,7 @@ internal readonly record struct AppliedRecord
     {
         var reader = new ByteReader(bytes);
         var format = reader.Byte();
-        var head = new AppliedRecord
-        {
-            Build = reader.UInt32(),
-            IsOutvoted = reader.Flag(),
-            Differs = reader.Flag(),
-            AgreedIndex = reader.UInt64(),
-            CopiedIndex = reader.UInt64(),
-        };
+        var head = new AppliedRecord(reader.UInt32(), reader.Flag(), reader.Flag(), reader.UInt64(), reader.UInt64());
         if (format != Format || !IsIntact(ref reader, bytes.Span))
         {
             return null;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Sampan.MultiRaft.Abstractions;
 
-namespace Sampan.Guard;
+namespace Sampan.Machine;
 
 /// <summary>
 /// Lets a store of release 0.2 load a snapshot exactly, after a rollback or while it lags behind. That release ignores

@@ -2,10 +2,11 @@ using System.Buffers;
 using Sampan.Base;
 using Sampan.Json;
 using Sampan.Machine;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
 
-namespace Sampan.Guard;
+namespace Sampan.Guarding;
 
 /// <summary>
 /// The state machine of an application's state. It applies commands as <see cref="CommandStateMachine{TState}"/> does,
@@ -22,13 +23,13 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
     private readonly ReplicaTrust _trust;
     private readonly IGuardHost _host;
     private readonly StateKeeper<TState> _keeper;
-    private readonly ReplayCheck _replay;
+    private readonly ReplayCheck<TState> _replay;
 
     // Each session belongs to one process, and so to one version of the commands.
     private readonly HashSet<(StoredType Type, ulong Session)> _inspected = [];
     private readonly HashSet<StoredType> _reported = [];
-    private TrustState? _saved;
-    private long _commandBytes;
+    private readonly Dictionary<StoredType, JsonScan> _scans = [];
+    private (TrustStatus? Now, ReplicaFacts? Facts) _saved;
 
     /// <summary>An empty state, whose replica has this stored <see cref="AppliedRecord"/>, if any.</summary>
     public GuardedMachine(
@@ -36,7 +37,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
     {
         (_commands, _rules, _trust, _host) = (commands, rules, trust, host);
         Inner = new CommandStateMachine<TState>(commands) { Losses = rules.Losses };
-        _replay = new ReplayCheck(rules, trust, host, new ResultTotals(commands.Json), record);
+        _replay = new ReplayCheck<TState>(rules, trust, host, new ResultTotals(commands.Json), record);
         _keeper = new StateKeeper<TState>(Inner, commands, rules, trust, host) { KeepsHistory = _replay.IsPending };
     }
 
@@ -47,10 +48,13 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
     public ulong AppliedIndex => 0;
 
     /// <inheritdoc/>
-    public StateRefusal? Refusal => _trust.Refusal;
+    public StateRefusal? Refusal => _trust.Now.Refusal;
 
     /// <inheritdoc/>
-    public bool IsClosing => _trust.State.IsClosing;
+    public bool IsClosing => _trust.Facts.IsClosing;
+
+    /// <inheritdoc/>
+    public LogId Recorded => _replay.Recorded;
 
     /// <inheritdoc/>
     public bool IsLarge => _keeper.IsLarge;
@@ -59,7 +63,16 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
     public string? SnapshotObjection => Refusal?.Reason
         ?? (_replay.IsPending ? "The store is applying its log again." : _keeper.Objection);
 
-    private bool IsWrong => Refusal?.IsWrong == true;
+    private bool IsWrong => _trust.Now.Trust.IsWrong;
+
+    /// <summary>Ends the start. A pending replay compares the initial values with the record instead.</summary>
+    public void Open()
+    {
+        if (_trust.Facts.HasInitialValues && _replay is { IsNewBuild: true, IsPending: false })
+        {
+            _trust.Raise(TrustEvent.Found, Doubts.InitialValues);
+        }
+    }
 
     /// <inheritdoc/>
     public bool Inspects(ulong index, ReadOnlySpan<byte> command) => index == _replay.StateIndex
@@ -71,7 +84,17 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         var before = _replay.Last;
         for (var i = 0; i < commands.Length && !IsWrong; i++)
         {
-            context.SetResult(i, Apply(commands[i]));
+            try
+            {
+                context.SetResult(i, Apply(commands[i]));
+            }
+            catch (Exception failure) when (UserCode.MayThrow(failure))
+            {
+                if (!Survives(commands[i], failure))
+                {
+                    throw;
+                }
+            }
         }
 
         if (_replay.Last != before && !IsWrong)
@@ -86,7 +109,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
             _replay.Save();
         }
 
-        _trust.Progress = (_commandBytes, _keeper.SizeBytes, _keeper.Need);
+        _trust.Need = _keeper.Need;
         Inner.Notify();
         return commands.Length;
     }
@@ -99,7 +122,12 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         ?? throw new InvalidOperationException(_keeper.Loss);
 
     /// <inheritdoc/>
-    public ISnapshotWriter? TryBeginSnapshot() => Freeze(isBackup: false);
+    public ISnapshotWriter? TryBeginSnapshot()
+    {
+        var frozen = Freeze(isBackup: false);
+        _trust.Change(facts => facts with { HasInitialValues = facts.HasInitialValues && frozen is null });
+        return frozen;
+    }
 
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
@@ -110,14 +138,15 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         var loader = new SnapshotLoader<TState>(_keeper, _commands, _rules, _trust);
         (Inner.State, var isReplayed) = loader.Load(snapshot, notes);
         Inner.Sessions.Decode(SnapshotFiles.Read(snapshot, SnapshotFiles.Sessions));
-        _replay.Installed(snapshot.Meta.Last, notes, loader.IsOutdated);
+        _trust.Change(facts => facts with { HasInitialValues = loader.IsOutdated });
+        _replay.Installed(snapshot.Meta.Last, notes);
         _keeper.KeepsHistory = _replay.IsPending;
         if (isReplayed)
         {
             _keeper.Inspect();
         }
 
-        _trust.Progress = (_commandBytes, _keeper.SizeBytes, _keeper.Need);
+        _trust.Need = _keeper.Need;
         Inner.Notify();
     }
 
@@ -127,21 +156,37 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
     /// <inheritdoc/>
     public bool EndStep()
     {
-        if (_trust.State is var state && ReferenceEquals(state, _saved))
+        var (now, facts) = (_trust.Now, _trust.Facts);
+        if (ReferenceEquals(now, _saved.Now) && ReferenceEquals(facts, _saved.Facts))
         {
             return false;
         }
 
-        if (state.Checks.LastOrDefault(check => check.Digest is not null) is { } check
+        if (facts.Checks.LastOrDefault(check => check.Digest is not null) is { } check
             && check.LastIndex > _replay.Latest.Index)
         {
             _replay.Latest = (check.LastIndex, check.Digest);
         }
 
-        _saved = state;
+        _saved = (now, facts);
         _replay.Save();
         Inner.Notify();
-        return state.WantsSnapshot && _trust.Change(one => one with { WantsSnapshot = false }).WantsSnapshot;
+        return facts.WantsCopy && _trust.Change(one => one with { WantsCopy = false }).WantsCopy;
+    }
+
+    // Another version may have applied a command from before the start, so a serving replica can help. The failure of
+    // a new command on a trusted state stops every replica.
+    private bool Survives(in Command entry, Exception failure)
+    {
+        _replay.Save(hasFailed: true);
+        if (!_replay.IsEarlier(entry) && _trust.Now.Trust.Serves)
+        {
+            return false;
+        }
+
+        _host.Report($"The store cannot apply entry {entry.Position.Index}.", failure);
+        _trust.Raise(TrustEvent.Found, Doubts.Failed, failure.Message);
+        return true;
     }
 
     private byte[] Apply(in Command entry)
@@ -151,8 +196,8 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         if (type is not null)
         {
             var isKnown = _replay.Latest.Index == _replay.Last.Index;
-            Inspect(type, entry.Payload);
-            _commandBytes += bytes.Length;
+            Inspect(type, entry);
+            _trust.CommandBytes += bytes.Length;
             _keeper.Record(entry, RequestFormat.NamedPartOf(bytes));
             _replay.Results.Add(type, entry.Position.Index, result, Inner.ResultType);
             _replay.Ran(entry, _keeper);
@@ -175,7 +220,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
 
     private StateDigest? MaybeDigest()
     {
-        var digest = !IsLarge && _host.MaySpend(_keeper.SizeBytes)
+        var digest = !IsLarge && _host.MaySpend(_trust.StateBytes)
             ? _keeper.TryDigest(Inner.State, StateKeeper<TState>.SmallBytes)
             : null;
         _replay.Latest = digest is null ? _replay.Latest : (_replay.Last.Index, digest);
@@ -193,20 +238,28 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         }
     }
 
-    private void Inspect(StoredType type, ReadOnlyMemory<byte> command)
+    private void Inspect(StoredType type, in Command entry)
     {
         if (_inspected.Count >= InspectedMax)
         {
             _inspected.Clear();
         }
 
-        if (!RequestFormat.TryReadCommand(command.Span, out var position) || !_inspected.Add((type, position.Session)))
+        // The record shows what a replayed command has done.
+        var mayLose = !_replay.IsPending && (_replay.IsEarlier(entry) || _host.HasOtherShape(type));
+        RequestFormat.TryReadCommand(entry.Payload.Span, out var position);
+        if (!_inspected.Add((type, position.Session)) && !mayLose)
         {
             return;
         }
 
-        var scan = new JsonScan(type.Json);
-        scan.Run(new(command[^(RequestFormat.NamedPartOf(command.Span).Length - 1 - type.Name.Length)..]));
+        var scan = _scans.GetValueOrDefault(type) ?? (_scans[type] = new JsonScan(type.Json));
+        scan.Run(new(RequestFormat.JsonOf(entry.Payload)));
+        if (mayLose && scan is { Unknown: not null, HasUnknownData: true })
+        {
+            _trust.Raise(TrustEvent.Found, Doubts.ReadInPart);
+        }
+
         if (scan.Unknown is not (var name, { } added) || !_reported.Add(type))
         {
             return;
@@ -233,26 +286,26 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         }
 
         var last = _replay.Last.Index;
-        var isRepeated = _trust.State.Checks is [.., var before] && before.LastIndex == last;
+        var isRepeated = _trust.Facts.Checks is [.., var before] && before.LastIndex == last;
         var json = isRepeated ? null : _keeper.Inspect().Json;
         var digest = json is null ? new([]) : IsLarge ? null : _keeper.DigestOf(json.Bytes);
-        _trust.Change(state => state with
+        _trust.Change(facts => facts with
         {
             Checks =
             [
-                .. state.Checks.Where((one, i) => i > state.Checks.Count - ChecksMax || (one.IsOwn && !isOwn)),
-                new StateCheck(index, last, _commandBytes, isOwn, isRepeated ? state.Checks[^1].Digest : digest),
+                .. facts.Checks.Where((one, i) => i > facts.Checks.Count - ChecksMax || (one.IsOwn && !isOwn)),
+                new StateCheck(index, last, _trust.CommandBytes, isOwn, isRepeated ? facts.Checks[^1].Digest : digest),
             ],
         });
         if (json is not null && digest is null)
         {
-            _host.RunAside(() => Complete(last, new JsonScan(_commands.StateJson).Run(json.Bytes)));
+            _host.RunAside(() => Complete(last, _keeper.DigestOf(json.Bytes, new JsonScan(_commands.StateJson))));
         }
     }
 
-    private void Complete(ulong last, StateDigest digest) => _trust.Change(state => state with
+    private void Complete(ulong last, StateDigest digest) => _trust.Change(facts => facts with
     {
-        Checks = [.. state.Checks.Select(check => check.LastIndex == last ? check with { Digest = digest } : check)],
+        Checks = [.. facts.Checks.Select(check => check.LastIndex == last ? check with { Digest = digest } : check)],
     });
 
     private FrozenFiles? Freeze(bool isBackup)
@@ -276,7 +329,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
             isBackup ? 0 : _rules.Store,
             layout,
             history.Layout,
-            EnumTable.Encode(_commands.StateJson),
+            _commands.TypeNotesFor(_rules.Losses),
             _replay.Results.Encode())
         {
             HasReloadHistory = isExact && history.CommandBytes > 0,

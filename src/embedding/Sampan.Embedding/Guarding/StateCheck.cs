@@ -1,6 +1,6 @@
 using Sampan.Json;
 
-namespace Sampan.Guard;
+namespace Sampan.Guarding;
 
 /// <summary>The state at a check entry.</summary>
 /// <param name="Index">The index of the entry.</param>

@@ -1,18 +1,18 @@
 using Sampan.Base;
 
-namespace Sampan.Guard;
+namespace Sampan.Machine;
 
 /// <summary>What a snapshot says about its JSON. The bytes are the format (1 byte) and these fields.</summary>
 /// <param name="Author">The store that has taken the snapshot; 0 in a backup.</param>
 /// <param name="Layout">The layout of the JSON; see <see cref="Json.StateWalk"/>.</param>
 /// <param name="OriginLayout">The layout of the JSON in the history.</param>
-/// <param name="Enums">The <see cref="Json.EnumTable"/>.</param>
-/// <param name="Results">The <see cref="ResultTotals"/>.</param>
+/// <param name="Types">The <see cref="Json.EnumTable"/> and the <see cref="Json.InitialValues"/>.</param>
+/// <param name="Results">The sums of the hashes of all results.</param>
 internal readonly record struct SnapshotNotes(
     ulong Author,
     ReadOnlyMemory<byte> Layout,
     ReadOnlyMemory<byte> OriginLayout,
-    ReadOnlyMemory<byte> Enums,
+    ReadOnlyMemory<byte> Types,
     ReadOnlyMemory<byte> Results)
 {
     private const byte PlainFormat = 1, Format = 2;
@@ -38,7 +38,7 @@ internal readonly record struct SnapshotNotes(
         var writer = new ByteWriter();
         writer.Byte(HasReloadHistory ? Format : PlainFormat);
         writer.UInt64(Author);
-        Array.ForEach([Layout, OriginLayout, Enums, Results], part => writer.Bytes(part.Span));
+        Array.ForEach([Layout, OriginLayout, Types, Results], part => writer.Bytes(part.Span));
         return writer.Finish();
     }
 }

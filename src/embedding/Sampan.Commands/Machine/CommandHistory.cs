@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
-namespace Sampan.Guard;
+namespace Sampan.Machine;
 
 /// <summary>The JSON from which a state was loaded, and the commands that have run on it since. One thread.</summary>
 /// <remarks>

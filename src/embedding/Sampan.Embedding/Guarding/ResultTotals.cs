@@ -2,7 +2,7 @@ using System.Text.Json;
 using Sampan.Base;
 using Sampan.Json;
 
-namespace Sampan.Guard;
+namespace Sampan.Guarding;
 
 /// <summary>Sums of the hashes of all results, by the name of their command. One thread.</summary>
 /// <remarks>

@@ -1,13 +1,16 @@
 using System.Text.Json;
 using Sampan.Base;
-using Sampan.Json;
 
-namespace Sampan.Guard;
+namespace Sampan.Json;
 
 /// <summary>Calls the constructors, accessors and converters of an application, which may throw anything.</summary>
 internal static class UserCode
 {
-    /// <summary>Returns the exception of a call, or null. Lack of memory says nothing about the state.</summary>
+    /// <summary>Whether an exception is a fault of the application. Lack of memory says nothing about it.</summary>
+    public static bool MayThrow(Exception exception) =>
+        exception is not (InvariantViolationException or OutOfMemoryException);
+
+    /// <summary>Returns the exception of a call, or null.</summary>
     public static Exception? Try(Action call)
     {
         try
@@ -15,7 +18,7 @@ internal static class UserCode
             call();
             return null;
         }
-        catch (Exception exception) when (exception is not (InvariantViolationException or OutOfMemoryException))
+        catch (Exception exception) when (MayThrow(exception))
         {
             return exception;
         }

@@ -4,7 +4,7 @@ using Sampan.Json;
 using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
 
-namespace Sampan.Guard;
+namespace Sampan.Guarding;
 
 /// <summary>
 /// Loads the state of a snapshot, which another version of the application may have written. Throws an
@@ -93,15 +93,15 @@ internal sealed class SnapshotLoader<TState>(
 
     private StateDigest Scan(ReadOnlySequence<byte> json, SnapshotNotes notes, bool hasHistory)
     {
-        var scan = new JsonScan(commands.StateJson);
-        var digest = scan.Run(json, omitsAbsent: true);
+        var scan = new JsonScan(commands.StateJson) { Initial = InitialValues.Decode(notes.Types.Span) };
+        var digest = keeper.DigestOf(json, scan, omitsAbsent: true);
         IsOutdated = scan.LacksProperty || scan.Unknown is not null;
-        if (EnumTable.FindShift(notes.Enums.Span, scan) is { } shift)
+        if (EnumTable.FindShift(notes.Types.Span, scan) is { } shift)
         {
             Refuse(shift, "Give the members of the enum their earlier numbers.", isRefused: true);
         }
 
-        if (scan.Unknown is var (name, added))
+        if (scan.Unknown is var (name, added) && (added is not null || scan.HasUnknownData))
         {
             Refuse(
                 added is null
@@ -110,7 +110,7 @@ internal sealed class SnapshotLoader<TState>(
                 "If you renamed the property, keep its stored name with [JsonPropertyName]. To discard the data, keep "
                 + "the old property and mark it with [JsonIgnore].",
                 added is null
-                    ? rules.Defaults.Has(DefaultCase.ChangedSnapshotData) && scan.HasUnknownData
+                    ? rules.Defaults.Has(DefaultCase.ChangedSnapshotData)
                     : rules.IsStrictAbout(DefaultCase.RenamedStateProperty) || hasHistory);
         }
 

@@ -1,0 +1,139 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Sampan.Json;
+
+namespace Sampan.Shapes;
+
+/// <summary>
+/// Compares the JSON of one command with what other versions of the application can read. It removes the properties
+/// that a version would drop, so that all members apply the same bytes. One thread.
+/// </summary>
+internal sealed class ShapeFit(StoredType type, ReadOnlyMemory<byte> json)
+{
+    private readonly JsonNode? _root =
+        JsonNode.Parse(json.Span, documentOptions: new() { AllowDuplicateProperties = false });
+    private CommandShape _other = type.Shape;
+
+    /// <summary>Whether a property has been removed.</summary>
+    public bool HasRemoved { get; private set; }
+
+    /// <summary>The path of a removed property with data that this version does not know either.</summary>
+    public string? Foreign { get; private set; }
+
+    /// <summary>The JSON without the removed properties.</summary>
+    public byte[] Json => Encoding.UTF8.GetBytes(_root?.ToJsonString() ?? "null");
+
+    /// <summary>
+    /// Returns the path of a value that a version cannot read as this one does; null if there is none.
+    /// </summary>
+    public string? FindUnread(CommandShape other)
+    {
+        _other = other;
+        var path = Visit(_root, type.Shape.Root, other.Root, "$") ?? (HasRemoved ? FindLost() : null);
+        return path is null ? null : StoredJson.Clean(path);
+    }
+
+    private static bool HasData(JsonNode? value)
+    {
+        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(value?.ToJsonString() ?? "null"));
+        return reader.Read() && JsonScan.SkipData(ref reader) != 0;
+    }
+
+    // A removed property loses nothing if this version gives it the same value when it is absent.
+    private string? FindLost()
+    {
+        var (scan, path) = (new JsonScan(type.Json), default(string));
+        var thrown = UserCode.Try(() => path = DigestOf(json.Span).FindDifference(DigestOf(Json).Bytes.Span));
+        return thrown is null ? path : "a required property";
+
+        StateDigest DigestOf(ReadOnlySpan<byte> bytes) =>
+            scan.Run(new(JsonSerializer.SerializeToUtf8Bytes(JsonSerializer.Deserialize(bytes, type.Json), type.Json)));
+    }
+
+    private string? Visit(JsonNode? node, TypeShape own, TypeShape other, string path) => (node, other.Kind) switch
+    {
+        (_, TypeShape.Any) => null,
+        (null, _) => other.IsValueType ? path : null,
+        _ when own.Kind is TypeShape.Any => null,
+        (JsonObject value, TypeShape.Class) when own.Kind is TypeShape.Class => VisitClass(value, own, other, path),
+        (JsonObject map, TypeShape.Map) when own.Kind is TypeShape.Map => VisitMap(map, own, other, path),
+        (JsonArray list, TypeShape.List) => list
+            .Select(element => Visit(element, type.Shape[own.Element], _other[other.Element], $"{path}[*]"))
+            .FirstOrDefault(found => found is not null),
+        (JsonValue plain, _) when PlainValues.Fits(plain.GetValue<JsonElement>(), own, other, isKey: false) => null,
+        _ => path,
+    };
+
+    private string? VisitMap(JsonObject map, TypeShape own, TypeShape other, string path)
+    {
+        var (ownKey, otherKey) = (type.Shape[own.Key], _other[other.Key]);
+        var hasOpaqueKeys = ownKey.Kind is TypeShape.Any || otherKey.Kind is TypeShape.Any;
+        foreach (var (key, value) in map)
+        {
+            var text = JsonElement.Parse($"\"{JsonEncodedText.Encode(key)}\"");
+            if (!hasOpaqueKeys && !PlainValues.Fits(text, ownKey, otherKey, isKey: true))
+            {
+                return $"a key of {path}";
+            }
+
+            if (Visit(value, type.Shape[own.Element], _other[other.Element], $"{path}[*]") is { } found)
+            {
+                return found;
+            }
+        }
+
+        return null;
+    }
+
+    private string? VisitClass(JsonObject value, TypeShape own, TypeShape other, string path)
+    {
+        var discriminator = own.Discriminator;
+        if (discriminator is not null && $"{value[discriminator]}" is var derived
+            && own.Derived?.TryGetValue(derived, out var position) == true)
+        {
+            if (!string.Equals(discriminator, other.Discriminator, StringComparison.Ordinal)
+                || other.Derived?.TryGetValue(derived, out var otherPosition) != true)
+            {
+                return $"the type \"{derived}\" at {path}";
+            }
+
+            (own, other) = (type.Shape[position], _other[otherPosition]);
+        }
+
+        if (other.Required?.FirstOrDefault(name => !value.ContainsKey(name)) is { } absent)
+        {
+            return $"{path} without {absent}";
+        }
+
+        return value.Select(property => property.Key).Except([discriminator], StringComparer.Ordinal).ToArray()
+            .Select(name => VisitProperty(value, name ?? string.Empty, own, other, $"{path}.{name}"))
+            .FirstOrDefault(found => found is not null);
+    }
+
+    private string? VisitProperty(JsonObject value, string name, TypeShape own, TypeShape other, string path)
+    {
+        var (ownType, otherType) = (TypeOf(name, own, type.Shape), TypeOf(name, other, _other));
+        if (ownType is not null && otherType is not null)
+        {
+            return Visit(value[name], ownType, otherType, path);
+        }
+
+        // A caller from outside the process can have a later version than this store.
+        if (ownType is null && HasData(value[name]))
+        {
+            Foreign ??= StoredJson.Clean(path);
+            if (otherType is not null)
+            {
+                return path;
+            }
+        }
+
+        HasRemoved |= value.Remove(name);
+        return null;
+
+        static TypeShape? TypeOf(string name, TypeShape owner, CommandShape all) =>
+            owner.Properties?.TryGetValue(name, out var position) == true ? all[position]
+            : owner.KeepsUnknown ? all[0] : null;
+    }
+}

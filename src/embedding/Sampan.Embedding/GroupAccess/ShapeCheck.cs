@@ -1,0 +1,124 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Sampan.Base;
+using Sampan.Composition;
+using Sampan.Json;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Sessions;
+using Sampan.Shapes;
+
+namespace Sampan.GroupAccess;
+
+/// <summary>
+/// Refuses a command that a member of its group would read only in part (docs/internals/trust.md). The store that takes
+/// the command from its caller decides, because only the classes that wrote it know its initial values. Any thread.
+/// </summary>
+internal sealed class ShapeCheck(StoreHost host, LossPolicy losses)
+{
+    // The latest shape that each store has told of each command, and the commands of callers that were reported.
+    private readonly ConcurrentDictionary<(StoreId Store, StoredType Command), CommandShape> _parsed = new();
+    private readonly ConcurrentDictionary<StoredType, bool> _reported = new();
+
+    /// <summary>Whether any store has other commands than this one. Usually none has.</summary>
+    public bool HasOthers => host.IsOpen && host.Store.OtherCommands.Count > 0;
+
+    /// <summary>Returns the members of a group that have told another shape of a command than this store has.</summary>
+    public (StoreId Store, string Text)[] FindOthers(GroupId id, StoredType command) => !HasOthers
+        ? []
+        :
+        [
+            .. from member in host.StatusOf(id)?.Configuration.Members.ToArray() ?? []
+               from range in host.Store.OtherCommands.GetValueOrDefault(member.Store) ?? []
+               where range.IsOf(id)
+               from text in range.Names
+               where CommandShape.IsOf(text, command.Text)
+                   && !string.Equals(text, command.Shape.Text, StringComparison.Ordinal)
+               select (member.Store, text),
+        ];
+
+    /// <summary>
+    /// Returns a command in the form that all members read alike. Throws a <see cref="RaftException"/> if there is
+    /// none. A caller outside the process can have other classes than this store, so its command is always checked.
+    /// </summary>
+    public ReadOnlyMemory<byte> Fit(GroupId group, StoredType type, ReadOnlyMemory<byte> command, bool isRemote)
+    {
+        var others = FindOthers(group, type);
+        if (others.Length == 0 && !isRemote)
+        {
+            return command;
+        }
+
+        var json = RequestFormat.JsonOf(command);
+        var fit = Parse(type, json);
+        foreach (var (store, text) in others)
+        {
+            if (fit.FindUnread(ShapeOf(store, type, text)) is { } path)
+            {
+                throw Refuse(
+                    string.Equals(path, fit.Foreign, StringComparison.Ordinal) ? host.Self : store, type, path);
+            }
+        }
+
+        if (isRemote)
+        {
+            DropForeign(fit, type);
+        }
+
+        return fit.HasRemoved ? (byte[])[.. command.Span[..^json.Length], .. fit.Json] : command;
+    }
+
+    /// <inheritdoc cref="ICommandShapes.ObjectionTo"/>
+    public string? ObjectionTo(GroupId group, StoredType type, ReadOnlyMemory<byte> command) =>
+        UserCode.Try(() => Fit(group, type, command, isRemote: false))?.Message;
+
+    private static ShapeFit Parse(StoredType type, ReadOnlyMemory<byte> json)
+    {
+        try
+        {
+            return new ShapeFit(type, json);
+        }
+        catch (JsonException failure)
+        {
+            throw new RaftException(
+                RaftErrorCode.InvalidRequest,
+                RequestOutcome.NotApplied,
+                $"The store cannot read the command \"{type.Text}\": {StoredJson.Clean(failure.Message)}",
+                failure);
+        }
+    }
+
+    private static RaftException Refuse(StoreId store, StoredType type, string path) => new(
+        RaftErrorCode.UnknownCommand,
+        RequestOutcome.NotApplied,
+        $"Store {store} has another version of the command \"{type.Text}\", which cannot read {path}. Propose the "
+        + "command again when all stores have the same version. To retire a property, keep it and mark it with "
+        + "[JsonIgnore].");
+
+    // The log gets only what this store reads, so that a later version does not find more in a replay.
+    private void DropForeign(ShapeFit fit, StoredType type)
+    {
+        fit.FindUnread(type.Shape);
+        if (fit.Foreign is not { } path)
+        {
+            return;
+        }
+
+        if (losses.Defaults.Has(DefaultCase.UnknownCommandProperty))
+        {
+            throw Refuse(host.Self, type, path);
+        }
+
+        if (_reported.TryAdd(type, value: true))
+        {
+            losses.Warn(
+                $"a client has sent the command \"{type.Text}\" with {path}, which this store does not know, so "
+                + "the command runs without that value");
+        }
+    }
+
+    private CommandShape ShapeOf(StoreId store, StoredType type, string text) =>
+        _parsed.TryGetValue((store, type), out var known) && ReferenceEquals(known.Text, text)
+            ? known
+            : _parsed[(store, type)] = CommandShape.Parse(text);
+}

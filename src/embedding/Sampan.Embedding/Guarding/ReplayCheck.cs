@@ -1,0 +1,195 @@
+using Sampan.Base;
+using Sampan.Json;
+using Sampan.Machine;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+
+namespace Sampan.Guarding;
+
+/// <summary>
+/// Keeps the <see cref="AppliedRecord"/> of a replica, and compares a replay with it. Only the thread that applies
+/// commands uses it.
+/// </summary>
+/// <remarks>
+/// The record changes only while the state is trusted. So the previous version finds it as it was, and can start again.
+/// </remarks>
+internal sealed class ReplayCheck<TState>
+    where TState : class, new()
+{
+    private readonly GuardRules _rules;
+    private readonly ReplicaTrust _trust;
+    private readonly IGuardHost _host;
+    private readonly ByteWriter _writer = new();
+    private readonly Doubts _ofEarlierCommands;
+    private AppliedRecord _record;
+    private bool _hasRun;
+
+    /// <summary>Continues with the stored bytes of a record, if any.</summary>
+    public ReplayCheck(GuardRules rules, ReplicaTrust trust, IGuardHost host, ResultTotals results, byte[]? stored)
+    {
+        (_rules, _trust, _host, Results) = (rules, trust, host, results);
+        var found = AppliedRecord.TryDecode(stored);
+        var kept = _record = found ?? default;
+        IsNewBuild = found is not null && kept.Build != rules.Build;
+        IsPending = kept.Last.Index > 0;
+        _ofEarlierCommands = rules.DoubtAboutEarlierCommands(found);
+        trust.Change(
+            _ => new() { Differs = kept.Differs, AgreedIndex = kept.AgreedIndex, CopiedIndex = kept.CopiedIndex });
+        if (kept.IsOutvoted && !rules.AcceptsChanges)
+        {
+            trust.Raise(TrustEvent.Found, Doubts.Outvoted);
+        }
+    }
+
+    /// <summary>The results so far.</summary>
+    public ResultTotals Results { get; }
+
+    /// <summary>Whether another build has written the record that the replica found at its start.</summary>
+    public bool IsNewBuild { get; }
+
+    /// <summary>The last command of the record.</summary>
+    public LogId Recorded => _record.Last;
+
+    /// <summary>The last command that has run, or the installed snapshot.</summary>
+    public LogId Last { get; private set; }
+
+    /// <summary>Whether the replay has not reached the record yet.</summary>
+    public bool IsPending { get; private set; }
+
+    /// <summary>The index after which a pending replay must have the recorded state; 0 if there is none.</summary>
+    public ulong StateIndex => IsPending ? _record.StateIndex : 0;
+
+    /// <summary>The latest digest, with the index of the last command before it.</summary>
+    public (ulong Index, StateDigest? Digest) Latest { get; set; }
+
+    /// <summary>Whether a command is from before the start, so that another version may have applied it.</summary>
+    public bool IsEarlier(in Command entry) =>
+        IsPending || (entry.TimeTicks < _rules.StartTicks && _trust.Now.Trust.State != TrustState.Confirmed);
+
+    /// <summary>Starts the check after a snapshot. A snapshot from another store is already verified.</summary>
+    public void Installed(LogId last, SnapshotNotes notes)
+    {
+        var isCopy = notes.Author != _rules.Store && last.Index > _record.Last.Index;
+        (Last, Latest) = (last, default);
+        IsPending &= last.Index < _record.Last.Index;
+        Results.Decode(notes.Results.Span);
+        if (isCopy)
+        {
+            _trust.Change(facts =>
+                facts with { AgreedIndex = last.Index, CopiedIndex = last.Index, Checks = [], WantsCopy = false });
+            _trust.Raise(TrustEvent.CopyInstalled);
+        }
+    }
+
+    /// <summary>Compares a command that has just run with the record.</summary>
+    public void Ran(in Command entry, StateKeeper<TState> state)
+    {
+        Invariant.Holds(entry.Position.Index > Last.Index, entry.Position.Index, Last.Index);
+        (Last, _hasRun) = (entry.Position, true);
+        if (Last.Term > _record.Last.Term || Last.Index > _record.Last.Index)
+        {
+            GiveUp();
+        }
+
+        if (IsPending)
+        {
+            Compare(state);
+        }
+        else if (IsEarlier(entry) && !_trust.Now.Trust.Has(_ofEarlierCommands))
+        {
+            _trust.Raise(TrustEvent.Found, _ofEarlierCommands);
+        }
+    }
+
+    /// <summary>Ends a pending replay, because a recovery has removed the recorded command from the log.</summary>
+    public void GiveUp()
+    {
+        if (IsPending)
+        {
+            End(_trust.Now.Trust.State == TrustState.Replaying ? Doubts.LostRecord : Doubts.None);
+        }
+    }
+
+    /// <summary>Writes the record, if it has changed. After a failed command, it is complete.</summary>
+    public void Save(bool hasFailed = false)
+    {
+        var (trust, facts) = (_trust.Now.Trust, _trust.Facts);
+        var next = _record with
+        {
+            IsOutvoted = trust.Has(Doubts.Outvoted),
+            Differs = facts.Differs,
+            AgreedIndex = facts.AgreedIndex,
+            CopiedIndex = facts.CopiedIndex,
+        };
+
+        // A snapshot can be newer than a record that has lost its last writes. It says nothing about this build.
+        var isAhead = _hasRun && Last.Index > _record.Last.Index;
+        if (trust.Serves && !IsPending && (isAhead || _record.Build == _rules.Build || _record == default))
+        {
+            next = next with { Build = _rules.Build, BootTicks = _rules.BootTicks, IsClosed = facts.IsClosing };
+            next = isAhead ? next with { Last = Last, Results = Results.Encode() } : next;
+            next = Latest.Digest is { } digest ? next with { StateIndex = Latest.Index, State = digest.Bytes } : next;
+        }
+
+        next = hasFailed && next.Build == _rules.Build ? next with { IsClosed = true } : next;
+        if (next != _record)
+        {
+            Invariant.Holds(next.Last.Index >= _record.Last.Index, next.Last.Index, _record.Last.Index);
+            next.Write(_writer);
+            _host.Save(_writer.Written, isUrgent: hasFailed || EssenceOf(next) != EssenceOf(_record));
+            _record = next;
+        }
+    }
+
+    // What a loss of power must not take back.
+    private static (uint Build, bool IsClosed, bool IsOutvoted) EssenceOf(AppliedRecord record) =>
+        record.Last.Index > 0 ? (record.Build, record.IsClosed, record.IsOutvoted) : (0, false, record.IsOutvoted);
+
+    private void Compare(StateKeeper<TState> state)
+    {
+        if (IsNewBuild && _trust.Now.Trust.Serves)
+        {
+            _trust.Raise(TrustEvent.ReplayBegan);
+        }
+
+        var hasState = Last.Index == _record.StateIndex;
+        if (hasState && state.Digest().FindDifference(_record.State.Span) is { } path)
+        {
+            Differ($"another state at {path}", state, isHarmless: false);
+        }
+        else if (Last == _record.Last && Results.FindDifference(_record.Results.Span) is { } command)
+        {
+            Differ($"other results of \"{command}\"", state, isHarmless: hasState);
+        }
+        else if (Last == _record.Last)
+        {
+            End(IsNewBuild && !hasState ? Doubts.EqualResults : Doubts.None);
+        }
+    }
+
+    // An application whose commands were never deterministic has worked so far, and continues unless it opts in.
+    private void Differ(string what, StateKeeper<TState> state, bool isHarmless)
+    {
+        var reason = $"The replay of the commands up to entry {Last.Index} gives {what} than before the restart.";
+        if (_rules.AcceptsChanges || (!_rules.Defaults.Has(DefaultCase.NondeterministicReplay) && IsRandom()))
+        {
+            _trust.Note($"{reason} A command has changed, or is not deterministic.");
+            _record = _record with { Last = default, StateIndex = 0, State = default };
+            End(Doubts.Tolerated);
+        }
+        else
+        {
+            _trust.Raise(TrustEvent.Found, Doubts.OtherResults, reason);
+        }
+
+        bool IsRandom() => _record.Differs || (isHarmless && !IsNewBuild) || !(state.IsRepeatable() ?? IsNewBuild);
+    }
+
+    private void End(Doubts remaining)
+    {
+        IsPending = false;
+        _record = Last.Index < _record.Last.Index ? _record with { Last = default, StateIndex = 0 } : _record;
+        _trust.Raise(TrustEvent.Found, remaining);
+        _trust.Raise(TrustEvent.ReplayEnded);
+    }
+}

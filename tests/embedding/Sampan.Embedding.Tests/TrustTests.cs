@@ -1,0 +1,122 @@
+using Sampan.Guarding;
+using Sampan.TestSupport;
+
+namespace Sampan.Embedding.Tests;
+
+/// <summary>Purpose: the rules of docs/internals/trust.md hold for every input of the table.</summary>
+public sealed class TrustTests
+{
+    private static readonly Doubts[] _singles = [.. Enum.GetValues<Doubts>().Where(one => int.IsPow2((int)one))];
+
+    private static readonly Doubts[] _settings =
+    [
+        new GuardRules { ChosenStrict = true }.Accepted, new GuardRules { ChosenStrict = false }.Accepted,
+        new GuardRules { AcceptsChanges = true }.Accepted,
+    ];
+
+    // Three causes at once cover every combination that a rule looks at.
+    private static readonly Trust[] _all =
+    [
+        .. (from state in Enum.GetValues<TrustState>()
+            from causes in Enumerable.Range(0, 1 << _singles.Length)
+            where int.PopCount(causes) <= 3
+            select new Trust(state, (Doubts)causes)).Where(trust => trust.IsValid),
+    ];
+
+    private static IEnumerable<Row> Rows =>
+        from trust in _all
+        from happened in Enum.GetValues<TrustEvent>()
+        from doubts in _singles.Prepend(Doubts.None)
+        from accepted in _settings
+        let step = trust.After(happened, doubts, accepted)
+        select new Row(trust, happened, doubts, accepted, step.Next, step.Actions);
+
+    [Fact]
+    public void No_input_breaks_a_rule()
+    {
+        var broken =
+            Rows.Select(row => (Rule: FindBrokenRule(row), Row: row)).FirstOrDefault(one => one.Rule is not null);
+        Assert.True(broken.Rule is null, $"{broken.Rule}: {broken.Row}");
+    }
+
+    [Fact]
+    public void The_page_shows_every_change_and_every_cause()
+    {
+        var page = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs/internals/trust.md"));
+        var changes = Rows.Where(row => row.Next.State != row.Trust.State)
+            .Select(row => (row.Event, From: row.Trust.State, To: row.Next.State)).Distinct().Order().ToArray();
+        var lines = from change in changes
+                    group change by (change.Event, change.To) into same
+                    orderby same.Key
+                    select $"| `{same.Key.Event}` | {string.Join(", ", same.Select(one => $"`{one.From}`"))} | "
+                        + $"`{same.Key.To}` |";
+        var shown = page.Split('\n').Where(line => Enum.GetNames<TrustEvent>()
+            .Any(name => line.StartsWith($"| `{name}` |", StringComparison.Ordinal)));
+
+        Assert.Equal(lines, shown.Select(line => string.Join('|', line.Split('|')[..4]) + '|'));
+        Assert.All(_singles, cause => Assert.Contains($"\n| `{cause}` |", page));
+    }
+
+    [Fact]
+    public void A_replica_decides_alone_only_when_no_other_one_can_help()
+    {
+        double[] waits = [0, 1.9, 2, 14, 15, 59, 60];
+        foreach (var (bits, timeouts) in Enumerable.Range(0, 64).SelectMany(bits => waits.Select(wait => (bits, wait))))
+        {
+            var found = new PeerFindings(Bit(0), Bit(1), Bit(2), Bit(3), Bit(4), Bit(5), timeouts);
+            Assert.Equal(found.Agrees, found.AfterComparison == TrustEvent.PeerAgrees);
+            foreach (var happened in (TrustEvent?[])[found.AfterComparison, found.ForWrongState])
+            {
+                var isAlone = happened is TrustEvent.NoPeerServes or TrustEvent.PeerMissing;
+                Assert.False(isAlone && (found.Serves || (found.IsPending && timeouts < 60)), $"{found}");
+                Assert.False(happened == TrustEvent.NoPeerServes && !found.IsComplete, $"{found}");
+                Assert.False(happened == TrustEvent.PeerMissing && timeouts < 2, $"{found}");
+            }
+
+            Assert.False(timeouts == 60 && !found.Serves && found.AfterComparison is null, $"{found}");
+
+            bool Bit(int number) => (bits & (1 << number)) != 0;
+        }
+    }
+
+    [Fact]
+    public void An_answer_of_release_03_is_the_start_of_a_current_one()
+    {
+        var answer = new DigestAnswer(new(TrustState.Unverifiable, Doubts.LostRecord), true, 7, new byte[] { 9 }, 5);
+        var earlier = Convert.FromHexString("020107000000000000000100000009");
+
+        Assert.Equal(earlier, answer.Encode()[..earlier.Length]);
+        Assert.Equal(
+            answer with { Digest = default }, DigestAnswer.TryDecode(answer.Encode())!.Value with { Digest = default });
+        Assert.Equal(
+            (answer.Trust, null), DigestAnswer.TryDecode(earlier) is { } read ? (read.Trust, read.Build) : default);
+    }
+
+    private static string? FindBrokenRule(Row row)
+    {
+        var (before, after) = (row.Trust, row.Next);
+        var isAlone = row.Event is TrustEvent.NoPeerServes or TrustEvent.PeerMissing && before.Compares;
+        var isStrict = row.Accepted == Doubts.None;
+        var isUnverified = before.Has(Doubts.LostRecord)
+            || (before.Has(Doubts.Crashed) && row.Event == TrustEvent.PeerMissing);
+        var isHarmless = !before.Has(Doubts.LostRecord | Doubts.Crashed) && row.Doubts == Doubts.None;
+        (bool IsBroken, string Rule)[] rules =
+        [
+            (!after.Serves && !after.Causes.HasFlag(before.Causes), "No doubt hides another one"),
+            (before.IsWrong && !after.IsWrong && row.Event != TrustEvent.CopyInstalled, "Only a copy repairs"),
+            (row.Event == TrustEvent.CopyInstalled && !after.Serves, "A copy ends all doubts"),
+            (row.Event == TrustEvent.Found && after.Has(Doubts.Wrong) != after.IsWrong, "A wrong state does not serve"),
+            (isAlone && isStrict && isUnverified && after.Serves, "A strict store serves nothing unverified"),
+            (isAlone && isUnverified && after.Serves && !row.Actions.HasFlag(TrustActions.Warn), "Nothing is silent"),
+            (isAlone && isHarmless && !after.Serves, "A replica against which nothing speaks serves"),
+            (isAlone && row.Accepted == _settings[2] && !after.Serves, "AcceptChanges ends every doubt"),
+            (after.IsRefused && after.State != before.State && row.Actions != TrustActions.Report, "It is logged"),
+            (row.Actions.HasFlag(TrustActions.SaveState) && !after.Serves, "Only a trusted state is saved"),
+            (row.Actions.HasFlag(TrustActions.AskForCopy) && !after.IsWrong, "Only a wrong state is replaced"),
+        ];
+        return Array.Find(rules, rule => rule.IsBroken).Rule;
+    }
+
+    private readonly record struct Row(
+        Trust Trust, TrustEvent Event, Doubts Doubts, Doubts Accepted, Trust Next, TrustActions Actions);
+}
