@@ -69,8 +69,10 @@ public static class SampanTransactionExtensions
         TransactionalClasses.AddLoop<TDatabase>(services, provider =>
         {
             RequireScoped(services, typeof(TDatabase));
-            return new SqlLoop(provider, database(provider), options);
+            return new SqlLoop(provider, provider.GetRequiredKeyedService<SqlDatabase>(typeof(TDatabase)), options);
         });
+        services.AddKeyedSingleton(typeof(TDatabase), (provider, _) => database(provider));
+        services.AddSingleton(provider => provider.GetRequiredKeyedService<SqlDatabase>(typeof(TDatabase)));
         services.TryAddSingleton<IOutbox>(provider => new CurrentOutbox(provider));
         services.TryAddScoped<SessionSlot>();
         services.TryAddScoped(scope => scope.GetRequiredService<SessionSlot>().RequireTransaction());

@@ -41,7 +41,7 @@ public sealed class Transactions<TDatabase>
         where TService : notnull
     {
         ArgumentNullException.ThrowIfNull(code);
-        return CallAsync(typeof(TService), scope => code(scope.Create<TService>()), stop);
+        return CallAsync(typeof(TService), code, scope => code(scope.Create<TService>()), stop);
     }
 
     /// <summary>The same for code that needs two services, such as the database and the outbox.</summary>
@@ -53,7 +53,7 @@ public sealed class Transactions<TDatabase>
         where TOther : notnull
     {
         ArgumentNullException.ThrowIfNull(code);
-        return CallAsync(typeof(TService), scope => code(scope.Create<TService>(), scope.Create<TOther>()), stop);
+        return CallAsync(typeof(TService), code, scope => code(scope.Create<TService>(), scope.Create<TOther>()), stop);
     }
 
     /// <summary>The same for code with a result. The transaction commits whatever the result is.</summary>
@@ -63,7 +63,7 @@ public sealed class Transactions<TDatabase>
         where TService : notnull
     {
         ArgumentNullException.ThrowIfNull(code);
-        return CallForResultAsync(typeof(TService), scope => code(scope.Create<TService>()), stop);
+        return CallForResultAsync(typeof(TService), code, scope => code(scope.Create<TService>()), stop);
     }
 
     /// <summary>The same for code with two services and a result.</summary>
@@ -78,21 +78,25 @@ public sealed class Transactions<TDatabase>
     {
         ArgumentNullException.ThrowIfNull(code);
         return CallForResultAsync(
-            typeof(TService), scope => code(scope.Create<TService>(), scope.Create<TOther>()), stop);
+            typeof(TService), code, scope => code(scope.Create<TService>(), scope.Create<TOther>()), stop);
     }
 
     private async Task<TResult> CallForResultAsync<TResult>(
-        Type service, Func<AttemptScope, Task<TResult>> code, CancellationToken stop)
+        Type service, Delegate given, Func<AttemptScope, Task<TResult>> code, CancellationToken stop)
     {
         TResult result = default!; // The call returns only after the code has set the result.
-        await CallAsync(service, async scope => result = await code(scope).ConfigureAwait(false), stop)
+        await CallAsync(service, given, async scope => result = await code(scope).ConfigureAwait(false), stop)
             .ConfigureAwait(false);
         return result;
     }
 
-    private async Task CallAsync(Type service, Func<AttemptScope, Task> code, CancellationToken stop)
+    private async Task CallAsync(Type service, Delegate given, Func<AttemptScope, Task> code, CancellationToken stop)
     {
-        var work = new UnitOfWork(call: null, IsolationOf(service), AttemptAsync) { Caller = _caller };
+        var work = new UnitOfWork(call: null, IsolationOf(service), AttemptAsync)
+        {
+            Name = $"{given.Method.DeclaringType}.{given.Method.Name}",
+            Caller = _caller,
+        };
         await TransactionalClasses.LoopOf(_caller, typeof(TDatabase)).RunAsync(work, stop).ConfigureAwait(false);
 
         async Task<SagaAnswer> AttemptAsync(AttemptScope scope, CancellationToken end)

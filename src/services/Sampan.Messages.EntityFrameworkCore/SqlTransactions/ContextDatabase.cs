@@ -40,6 +40,20 @@ internal sealed class ContextDatabase<TContext> : SqlDatabase
     }
 
     /// <inheritdoc/>
+    public override string? FindUnsaved(IServiceProvider scope)
+    {
+        try
+        {
+            return scope.GetRequiredService<TContext>().ChangeTracker.HasChanges() ? typeof(TContext).Name : null;
+        }
+        catch (InvalidOperationException)
+        {
+            // The context needs a tenant, for example, so the code cannot have used it either.
+            return null;
+        }
+    }
+
+    /// <inheritdoc/>
     public override bool IsConflict(Exception failure, SqlDialect dialect) =>
         failure is DbUpdateConcurrencyException || base.IsConflict(failure, dialect);
 }

@@ -70,8 +70,8 @@ internal sealed class Delivery(
             IdOwner = tenant is { IsUser: false } ? tenant : null,
             IsMessage = true,
         };
-        var answer = await transaction.Loop.RunAsync(new UnitOfWork(call, transaction.Isolation, CallAllAsync), stop)
-            .ConfigureAwait(false);
+        var work = new UnitOfWork(call, transaction.Isolation, CallAllAsync) { Name = handlers[0].Handler.Name };
+        var answer = await transaction.Loop.RunAsync(work, stop).ConfigureAwait(false);
         if (!answer.IsDone)
         {
             throw new RejectedMessageException(answer.Reason);

@@ -100,6 +100,7 @@ internal sealed class PendingOutbox(IServiceProvider services, SqlDialect dialec
         await CloseAsync().ConfigureAwait(false);
         await SettleAsync().ConfigureAwait(false);
         KeepFirst(await Counter.EndAsync().ConfigureAwait(false));
+        RequireDistinctIds();
         return _messages;
     }
 
@@ -132,7 +133,7 @@ internal sealed class PendingOutbox(IServiceProvider services, SqlDialect dialec
         {
             // These are the exceptions with which drivers report a connection that is in use.
             if (failure.GetType().Name is "NpgsqlOperationInProgressException"
-                || failure is InvalidOperationException { InnerException: null })
+                || (failure is InvalidOperationException { InnerException: null } && Counter.IsIntact))
             {
                 failure = new InvalidOperationException(
                     $"The message for {message.Topic} needs the connection of its transaction. Read all rows of a "
@@ -146,6 +147,21 @@ internal sealed class PendingOutbox(IServiceProvider services, SqlDialect dialec
 
         KeepFirst(await counting.ConfigureAwait(false) - 1);
         _messages.Add(message);
+    }
+
+    // An inbox would skip the second of two different messages with one ID.
+    private void RequireDistinctIds()
+    {
+        foreach (var same in _messages.Where(one => one.OwnId is not null).GroupBy(one => (one.Topic, one.Id)))
+        {
+            if (same.Any(one => !one.Value.AsSpan().SequenceEqual(same.First().Value)))
+            {
+                throw new InvalidOperationException(
+                    $"The code has sent two different messages with the same Id to {same.Key.Topic}, so a handler "
+                    + "would "
+                    + "skip the second one. Give each message an Id of its own, or none.");
+            }
+        }
     }
 
     private void KeepFirst(int count)

@@ -20,14 +20,27 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
     private const string RowSql = "where saga = @saga and step = @step";
     private const int NoSuchSavepoint = 1305;
 
+    // The first key of the shared locks that mark a first message. It spells "sent".
+    private const int MarkKey = 0x73656E74;
+
     private const string Aborted = "The code has caught an error of the database, which has aborted the transaction. "
         + "Let the exception pass, return a refusal, or roll back to a savepoint.";
+
+    private const string Reset = "The code has reset the settings of its connection after a send, which would discard "
+        + "its messages. Reset single settings instead of running RESET ALL.";
 
     private readonly SagaCall? _row =
         dialect == SqlDialect.Postgres ? null : new SagaCall(Guid.NewGuid().ToString(), "sampan/sent");
 
+    // In PostgreSQL, the ID of the transaction at its first remaining message, and the second key of that one's mark.
+    private (long Transaction, int Mark)? _first;
+    private int _increments;
+
     /// <summary>The transaction.</summary>
     public DbTransaction Transaction => transaction;
+
+    /// <summary>Whether the counter has not found that the code has reset it.</summary>
+    public bool IsIntact { get; private set; } = true;
 
     /// <summary>In PostgreSQL, what <see cref="EndAsync"/> has read for the outbox in the same round trip.</summary>
     public PostgresState? FinalState { get; private set; }
@@ -56,8 +69,7 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
     {
         if (_row is null)
         {
-            var sql = $"select set_config('sampan.sent', ({SettingSql} + 1)::text, true)::int";
-            return await ReadPostgresAsync(sql, row => row.GetInt32(0)).ConfigureAwait(false);
+            return await IncrementSettingAsync().ConfigureAwait(false);
         }
 
         var count = await ReadRowAsync(_row).ConfigureAwait(false) + 1;
@@ -78,6 +90,11 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
                 $"savepoint sampan; release savepoint sampan; select {PostgresState.Columns}, {SettingSql} as sent",
                 row => (State: PostgresState.From(row), Count: row.GetInt32("sent"))).ConfigureAwait(false);
             FinalState = end.State;
+            if (end.Count == 0)
+            {
+                await RequireRollbackOfFirstAsync().ConfigureAwait(false);
+            }
+
             return end.Count;
         }
 
@@ -98,11 +115,50 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
 
     private static (string Name, object Value)[] KeyOf(SagaCall row) => [("saga", row.Saga), ("step", row.Step)];
 
-    private async Task<T> ReadPostgresAsync<T>(string sql, Func<DbDataReader, T> read)
+    private async Task<int> IncrementSettingAsync()
+    {
+        var mark = ++_increments;
+        var (count, id) = await ReadPostgresAsync(
+            $"select n, txid_current(), case when n = 1 then pg_advisory_xact_lock_shared({MarkKey}, @mark)::text end "
+            + $"from set_config('sampan.sent', ({SettingSql} + 1)::text, true) as t, cast(t as int) as n",
+            row => (row.GetInt32(0), row.GetInt64(1)),
+            ("mark", mark)).ConfigureAwait(false);
+        if (count == 1)
+        {
+            await RequireRollbackOfFirstAsync().ConfigureAwait(false);
+            _first = (id, mark);
+        }
+
+        return count;
+    }
+
+    // The setting also vanishes after RESET ALL, and after a commit. Only a rollback releases the mark of the first
+    // message, and keeps the transaction.
+    private async Task RequireRollbackOfFirstAsync()
+    {
+        if (_first is not var (id, mark))
+        {
+            return;
+        }
+
+        var (currentId, isMarked) = await ReadPostgresAsync(
+            "select txid_current(), exists (select from pg_locks where locktype = 'advisory' "
+            + $"and pid = pg_backend_pid() and classid = {MarkKey} and objid::bigint = @mark and objsubid = 2)",
+            row => (row.GetInt64(0), row.GetBoolean(1)),
+            ("mark", mark)).ConfigureAwait(false);
+        if (currentId != id || isMarked)
+        {
+            IsIntact = false;
+            throw new InvalidOperationException(currentId != id ? SqlSession.EndedByCode : Reset);
+        }
+    }
+
+    private async Task<T> ReadPostgresAsync<T>(
+        string sql, Func<DbDataReader, T> read, params (string Name, object Value)[] parameters)
     {
         try
         {
-            var rows = await Statements.ReadRowsAsync(sql, read).ConfigureAwait(false);
+            var rows = await Statements.ReadRowsAsync(sql, read, parameters).ConfigureAwait(false);
             return rows[0];
         }
         catch (DbException failure) when (failure.SqlState is "25P02" or "25P01")

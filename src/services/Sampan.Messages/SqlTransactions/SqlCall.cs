@@ -155,6 +155,7 @@ internal sealed class SqlCall(
         // The interceptors of a save can still send messages.
         await outbox.SettleAsync().ConfigureAwait(false);
         await session.SaveAsync(stop).ConfigureAwait(false);
+        RequireNoOtherChanges(scope);
         var messages = await outbox.FinishAsync().ConfigureAwait(false);
         if (work.Call is { IsUndo: false } call)
         {
@@ -167,6 +168,20 @@ internal sealed class SqlCall(
         await CommitAsync(session).ConfigureAwait(false);
         committed();
         return answer;
+    }
+
+    private void RequireNoOtherChanges(AttemptScope scope)
+    {
+        foreach (var other in services.GetServices<SqlDatabase>())
+        {
+            if (other != database && other.FindUnsaved(scope.Services) is { } context)
+            {
+                throw new InvalidOperationException(
+                    $"The code has changed {context}, but its transaction belongs to another database, so nothing "
+                    + "would "
+                    + $"save these changes. Send a message to a handler with [Transactional<{context}>] instead.");
+            }
+        }
     }
 
     // An interceptor that runs after the commit is outside of the transaction, and must not wait for its outcome.

@@ -23,6 +23,9 @@ internal abstract class SqlDatabase
     /// <summary>Returns how the application retries transient failures; null if it does not.</summary>
     public virtual RetryPolicy? FindRetryPolicy(IServiceProvider scope) => null;
 
+    /// <summary>Returns the name of this database's service if a scope has changes for it that are not saved.</summary>
+    public virtual string? FindUnsaved(IServiceProvider scope) => null;
+
     /// <summary>Whether an exception means that another transaction came first.</summary>
     public virtual bool IsConflict(Exception failure, SqlDialect dialect) => HasConflict(failure, dialect);
 

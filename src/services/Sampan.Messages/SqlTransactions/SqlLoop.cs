@@ -35,18 +35,19 @@ internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, S
         if (database.FindRetryPolicy(scope.Services) is { } policy)
         {
             // The policy belongs to the scope and outlasts the attempts, so no attempt may use and dispose that scope.
-            return await policy(() => RepeatAsync(CreateCall(firstScope: null), name, stop), stop)
+            return await policy(() => RepeatAsync(CreateCall(firstScope: null), name, work.Name, stop), stop)
                 .ConfigureAwait(false);
         }
 
-        return await RepeatAsync(CreateCall(scope), name, stop).ConfigureAwait(false);
+        return await RepeatAsync(CreateCall(scope), name, work.Name, stop).ConfigureAwait(false);
 
         SqlCall CreateCall(AttemptScope? firstScope) => new(services, database, dialect, work, isolation, firstScope);
     }
 
-    private async Task<SagaAnswer> RepeatAsync(SqlCall call, string name, CancellationToken stop)
+    private async Task<SagaAnswer> RepeatAsync(SqlCall call, string name, string code, CancellationToken stop)
     {
-        using var ticket = await _queues.EnterAsync(name, call.Dialect.HasOneWriter, stop).ConfigureAwait(false);
+        var line = call.Dialect.HasOneWriter ? name : $"{name} {code}";
+        using var ticket = await _queues.EnterAsync(line, call.Dialect.HasOneWriter, stop).ConfigureAwait(false);
         var conflicts = 0;
         while (true)
         {

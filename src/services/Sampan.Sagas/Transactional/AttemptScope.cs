@@ -32,14 +32,25 @@ internal sealed class AttemptScope : IAsyncDisposable
     public T Create<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>()
         where T : notnull
     {
-        if (Services.GetService<T>() is { } registered)
+        // A singleton that is first needed here may start a loop, which must not belong to this transaction for good.
+        var current = Services.GetService<CurrentTransaction>();
+        var transaction = current?.Value;
+        current?.Enter(transaction: null);
+        try
         {
-            return registered;
-        }
+            if (Services.GetService<T>() is { } registered)
+            {
+                return registered;
+            }
 
-        var created = ActivatorUtilities.CreateInstance<T>(Services);
-        _unregistered.Add(created);
-        return created;
+            var created = ActivatorUtilities.CreateInstance<T>(Services);
+            _unregistered.Add(created);
+            return created;
+        }
+        finally
+        {
+            current?.Enter(transaction);
+        }
     }
 
     /// <summary>Disposes the scope and its classes. A second call does nothing.</summary>

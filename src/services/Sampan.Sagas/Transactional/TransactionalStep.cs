@@ -48,6 +48,7 @@ internal sealed class TransactionalStep<
         var work = new UnitOfWork(
             call, _isolation, (scope, end) => InvokeAsync(scope.Create<TStep>(), read(), shown, end))
         {
+            Name = typeof(TStep).Name,
             Caller = caller,
         };
         return _loop.RunAsync(work, stop);

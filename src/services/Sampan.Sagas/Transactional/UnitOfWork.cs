@@ -12,6 +12,9 @@ internal sealed class UnitOfWork(
     /// <summary>What the inbox records; null for a request.</summary>
     public SagaCall? Call => call;
 
+    /// <summary>Names the code. Its calls wait in one line, so that their conflicts do not delay other code.</summary>
+    public required string Name { get; init; }
+
     /// <summary>The stated level, or <see cref="IsolationLevel.Unspecified"/>.</summary>
     public IsolationLevel Isolation => isolation;
 
