@@ -132,6 +132,7 @@ static int WorkloadOf(string bug) => bug switch
     ['V', ..] => 8,
     ['T', ..] => 20,
     ['M', ..] => 30,
+    ['L', '2', ..] => 31,
     _ => 0,
 };
 
@@ -359,9 +360,12 @@ internal static class Sources
             string? Try(int active, int seed)
             {
                 Sampan.Base.SeededBug.Number = active;
-                Action<World> life = kind == 30
-                    ? Sampan.Lives.Tests.Members.Lifetime.Run
-                    : Sampan.Lives.Tests.Embedded.Operator.Run;
+                Action<World> life = kind switch
+                {
+                    30 => Sampan.Lives.Tests.Members.Lifetime.Run,
+                    31 => Sampan.Lives.Tests.Deployments.Maintainer.Run,
+                    _ => Sampan.Lives.Tests.Embedded.Operator.Run,
+                };
                 return World.Run((ulong)seed, life).Failure;
             }
         }

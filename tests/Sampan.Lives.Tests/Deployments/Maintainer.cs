@@ -62,9 +62,9 @@ internal sealed class Maintainer(World world, ShopCluster shop)
         }
     }
 
-    private void Restart(Instance member, Release release)
+    private void Restart(Instance member, Release release, bool? losesPower = null)
     {
-        member.Stop();
+        member.Stop(losesPower: losesPower);
         world.Pass(world.UpTo(world.Choose([0.1, 3])));
         shop.Start(member, release);
     }
@@ -81,7 +81,7 @@ internal sealed class Maintainer(World world, ShopCluster shop)
         _current = release;
     }
 
-    // After a loss of power on all stores, nothing could tell a new build from one with other logic.
+    // If a store also lost power, nothing could tell a new build from one with other logic.
     private void DeployAtOnce()
     {
         Array.ForEach(world.Shuffle(Members), member => member.Stop(losesPower: false));
@@ -153,7 +153,7 @@ internal sealed class Maintainer(World world, ShopCluster shop)
         world.Pass(TimeSpan.FromSeconds(5));
         if (world.Random.Chance(1, 2))
         {
-            Members.ForEach(one => Restart(one, _current));
+            Members.ForEach(one => Restart(one, _current, losesPower: false));
             world.Pass(world.UpTo(20));
         }
 

@@ -52,7 +52,9 @@ internal sealed class ShopCluster
         Members.ToDictionary(one => one.Id, one => ListedStores.AddressOf(new StoreId(one.Id)));
 
     public static string? RefusalOf(Instance member) =>
-        member.Running?.Host.StatusOf(new(1)) is { IsRemoved: false } status ? member.Running.FailureOf(status) : null;
+        member.Running is { IsStarted: true } store && store.Host.StatusOf(new(1)) is { IsRemoved: false } status
+            ? store.FailureOf(status)
+            : null;
 
     public static Task AddAsync(SampanStore store, Instance added)
     {
