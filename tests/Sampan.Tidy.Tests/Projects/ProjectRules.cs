@@ -27,6 +27,7 @@ internal static class ProjectRules
         "Microsoft.Extensions.Caching.Hybrid",
         "RabbitMQ.Client", "Streamiz.Kafka.Net", "MySqlConnector", "Microting.EntityFrameworkCore.MySql",
         "Microsoft.Orleans.Server", "Yarp.ReverseProxy", "Confluent.Kafka", "WolverineFx.Kafka",
+        "WolverineFx.EntityFrameworkCore", "WolverineFx.Postgresql", "WolverineFx.RuntimeCompilation",
     ];
 
     /// <summary>Checks the kind, the references and the friends of a project against the table.</summary>
