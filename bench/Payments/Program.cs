@@ -18,7 +18,7 @@ if (args is not [var program, ..] || !File.Exists(program))
     return 2;
 }
 
-var payments = args.Length > 1 ? int.Parse(args[1], CultureInfo.InvariantCulture) : 4_000;
+var payments = args.Length > 1 ? int.Parse(args[1], CultureInfo.InvariantCulture) : 6_000;
 var runs = args.Length > 2 ? int.Parse(args[2], CultureInfo.InvariantCulture) : 5;
 var results = new List<Measurement>();
 
@@ -30,8 +30,8 @@ try
 {
     using var servers = new Servers();
     await servers.StartAsync(program, stop.Token);
-    await CompareAsync(servers, Variant.Sampan, Variant.Wolverine, (Driver.Accounts, payments), (1, payments / 4));
-    await CompareAsync(servers, Variant.Serializable, Variant.InboxCalls, (1, payments / 8));
+    await CompareAsync(servers, Variant.Sampan, Variant.Wolverine, (Driver.Accounts, payments), (1, payments / 6));
+    await CompareAsync(servers, Variant.Serializable, Variant.InboxCalls, (1, payments / 12));
 }
 catch (Exception failure)
 {
