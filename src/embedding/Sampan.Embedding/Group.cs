@@ -1,10 +1,11 @@
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
 using Sampan.Base;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Sessions;
+using Sampan.Streams;
 
 namespace Sampan;
 
@@ -16,6 +17,11 @@ namespace Sampan;
 /// Requests that find no leader are repeated until <see cref="SampanOptions.RequestTimeout"/>. Failures are
 /// <see cref="RaftException"/>s, whose <see cref="RaftException.Outcome"/> says whether the command may still be
 /// applied. Cancellation ends the wait, not the command.
+/// <para>
+/// The commands of a store that succeed take effect in the order of their calls, also if the caller awaits them later.
+/// After an unknown outcome or a cancellation, the next command or linearizable read on this store first settles that
+/// command: it has then taken effect, or never will.
+/// </para>
 /// </remarks>
 public sealed class Group<TState>
     where TState : class, new()
@@ -23,7 +29,7 @@ public sealed class Group<TState>
     private readonly GroupId _group;
     private readonly SampanStore _store;
     private readonly LocalChannel _channel;
-    private readonly CommandClient<TState> _client;
+    private readonly StreamClient<TState> _client;
     private readonly RequestRetries _retries;
     private readonly RequestMeter _meter;
 
@@ -33,8 +39,15 @@ public sealed class Group<TState>
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Group(SampanStore store)
-        : this(store.FindOnly<TState>(), store, store.CommandsOf<TState>())
     {
+        // All objects of a group share one stream, and so one order.
+        var shared = store.Group<TState>();
+        _group = shared._group;
+        _store = store;
+        _channel = shared._channel;
+        _client = shared._client;
+        _retries = shared._retries;
+        _meter = shared._meter;
     }
 
     internal Group(GroupId group, SampanStore store, CommandSet<TState> commands)
@@ -42,9 +55,9 @@ public sealed class Group<TState>
         _group = group;
         _store = store;
         _channel = new LocalChannel(group, store.Host) { Guards = store.Guards };
-        var timeout = store.Options.RequestTimeout;
-        _client = new CommandClient<TState>(commands, _channel, timeout, store.Time) { Losses = store.Guards.Losses };
-        _retries = new RequestRetries(timeout, store.Time);
+        _retries = new RequestRetries(store.Options.RequestTimeout, store.Time);
+        var stream = new CommandStream(_channel, _retries, store.Host.Completions);
+        _client = new StreamClient<TState>(commands, stream, store.Guards.Losses);
         _meter = store.Meter;
     }
 
@@ -61,12 +74,21 @@ public sealed class Group<TState>
     /// </summary>
     public ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, CancellationToken cancellation = default) =>
-        _meter.MeasureAsync(
-            RequestMeter.Propose,
-            _group,
-            (_client, Command: command),
-            static (request, ended) => request._client.ProposeAsync(request.Command, term: null, ended),
-            cancellation);
+        SendAsync(command, id: null, term: null, cancellation);
+
+    /// <summary>
+    /// Replicates a command that can be retried by any process. If the group remembers the ID, it returns the first
+    /// result without applying the command. For a different command with that ID, this throws a
+    /// <see cref="RaftException"/> with <see cref="RaftErrorCode.IdConflict"/>.
+    /// </summary>
+    // A call with the constant default means the cancellation.
+    [OverloadResolutionPriority(-1)]
+    public ValueTask<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, CommandId id, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        return SendAsync(command, id, term: null, cancellation);
+    }
 
     /// <summary>
     /// Replicates a command of work for a leader (<see cref="LeadAsync"/>). It is refused, with the outcome
@@ -74,12 +96,16 @@ public sealed class Group<TState>
     /// </summary>
     public ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, LeaderTerm term, CancellationToken cancellation = default) =>
-        _meter.MeasureAsync(
-            RequestMeter.Propose,
-            _group,
-            (_client, Command: command, term.Token),
-            static (request, ended) => request._client.ProposeAsync(request.Command, request.Token, ended),
-            cancellation);
+        SendAsync(command, id: null, term.Token, cancellation);
+
+    /// <summary>Replicates a command of work for a leader, which a later leader can retry with the same ID.</summary>
+    [OverloadResolutionPriority(-1)]
+    public ValueTask<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, CommandId id, LeaderTerm term, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        return SendAsync(command, id, term.Token, cancellation);
+    }
 
     /// <summary>
     /// Reads the state on this store, after all commands that were completed before. The function runs while no command
@@ -188,6 +214,15 @@ public sealed class Group<TState>
     public Task RemoveMemberAsync(ulong store, CancellationToken cancellation = default) =>
         ChangeAsync(MembershipChange.Remove(new StoreId(store)), cancellation);
 
+    private ValueTask<TResult> SendAsync<TResult>(
+        ICommand<TState, TResult> command, CommandId? id, ulong? term, CancellationToken cancellation) =>
+        _meter.MeasureAsync(
+            RequestMeter.Propose,
+            _group,
+            (_client, Command: command, Id: id, Term: term),
+            static (request, ended) => request._client.ProposeAsync(request.Command, request.Id, request.Term, ended),
+            cancellation);
+
     // A change can take much longer than other requests, so only the wait for a leader has their time limit.
     private async Task ChangeAsync(MembershipChange change, CancellationToken cancellation)
     {
@@ -218,6 +253,11 @@ public sealed class Group<TState>
             {
                 try
                 {
+                    if (consistency == ReadConsistency.Linearizable && !_client.Stream.IsSettled)
+                    {
+                        await _client.Stream.SettleAsync(attempts.Token).ConfigureAwait(false);
+                    }
+
                     await _channel.Admit(isCommand: false).ReadAsync(reader, consistency, attempts.Token)
                         .ConfigureAwait(false);
                     break;

@@ -151,10 +151,6 @@ public sealed class SampanStore : IAsyncDisposable
                 + "it with AddGroup, or name the group's number.");
     }
 
-    /// <summary>Returns the commands of the only group with this kind of state.</summary>
-    internal CommandSet<TState> CommandsOf<TState>()
-        where TState : class, new() => _groups.CommandsOf<TState>(FindOnly<TState>());
-
     /// <summary>Returns a group. It can be used before this store has a replica of it; requests then wait.</summary>
     public Group<TState> Group<TState>(ulong group)
         where TState : class, new() => (Group<TState>)_handles.GetOrAdd(

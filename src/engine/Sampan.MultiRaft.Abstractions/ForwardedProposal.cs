@@ -41,6 +41,15 @@ public sealed class ForwardedProposal
     /// <summary>Refusal: the reason.</summary>
     public RaftErrorCode Refused { get; init; }
 
+    /// <summary>
+    /// The commands of a run, instead of <see cref="Command"/>. They have consecutive sequence numbers, from that of
+    /// the origin on.
+    /// </summary>
+    internal ReadOnlyMemory<byte>[]? Run { get; init; }
+
+    /// <summary>Refusal of a run: the position of the command that has caused it; null for other reasons.</summary>
+    internal int? RefusedCommand { get; init; }
+
     /// <summary>Creates the answer that this request was refused and will never take effect.</summary>
     public ForwardedProposal Refuse(RaftErrorCode code) => new()
     {

@@ -32,8 +32,11 @@ public sealed record Handshake
     /// <summary>The first version in which the receiver of a snapshot can request attached files.</summary>
     public const uint AttachedProtocol = 9;
 
+    /// <summary>The first version in which a follower can forward several commands as one run.</summary>
+    internal const uint RunProtocol = 10;
+
     /// <summary>The version of the peer protocol that this code uses.</summary>
-    public static uint NewestProtocol => AttachedProtocol;
+    public static uint NewestProtocol => RunProtocol;
 
     /// <summary>
     /// The question of a new store that does not know its ID yet: which stores are members. The answer is a handshake

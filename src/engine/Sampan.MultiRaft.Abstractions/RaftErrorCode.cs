@@ -82,4 +82,7 @@ public enum RaftErrorCode : byte
     /// when all stores run the version that has it.
     /// </summary>
     UnknownCommand = 23,
+
+    /// <summary>The group has applied a different command with the same ID. This command was not applied.</summary>
+    IdConflict = 24,
 }

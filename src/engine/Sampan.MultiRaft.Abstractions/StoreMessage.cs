@@ -20,6 +20,7 @@ public sealed class StoreMessage
     /// <summary>The lowest version of the protocol with this message.</summary>
     public uint ProtocolMin => Kind switch
     {
+        StoreMessageKind.ForwardRun or StoreMessageKind.RunRefusal => Handshake.RunProtocol,
         StoreMessageKind.Query or StoreMessageKind.QueryAnswer => Handshake.QueryProtocol,
         _ when Snapshot is { Kind: SnapshotFrameKind.Request } => Handshake.AttachedProtocol,
         StoreMessageKind.Heartbeat => Handshake.HeartbeatProtocol,
@@ -54,6 +55,8 @@ public sealed class StoreMessage
         {
             { Result.Answer: not null } => StoreMessageKind.QueryAnswer,
             { Result: not null } => StoreMessageKind.ControlAnswer,
+            { RefusedCommand: not null } => StoreMessageKind.RunRefusal,
+            { Run: not null } => StoreMessageKind.ForwardRun,
             { IsAnswer: true } => StoreMessageKind.ForwardAnswer,
             { Control.Query: not null } => StoreMessageKind.Query,
             { Control: not null } => StoreMessageKind.Control,

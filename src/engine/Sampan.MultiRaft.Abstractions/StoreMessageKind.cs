@@ -36,4 +36,14 @@ public enum StoreMessageKind : byte
 
     /// <summary>The leader's answer to a forwarded query. A failure is a <see cref="ControlAnswer"/>.</summary>
     QueryAnswer = 10,
+
+    /// <summary>
+    /// Proposals that the leader appends together or not at all. Only stores with version 10 of the protocol read it.
+    /// </summary>
+    ForwardRun = 11,
+
+    /// <summary>
+    /// The leader's answer that one command has prevented a run. Other answers are a <see cref="ForwardAnswer"/>.
+    /// </summary>
+    RunRefusal = 12,
 }

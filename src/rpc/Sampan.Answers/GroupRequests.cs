@@ -50,6 +50,14 @@ internal sealed class GroupRequests(
         return new ProposeResponse { Result = UnsafeByteOperations.UnsafeWrap(result) };
     }
 
+    /// <summary>Proposes a run once, and sends its responses.</summary>
+    public Task ProposeAsync(RunRequest request, Func<RunResponse, Task> send, CancellationToken cancellation)
+    {
+        var group = new GroupId(request.Group);
+        return new RunAnswer(request, send).RunAsync(
+            open(group), command => Check(group, command, isCommand: true, isLocal: false), cancellation);
+    }
+
     /// <summary>Sends a query once.</summary>
     public async Task<ReadResponse> ReadAsync(ReadRequest request, CancellationToken cancellation)
     {

@@ -1,8 +1,9 @@
+using System.Runtime.CompilerServices;
 using Sampan.Calls;
 using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Sessions;
+using Sampan.Streams;
 using Sampan.Wire;
 
 namespace Sampan;
@@ -129,11 +130,16 @@ public sealed class RemoteGroup
 /// A request goes to another store if one fails, until <see cref="SampanClientOptions.RequestTimeout"/>. Failures are
 /// <see cref="RaftException"/>s, whose <see cref="RaftException.Outcome"/> says whether the command may still be
 /// applied. Cancellation ends the wait, not the command.
+/// <para>
+/// The commands of a client that succeed take effect in the order of their calls, also if the caller awaits them later.
+/// After an unknown outcome or a cancellation, the client's next command or linearizable read first settles that
+/// command: it has then taken effect, or never will.
+/// </para>
 /// </remarks>
 public sealed class RemoteGroup<TState>
     where TState : class, new()
 {
-    private readonly CommandClient<TState> _client;
+    private readonly StreamClient<TState> _client;
     private readonly RemoteGroup _group;
 
     internal RemoteGroup(
@@ -144,7 +150,8 @@ public sealed class RemoteGroup<TState>
         LossPolicy losses)
     {
         Commands = commands;
-        _client = new CommandClient<TState>(commands, channel, requestTimeout, time) { Losses = losses };
+        var stream = new CommandStream(channel, new RequestRetries(requestTimeout, time), new PoolCompletions());
+        _client = new StreamClient<TState>(commands, stream, losses);
         _group = new RemoteGroup(channel, requestTimeout, time);
     }
 
@@ -157,7 +164,21 @@ public sealed class RemoteGroup<TState>
     /// </summary>
     public ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, CancellationToken cancellation = default) =>
-        _client.ProposeAsync(command, term: null, cancellation);
+        _client.ProposeAsync(command, id: null, term: null, cancellation);
+
+    /// <summary>
+    /// Replicates a command that can be retried by any process. If the group remembers the ID, it returns the first
+    /// result without applying the command. For a different command with that ID, this throws a
+    /// <see cref="RaftException"/> with <see cref="RaftErrorCode.IdConflict"/>.
+    /// </summary>
+    // A call with the constant default means the cancellation.
+    [OverloadResolutionPriority(-1)]
+    public ValueTask<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, CommandId id, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        return _client.ProposeAsync(command, id, term: null, cancellation);
+    }
 
     /// <summary>Reads the state, after all commands that were completed before.</summary>
     public ValueTask<TResult> ReadAsync<TResult>(

@@ -6,6 +6,7 @@ using Sampan.Base;
 using Sampan.Calls;
 using Sampan.Json;
 using Sampan.Routing;
+using Sampan.Sessions;
 using Sampan.Wire;
 
 namespace Sampan;
@@ -68,7 +69,13 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     internal SampanClient(SampanClientOptions options, TimeProvider time)
     {
         options.Validate();
-        _channels = [.. options.Addresses.Select(address => ChannelDefaults.Create(address, options.Channel))];
+        _channels = new GrpcChannel[options.Addresses.Count];
+        for (var i = 0; i < _channels.Length; i++)
+        {
+            _channels[i] = ChannelDefaults.Create(options.Addresses[i], options.Channel, out var callsApplication);
+            CallsApplication |= callsApplication;
+        }
+
         _endpoints =
         [
             .. options.Addresses.Zip(
@@ -97,6 +104,9 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
 
     /// <summary>The log of the application; null if it has not registered this client.</summary>
     internal ILogger? Logger { get; init; }
+
+    /// <summary>Whether each call runs code of the application, which can depend on the caller.</summary>
+    internal bool CallsApplication { get; init; }
 
     // The client is used by programs directly, so it chooses the clock.
 #pragma warning disable RS0030
@@ -205,7 +215,10 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     private TimeSpan GetAttemptTimeout() =>
         GroupChannel.AttemptTimeoutOf(_requestTimeout, (_members?.Current ?? _endpoints).Length);
 
-    private GroupChannel NewChannel(ulong group) => new(group, _endpoints, _requestTimeout, _time);
+    private GroupChannel NewChannel(ulong group) => new(group, _endpoints, _requestTimeout, _time)
+    {
+        Context = CallsApplication ? CallerContext.Separate : CallerContext.Traced,
+    };
 
     private void WarnOfLoss(string loss) => Warn(Log.ValueLost, loss);
 

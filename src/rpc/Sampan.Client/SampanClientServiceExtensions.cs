@@ -77,6 +77,7 @@ public static class SampanClientServiceExtensions
                 provider.GetService<TimeProvider>() ?? SampanClient.RealTime)
             {
                 Logger = provider.GetService<ILogger<SampanClient>>(),
+                CallsApplication = grpc is not null || options.Channel is not null,
             };
         });
     }

@@ -23,4 +23,10 @@ internal enum ResultKind : byte
 
     /// <summary>Answer to the opening of a session: its ID.</summary>
     Opened = 6,
+
+    /// <summary>The group has applied another command with the caller's ID. This one was not applied.</summary>
+    IdConflict = 7,
+
+    /// <summary>The group has no room for the caller's ID. The command was not applied.</summary>
+    IdsFull = 8,
 }

@@ -145,7 +145,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
             return RequestFormat.EncodeOpened(command.Position.Index);
         }
 
-        if (!RequestFormat.TryReadCommand(bytes, out var position))
+        if (!RequestFormat.TryReadCommand(RequestFormat.WithoutId(bytes), out var position))
         {
             throw new InvalidDataException(
                 $"The entry at {command.Position} is not a typed command, so this version of the application cannot "
@@ -163,7 +163,17 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
             return known ?? [(byte)ResultKind.Forgotten];
         }
 
-        (type, var result) = Run(State, RequestFormat.NamedPartOf(bytes), command);
+        var claim = RequestFormat.ReadId(bytes);
+        var result = claim is null ? null : Sessions.EnsureIds().FindResult(claim.Value);
+        if (result is null)
+        {
+            (type, result) = Run(State, RequestFormat.NamedPartOf(bytes), command);
+            if (claim is not null)
+            {
+                Sessions.EnsureIds().Add(claim.Value, result, command.TimeTicks);
+            }
+        }
+
         session.Add(position.Sequence, result);
         return result;
     }

@@ -1,12 +1,12 @@
-using System.Text;
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Sampan.Json;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Sessions;
 
-/// <summary>Sends typed commands and queries to a group, and decodes the results. Any thread.</summary>
+/// <summary>
+/// Sends typed commands and queries to one of Sampan's own groups, and decodes the results. Its callers are independent
+/// parts of a store, so their commands have no order, and none waits for another. Any thread.
+/// </summary>
 internal sealed class CommandClient<TState>
     where TState : class, new()
 {
@@ -25,9 +25,6 @@ internal sealed class CommandClient<TState>
         _sender = new CommandSender(channel, _retries);
     }
 
-    /// <summary>What happens if the JSON of a command or query loses a part of it.</summary>
-    public LossPolicy? Losses { get; init; }
-
     /// <summary>
     /// Proposes a command and returns its result; see <see cref="CommandSender.SendAsync"/>. Throws a
     /// <see cref="CommandException"/> if the command refuses itself.
@@ -35,41 +32,21 @@ internal sealed class CommandClient<TState>
     public async ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, ulong? term, CancellationToken cancellation)
     {
-        var sent = _commands.Encode(command, Losses);
-        return Decode<TResult>(await _sender.SendAsync(sent, term, cancellation).ConfigureAwait(false));
+        var sent = _commands.Encode(command);
+        var result = await _sender.SendAsync(sent, term, cancellation).ConfigureAwait(false);
+        return ResultReader.Decode<TResult>(result, _commands.Json);
     }
 
     /// <summary>Sends a query and returns its answer.</summary>
     public async ValueTask<TResult> ReadAsync<TResult>(
         IQuery<TState, TResult> query, ReadConsistency consistency, CancellationToken cancellation)
     {
-        var sent = _commands.Encode(query, Losses);
+        var sent = _commands.Encode(query);
         var read = await _retries.SendAsync(
             (_channel, Query: sent, Consistency: consistency),
             consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,
             static (request, limit) => request._channel.ReadAsync(request.Query, request.Consistency, limit),
             cancellation).ConfigureAwait(false);
-        return Decode<TResult>(read.Answer);
-    }
-
-    private JsonTypeInfo<TResult> TypeOf<TResult>() =>
-        (JsonTypeInfo<TResult>)_commands.Json.GetTypeInfo(typeof(TResult));
-
-    private TResult Decode<TResult>(ReadOnlyMemory<byte> result)
-    {
-        var content = result.Span[1..];
-        var kind = (ResultKind)result.Span[0];
-        return kind switch
-        {
-            // It is null only if the command returned null.
-            ResultKind.Value => JsonSerializer.Deserialize(content, TypeOf<TResult>())!,
-            ResultKind.Refused => throw new CommandException(Encoding.UTF8.GetString(content)),
-            ResultKind.Unreadable => throw new InvalidOperationException(
-                $"The request succeeded, but {Encoding.UTF8.GetString(content)}."),
-            _ => throw new RaftException(
-                RaftErrorCode.SessionEnded,
-                RequestOutcome.Unknown,
-                $"The group has no result for the command ({kind})."),
-        };
+        return ResultReader.Decode<TResult>(read.Answer, _commands.Json);
     }
 }

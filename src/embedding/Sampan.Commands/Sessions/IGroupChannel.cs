@@ -8,6 +8,12 @@ namespace Sampan.Sessions;
 /// </summary>
 internal interface IGroupChannel
 {
+    /// <summary>What the channel reads from the context in which it is called.</summary>
+    CallerContext Context => CallerContext.Unused;
+
+    /// <summary>Proposes a run once, and returns when it has its results.</summary>
+    ValueTask ProposeAsync(CommandRun run) => new(SingleCommands.ProposeAsync(this, run));
+
     /// <summary>
     /// Proposes a command once and returns its result. If there is a term, the command is refused unless it is
     /// appended in this term.

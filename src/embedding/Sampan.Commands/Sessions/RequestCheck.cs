@@ -12,16 +12,18 @@ internal static class RequestCheck
 {
     /// <summary>
     /// Returns the name of a command, known or not; empty if it has none that this version of Sampan can read, and null
-    /// if it opens a session or checks the state, which needs no name.
+    /// if it opens a session, checks the state or is a fence, which needs no name.
     /// </summary>
     public static string? NameOf<TState>(CommandSet<TState> commands, ReadOnlySpan<byte> command)
         where TState : class, new()
     {
-        if (RequestFormat.IsOpen(command) || RequestFormat.ReadCheck(command) is not null)
+        if (RequestFormat.IsOpen(command) || RequestFormat.ReadCheck(command) is not null
+            || RequestFormat.IsFence(command))
         {
             return null;
         }
 
+        command = RequestFormat.WithoutId(command);
         var part = RequestFormat.TryReadCommand(command, out _) ? RequestFormat.NamedPartOf(command) : default;
         return RequestFormat.TryReadName(ref part, out var name)
             ? commands.Find(name, isCommand: true)?.Text ?? Encoding.UTF8.GetString(name)
@@ -30,7 +32,7 @@ internal static class RequestCheck
 
     /// <summary>Returns why a request must be refused; null if it can be read.</summary>
     public static RaftException? ObjectionTo<TState>(
-        CommandSet<TState> commands, ReadOnlySpan<byte> request, bool isCommand)
+        CommandSet<TState> commands, ReadOnlySpan<byte> request, bool isCommand, bool takesIds = false)
         where TState : class, new()
     {
         if (isCommand ? RequestFormat.IsOpen(request) : RequestFormat.TryReadResultQuery(request, out _))
@@ -38,8 +40,13 @@ internal static class RequestCheck
             return null;
         }
 
+        if (isCommand && RequestFormat.IsFence(request))
+        {
+            return null;
+        }
+
         var isKnown = isCommand
-            ? RequestFormat.TryReadCommand(request, out _)
+            ? RequestFormat.TryReadCommand(takesIds ? RequestFormat.WithoutId(request) : request, out _)
             : request.Length > 0 && request[0] == RequestFormat.Query;
         var part = !isKnown ? default : isCommand ? RequestFormat.NamedPartOf(request) : request[1..];
         if (!RequestFormat.TryReadName(ref part, out var name))

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Text;
+using Sampan.Base;
 using Sampan.Json;
 using Sampan.Machine;
 
@@ -8,8 +10,9 @@ namespace Sampan.Sessions;
 /// The bytes of commands in the log and of queries, little-endian. A command starts with a byte: 1 opens a session and
 /// has no further bytes; its result is <see cref="ResultKind.Opened"/> and the session (8), which is the index of this
 /// entry. 2 is a command: session (8), sequence number (8), lowest unanswered sequence number of the
-/// session (8), length of the name (1), name, JSON. A query starts with 1: length of the name (1), name, JSON; or with
-/// 2, which asks for the result of a command: session (8), sequence number (8).
+/// session (8), length of the name (1), name, JSON. 3 is a command with an ID of its caller: length of the ID (1), ID,
+/// retention (8), hash (16), and a command that starts with 2. A query starts with 1: length of the name (1), name,
+/// JSON; or with 2, which asks for the result of a command: session (8), sequence number (8).
 /// </summary>
 internal static class RequestFormat
 {
@@ -19,6 +22,9 @@ internal static class RequestFormat
     /// <summary>A command in a session.</summary>
     public const byte Command = 2;
 
+    /// <summary>A command with a <see cref="CommandId"/>. Only the groups of applications read it.</summary>
+    public const byte Identified = 3;
+
     /// <summary>A query with a name.</summary>
     public const byte Query = 1;
 
@@ -26,6 +32,7 @@ internal static class RequestFormat
     public const byte Result = 2;
 
     private const int CommandHeaderBytes = 25;
+    private const int IdHeaderBytes = 26;
 
     /// <summary>Encodes the opening of a session.</summary>
     public static byte[] EncodeOpen() => [Open];
@@ -76,11 +83,60 @@ internal static class RequestFormat
     /// <summary>Sets the position of a command in its session.</summary>
     public static void Place(Memory<byte> command, SessionPosition position)
     {
-        var header = command.Span[1..];
+        var header = command.Span[(IdBytesOf(command.Span) + 1)..];
         BinaryPrimitives.WriteUInt64LittleEndian(header, position.Session);
         BinaryPrimitives.WriteUInt64LittleEndian(header[8..], position.Sequence);
         BinaryPrimitives.WriteUInt64LittleEndian(header[16..], position.Unanswered);
     }
+
+    /// <summary>Returns a command with an ID and the hash of its content.</summary>
+    public static byte[] AddId(ReadOnlySpan<byte> command, CommandId id, UInt128 hash)
+    {
+        var value = Encoding.UTF8.GetBytes(id.Value);
+        var writer = new ByteWriter(IdHeaderBytes + value.Length + command.Length);
+        writer.Byte(Identified);
+        writer.Byte((byte)value.Length);
+        writer.Raw(value);
+        writer.Int64(id.Retention.Ticks);
+        writer.UInt128(hash);
+        writer.Raw(command);
+        return writer.Finish();
+    }
+
+    /// <summary>Whether these bytes begin with a valid ID.</summary>
+    public static bool HasId(ReadOnlySpan<byte> bytes) => IdBytesOf(bytes) > 0;
+
+    /// <summary>Reads the ID of a command; null if it has none.</summary>
+    public static IdClaim? ReadId(ReadOnlySpan<byte> bytes)
+    {
+        if (!HasId(bytes))
+        {
+            return null;
+        }
+
+        var reader = ByteReader.OfSpan(bytes[1..]);
+        return new IdClaim(Encoding.Latin1.GetString(reader.Raw(reader.Byte())), reader.Int64(), reader.UInt128());
+    }
+
+    /// <summary>Returns the bytes behind the ID; all bytes if they have none.</summary>
+    public static ReadOnlySpan<byte> WithoutId(ReadOnlySpan<byte> bytes) => bytes[IdBytesOf(bytes)..];
+
+    /// <summary>
+    /// Encodes the fence of a command that was sent: a copy that calls its own number answered. No group runs it, or
+    /// any later arrival of that number or a lower one. The copy keeps name and JSON, which release 0.3 checks.
+    /// </summary>
+    public static byte[] EncodeFence(ReadOnlySpan<byte> command)
+    {
+        var fence = WithoutId(command).ToArray();
+        var isCommand = TryReadCommand(fence, out var position);
+        Invariant.Holds(isCommand);
+        Place(fence, position with { Unanswered = position.Sequence + 1 });
+        return fence;
+    }
+
+    /// <summary>Whether these bytes are a fence. It never runs, so no check of commands applies to it.</summary>
+    public static bool IsFence(ReadOnlySpan<byte> bytes) =>
+        TryReadCommand(bytes, out var position) && position.Session != 0 && position.Sequence < position.Unanswered;
 
     /// <summary>Encodes a query.</summary>
     public static byte[] EncodeQuery(StoredType type, byte[] json) => EncodeQuery(type.Name, json);
@@ -140,11 +196,15 @@ internal static class RequestFormat
     }
 
     /// <summary>The name and the JSON of a command that <see cref="TryReadCommand"/> accepted.</summary>
-    public static ReadOnlySpan<byte> NamedPartOf(ReadOnlySpan<byte> command) => command[CommandHeaderBytes..];
+    public static ReadOnlySpan<byte> NamedPartOf(ReadOnlySpan<byte> command) =>
+        WithoutId(command)[CommandHeaderBytes..];
 
     /// <summary>The JSON of a command that <see cref="TryReadCommand"/> accepted.</summary>
-    public static ReadOnlyMemory<byte> JsonOf(ReadOnlyMemory<byte> command) =>
-        command[(CommandHeaderBytes + 1 + command.Span[CommandHeaderBytes])..];
+    public static ReadOnlyMemory<byte> JsonOf(ReadOnlyMemory<byte> command)
+    {
+        var named = NamedPartOf(command.Span);
+        return command[^(named.Length - 1 - named[0])..];
+    }
 
     /// <summary>Divides a named part into name and JSON; false if it is too short.</summary>
     public static bool TryReadName(ref ReadOnlySpan<byte> part, out ReadOnlySpan<byte> name)
@@ -153,6 +213,17 @@ internal static class RequestFormat
         name = isNamed ? part.Slice(1, part[0]) : default;
         part = isNamed ? part[(1 + part[0])..] : default;
         return isNamed;
+    }
+
+    private static int IdBytesOf(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes is not [Identified, > 0 and var length, ..] || bytes.Length <= IdHeaderBytes + length)
+        {
+            return 0;
+        }
+
+        var retention = BinaryPrimitives.ReadInt64LittleEndian(bytes[(2 + length)..]);
+        return CommandId.IsRetention(retention) ? IdHeaderBytes + length : 0;
     }
 
     private static void WriteNamed(Span<byte> into, ReadOnlySpan<byte> name, ReadOnlySpan<byte> content)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Sampan.Base;
 
 namespace Sampan.Sessions;
 
@@ -21,6 +22,7 @@ internal sealed class SessionTable
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
     private const byte Format = 1;
+    private const byte FormatWithIds = 2;
 
     // Invariant: both contain the same sessions. The list is in the order of their last entries.
     private readonly Dictionary<ulong, LinkedListNode<Session>> _byId = [];
@@ -38,6 +40,12 @@ internal sealed class SessionTable
 
     /// <summary>Number of sessions.</summary>
     public int Count => _byId.Count;
+
+    /// <summary>The IDs of callers; null until the first command with one. Earlier releases cannot read them.</summary>
+    public CommandIdTable? Ids { get; private set; }
+
+    /// <summary>Returns the IDs, for a command that has one.</summary>
+    public CommandIdTable EnsureIds() => Ids ??= new();
 
     /// <summary>Opens a session by the entry at an index.</summary>
     public void Open(ulong index, long timeTicks)
@@ -76,12 +84,14 @@ internal sealed class SessionTable
     /// <summary>
     /// Encodes all sessions: format (1) = 1, then for each, by last use: ID (8), time stamp (8), lowest unanswered
     /// number (8), number of results (4), and each result: sequence number (8), length (4), bytes.
+    /// Format 2 has the <see cref="Ids"/> before the sessions.
     /// </summary>
     public byte[] Encode()
     {
         var buffer = new ArrayBufferWriter<byte>();
-        buffer.GetSpan(1)[0] = Format;
+        buffer.GetSpan(1)[0] = Ids is null ? Format : FormatWithIds;
         buffer.Advance(1);
+        buffer.Write<byte>(Ids?.Encode());
         foreach (var session in _byUse)
         {
             Write(buffer, session.Id);
@@ -104,14 +114,21 @@ internal sealed class SessionTable
     {
         _byId.Clear();
         _byUse.Clear();
-        if (bytes.Length == 0 || bytes[0] != Format)
+        if (bytes is not [Format or FormatWithIds, ..])
         {
             throw new InvalidDataException(
                 $"The sessions of the snapshot have format {(bytes.Length == 0 ? 0 : bytes[0])}; this version reads "
-                + $"format {Format}.");
+                + $"formats {Format} and {FormatWithIds}.");
         }
 
-        var rest = bytes[1..];
+        var reader = ByteReader.OfSpan(bytes[1..]);
+        Ids = bytes[0] == FormatWithIds ? CommandIdTable.Decode(ref reader) : null;
+        if (reader.IsDamaged)
+        {
+            throw new InvalidDataException("The command IDs of the snapshot are damaged.");
+        }
+
+        var rest = bytes[^reader.Left..];
         while (rest.Length > 0)
         {
             var session = new Session(ReadUInt64(ref rest), (long)ReadUInt64(ref rest));
@@ -127,6 +144,7 @@ internal sealed class SessionTable
 
     private void EndOld(long timeTicks)
     {
+        Ids?.EndOld(timeTicks);
         while (_byUse.First is { } oldest && timeTicks - oldest.Value.UsedTicks > _lifetime.Ticks)
         {
             RemoveOldest();

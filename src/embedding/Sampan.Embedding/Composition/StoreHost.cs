@@ -85,6 +85,9 @@ internal sealed class StoreHost : IDisposable
     /// <summary>The clock.</summary>
     public TimeProvider Time => _time;
 
+    /// <summary>Continues the callers of requests.</summary>
+    public ICompletionQueue Completions => _completions;
+
     /// <summary>Logs what happens in the store.</summary>
     public StoreEvents Events => _events;
 

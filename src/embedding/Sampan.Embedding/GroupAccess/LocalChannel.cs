@@ -56,16 +56,46 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
             return applied.Answer;
         }
 
-        if (Guards is { Shapes: var shapes } && (IsRemote || shapes.HasOthers)
-            && host.Find(group)?.TypeOf(command.Span) is { } type)
+        // A fence changes no state, and reads depend on it.
+        var isFence = Guards is not null && RequestFormat.IsFence(command.Span);
+        if (!isFence && NeedsFit)
         {
-            command = shapes.Fit(group, type, command, IsRemote);
+            command = Fit(command);
+        }
+
+        var raft = Admit(isCommand: !isFence);
+        if (RequestFormat.HasId(command.Span) && await FindIdObstacleAsync(raft).ConfigureAwait(false) is { } obstacle)
+        {
+            throw new RaftException(obstacle.Code, obstacle.Outcome, obstacle.Message);
         }
 
         var proposal = term is { } only
-            ? Admit(isCommand: true).ProposeAsync(command, only, cancellation)
-            : Admit(isCommand: true).ProposeAsync(command, cancellation);
+            ? raft.ProposeAsync(command, only, cancellation)
+            : raft.ProposeAsync(command, cancellation);
         return (await proposal.ConfigureAwait(false)).Result;
+    }
+
+    /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask ProposeAsync(CommandRun run)
+    {
+        var raft = FindOthers(out _) is null ? Admit(isCommand: true) : null;
+        if (raft is not IRunProposer proposer)
+        {
+            await SingleCommands.ProposeAsync(this, run).ConfigureAwait(false);
+            return;
+        }
+
+        var hasIds = Array.Exists(run.Commands, static command => RequestFormat.HasId(command.Span));
+        Check(run, hasIds ? await FindIdObstacleAsync(raft).ConfigureAwait(false) : null);
+        try
+        {
+            await proposer.ProposeAsync(run).ConfigureAwait(false);
+        }
+        catch (RaftException) when (run.NeedsSingleCommands)
+        {
+            await SingleCommands.ProposeAsync(this, run).ConfigureAwait(false);
+        }
     }
 
     /// <inheritdoc/>
@@ -80,6 +110,42 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
 
         var read = await Admit(isCommand: false).ReadAsync(query, consistency, cancellation).ConfigureAwait(false);
         return read.View is IAnswer ? await host.Views.ReadAsync(read, cancellation).ConfigureAwait(false) : read;
+    }
+
+    // A caller outside the process can have other classes than this store.
+    private bool NeedsFit => Guards is not null && (IsRemote || Guards.Shapes.HasOthers);
+
+    private ReadOnlyMemory<byte> Fit(ReadOnlyMemory<byte> command) =>
+        Guards is not null && host.Find(group)?.TypeOf(command.Span) is { } type
+            ? Guards.Shapes.Fit(group, type, command, IsRemote)
+            : command;
+
+    private ValueTask<RaftException?> FindIdObstacleAsync(IRaftGroup raft) =>
+        Guards?.Find(group) is { } guarded ? Guards.Ids.FindObstacleAsync(guarded, raft) : default;
+
+    // Throws if the run has commands that a member could not read, and names all of them.
+    private void Check(CommandRun run, RaftException? idObstacle)
+    {
+        var needsFit = NeedsFit;
+        for (var i = 0; i < run.Commands.Length && (needsFit || idObstacle is not null); i++)
+        {
+            if (idObstacle is not null && RequestFormat.HasId(run.Commands[i].Span))
+            {
+                run.Refuse(i, idObstacle);
+                continue;
+            }
+
+            try
+            {
+                run.Commands[i] = Fit(run.Commands[i]);
+            }
+            catch (RaftException refusal)
+            {
+                run.Refuse(i, refusal);
+            }
+        }
+
+        run.ThrowIfRefused();
     }
 
     // Returns null if this store has a replica or cannot ask others.

@@ -36,7 +36,7 @@ internal sealed class TypedRange<TState>(
 
     /// <inheritdoc/>
     public override RaftException? ObjectionTo(ReadOnlySpan<byte> request, bool isCommand) =>
-        RequestCheck.ObjectionTo(Commands, request, isCommand);
+        RequestCheck.ObjectionTo(Commands, request, isCommand, takesIds: application is not null);
 
     /// <inheritdoc/>
     public override IEnumerable<CommandNames> Known =>
@@ -50,6 +50,7 @@ internal sealed class TypedRange<TState>(
     /// <inheritdoc/>
     public override StoredType? TypeOf(ReadOnlySpan<byte> command)
     {
+        command = RequestFormat.WithoutId(command);
         var part = RequestFormat.TryReadCommand(command, out _) ? RequestFormat.NamedPartOf(command) : default;
         return application is not null && RequestFormat.TryReadName(ref part, out var name)
             ? Commands.Find(name, isCommand: true)

@@ -110,6 +110,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         }
 
         _trust.Need = _keeper.Need;
+        _trust.HasIds = Inner.Sessions.Ids is not null;
         Inner.Notify();
         return commands.Length;
     }
@@ -138,6 +139,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         var loader = new SnapshotLoader<TState>(_keeper, _commands, _rules, _trust);
         (Inner.State, var isReplayed) = loader.Load(snapshot, notes);
         Inner.Sessions.Decode(SnapshotFiles.Read(snapshot, SnapshotFiles.Sessions));
+        _trust.HasIds = Inner.Sessions.Ids is not null;
         _trust.Change(facts => facts with { HasInitialValues = loader.IsOutdated });
         _replay.Installed(snapshot.Meta.Last, notes);
         _keeper.KeepsHistory = _replay.IsPending;
@@ -247,7 +249,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
 
         // The record shows what a replayed command has done.
         var mayLose = !_replay.IsPending && (_replay.IsEarlier(entry) || _host.HasOtherShape(type));
-        RequestFormat.TryReadCommand(entry.Payload.Span, out var position);
+        RequestFormat.TryReadCommand(RequestFormat.WithoutId(entry.Payload.Span), out var position);
         if (!_inspected.Add((type, position.Session)) && !mayLose)
         {
             return;

@@ -40,6 +40,7 @@ internal sealed class StateGuards : IDisposable
         Memory = new StateMemory(environment.Heap, host.Time, text => log.StoreWarning(text));
         Losses = new(text => log.StoreWarning(text), options.ReleaseDefaults) { NamesEnums = () => enums.IsOn };
         Shapes = new ShapeCheck(host, Losses);
+        Ids = new IdAdmission(host, options.ElectionTimeout);
         _build = new(() => BuildId.Of(types()));
         host.Questions.Answer(Question.Digest, Answer);
 
@@ -70,6 +71,9 @@ internal sealed class StateGuards : IDisposable
 
     /// <summary>Compares commands with what the other members can read.</summary>
     public ShapeCheck Shapes { get; }
+
+    /// <summary>Admits commands with an ID.</summary>
+    public IdAdmission Ids { get; }
 
     /// <summary>The <see cref="GuardedGroup.Problem"/> of each group that has one, the worst first.</summary>
     public IEnumerable<(string Text, bool IsUnready)> Problems => All.Select(group => group.Problem)
@@ -150,6 +154,7 @@ internal sealed class StateGuards : IDisposable
             _options.ElectionTimeout, "sync the records", SyncAllAsync) with { NextChange = () => Urged.Next },
         StoreJob.Every(
             _options.ElectionTimeout, "verify the states", VerifyAllAsync) with { NextChange = () => Doubted.Next },
+        StoreJob.Every(_options.ElectionTimeout, "ask for the features", Ids.PrepareAsync),
         new("watch the memory", WatchMemoryAsync)
         {
             Interval = () => Memory.IsRelevant ? _memoryInterval : _options.ElectionTimeout,

@@ -44,6 +44,12 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>Enums as names in the states and commands of an application. Members of a cluster have none.</summary>
     public static readonly Feature EnumNames = new("enum-names", "enums as names");
 
+    /// <summary>Commands with an ID of their caller, and the sessions that keep them. Members have none.</summary>
+    public static readonly Feature CommandIds = new("command-ids", "command IDs");
+
+    /// <summary>The features about which other stores can ask.</summary>
+    public static IReadOnlyList<Feature> Told => [.. All, CommandIds];
+
     /// <summary>The features that members of this release list, the oldest first.</summary>
     public static IReadOnlyList<Feature> All =>
     [

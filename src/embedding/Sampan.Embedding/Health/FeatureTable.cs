@@ -23,13 +23,13 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
     public Func<CancellationToken, Task<string?>> ReadHoldAsync { get; } = readHold;
 
     /// <summary>Answers <see cref="Question.Features"/>.</summary>
-    public static byte[] Answer() => Encode(Feature.All);
+    public static byte[] Answer() => Encode(Feature.Told);
 
     /// <summary>Answers <see cref="Question.FeaturesOfAnother"/>.</summary>
     public byte[] AnswerForAnother(ByteReader question)
     {
         var member = new StoreId(question.UInt64());
-        return Encode(Feature.All.Where(feature => Knows(member, feature) == true));
+        return Encode(Feature.Told.Where(feature => Knows(member, feature) == true));
     }
 
     /// <summary>

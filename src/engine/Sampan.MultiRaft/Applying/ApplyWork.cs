@@ -17,7 +17,7 @@ internal sealed class ApplyWork
     }
 
     /// <summary>Creates work with entries. It owns both lists from now on.</summary>
-    public ApplyWork(ApplyQueue queue, List<Entry> entries, List<PendingRequest?> waiters) =>
+    public ApplyWork(ApplyQueue queue, List<Entry> entries, List<IResultWaiter?> waiters) =>
         (Queue, Entries, Waiters) = (queue, entries, waiters);
 
     /// <summary>The state machine.</summary>
@@ -30,7 +30,7 @@ internal sealed class ApplyWork
     public List<Entry> Entries { get; }
 
     /// <summary>The requests that wait for the results of these entries; null for entries without one.</summary>
-    public List<PendingRequest?> Waiters { get; }
+    public List<IResultWaiter?> Waiters { get; }
 
     /// <summary>Whether it consists of a few commands of a follower for which no request waits.</summary>
     public bool MayWait { get; init; }

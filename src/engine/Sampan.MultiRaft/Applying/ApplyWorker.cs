@@ -50,7 +50,7 @@ internal sealed class ApplyWorker : IWorker
     private readonly ApplyContext _context = new();
     private readonly ReadAnswers _reads;
     private readonly List<Command> _commands = [];
-    private readonly List<PendingRequest?> _waiters = [];
+    private readonly List<IResultWaiter?> _waiters = [];
     private Instant _delayEnd = Instant.Zero;
 
     // The number of applied commands that the state machine returned from the current call.
@@ -420,10 +420,10 @@ internal sealed class ApplyWorker : IWorker
                 // The caller's session gets the result when it asks again.
                 _waiters[i]?.Fail(refusal.Code, RequestOutcome.Unknown, refusal.Reason, _completions);
             }
-            else if (_waiters[i] is { } proposal)
+            else if (_waiters[i] is { } waiter)
             {
-                _stages.Applied(proposal);
-                proposal.Settle(new ApplyResult(_commands[i].Position, _context.ResultOf(i)), _completions);
+                _stages.Applied(waiter);
+                waiter.Settle(new ApplyResult(_commands[i].Position, _context.ResultOf(i)), _completions);
             }
         }
 

@@ -223,7 +223,7 @@ internal sealed class ApplyFeed
     private void HandOver(List<Entry> entries)
     {
         Invariant.Holds(_host.Queue is not null && entries.Count > 0);
-        var waiters = new List<PendingRequest?>(entries.Count);
+        var waiters = new List<IResultWaiter?>(entries.Count);
         var (bytes, isAwaited) = (0L, entries[0].Index <= _awaitedIndex);
         foreach (ref readonly var entry in CollectionsMarshal.AsSpan(entries))
         {
@@ -244,7 +244,7 @@ internal sealed class ApplyFeed
         _store.ApplyWorkers.Enqueue(new ApplyWork(_host.Queue, entries, waiters) { MayWait = mayWait });
     }
 
-    private PendingRequest? TakeWaiter(in Entry command)
+    private IResultWaiter? TakeWaiter(in Entry command)
     {
         var origin = CommandEnvelope.OriginOf(command.Payload.Span);
         if (origin.Store != _store.Options.Store || origin.Boot != _store.Options.Boot

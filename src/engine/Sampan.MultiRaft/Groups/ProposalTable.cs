@@ -26,6 +26,9 @@ internal sealed class ProposalTable
     private readonly ProposalSequences _sequences;
     private ulong _lastSequence;
 
+    // The run of which some entries are committed, but not all. It stays in the table.
+    private PendingRequest? _partial;
+
     // It may still answer what was forwarded to it, until the table is due.
     private ReplicaId _formerLeader;
 
@@ -45,7 +48,7 @@ internal sealed class ProposalTable
     /// <summary>Adds a proposal and returns its sequence number.</summary>
     public ulong Add(PendingRequest request)
     {
-        request.Sequence = _sequences.Next();
+        request.Sequence = _sequences.Next(request.Count);
         // A leader accepts only rising sequence numbers from a process run (I-33).
         Invariant.Holds(request.Sequence > _lastSequence, request.Sequence, _lastSequence);
         _lastSequence = request.Sequence;
@@ -66,6 +69,10 @@ internal sealed class ProposalTable
         {
             Fail(request, RaftErrorCode.LeaderChanged, RequestOutcome.NotApplied, Overtaken);
         }
+        else
+        {
+            request.Run?.Attempt.Place(position.Term);
+        }
     }
 
     /// <summary>Whether a proposal is still waiting.</summary>
@@ -80,11 +87,26 @@ internal sealed class ProposalTable
     }
 
     /// <summary>
-    /// Takes the proposal whose entry is about to be applied; null if no caller waits for it. If its position is known,
-    /// it must be this one: a proposal has one position (I-33).
+    /// Returns what waits for an entry that is about to be applied; null if no caller does. If the position of its
+    /// proposal is known, it must be this one: a proposal has one position (I-33). A proposal leaves the table with its
+    /// last entry.
     /// </summary>
-    public PendingRequest? TakeApplied(ulong sequence, LogId position)
+    public IResultWaiter? TakeApplied(ulong sequence, LogId position)
     {
+        if (_partial is { Run: { } begun } partial && sequence == partial.Sequence + (ulong)begun.Committed)
+        {
+            Invariant.Holds(position.Term == partial.Position.Term);
+            Invariant.Holds(position.Index == partial.Position.Index + (ulong)begun.Committed);
+            if (++begun.Committed < begun.Count)
+            {
+                return begun;
+            }
+
+            _partial = null;
+            _bySequence.Remove(partial.Sequence);
+            return partial;
+        }
+
         if (!_bySequence.Remove(sequence, out var request))
         {
             return null;
@@ -92,7 +114,17 @@ internal sealed class ProposalTable
 
         Invariant.Holds(request.Position == default || request.Position == position);
         request.Position = position;
-        return request;
+        if (request.Run is not { Count: > 1 } run)
+        {
+            return request;
+        }
+
+        // A new term begins with an entry of its leader, which has ended an earlier partial run.
+        Invariant.Holds(_partial is null);
+        run.Committed = 1;
+        _partial = request;
+        _bySequence.Add(sequence, request);
+        return run;
     }
 
     /// <summary>
@@ -228,10 +260,21 @@ internal sealed class ProposalTable
         }
     }
 
-    /// <summary>Fails a proposal whose outcome can no longer be known.</summary>
+    /// <summary>Fails a run because of one of its commands.</summary>
+    public void Refuse(ulong sequence, int position, RaftException reason)
+    {
+        if (_bySequence.TryGetValue(sequence, out var request) && request.Position == default
+            && position < request.Count)
+        {
+            request.Run?.Attempt.Refuse(position, reason);
+            Fail(request, reason.Code, RequestOutcome.NotApplied, reason.Message);
+        }
+    }
+
+    /// <summary>Fails a proposal whose outcome can no longer be known, unless its first entry was found.</summary>
     public void GiveUp(ulong sequence, RaftErrorCode code, string message)
     {
-        if (_bySequence.TryGetValue(sequence, out var request))
+        if (_bySequence.TryGetValue(sequence, out var request) && request != _partial)
         {
             Fail(request, code, RequestOutcome.Unknown, message);
         }
@@ -260,6 +303,12 @@ internal sealed class ProposalTable
     private void Fail(PendingRequest request, RaftErrorCode code, RequestOutcome outcome, string message)
     {
         _bySequence.Remove(request.Sequence);
+        if (request == _partial)
+        {
+            _partial = null;
+            outcome = RequestOutcome.Unknown;
+        }
+
         request.Fail(code, outcome, message, _completions);
     }
 }

@@ -71,6 +71,17 @@ internal sealed class RoundProposals
         }
 
         var origin = new Origin(_store.Options.Store, _store.Options.Boot, _proposals.Add(request));
+        if (request.Run is { Envelopes: var envelopes })
+        {
+            for (var i = 0; i < envelopes.Length; i++)
+            {
+                CommandEnvelope.WriteHeader(envelopes[i].Span, OriginAt(origin, i));
+            }
+
+            _round.Add(new RoundProposal(origin, default, request, request.Term) { Run = envelopes });
+            return;
+        }
+
         CommandEnvelope.WriteHeader(request.Envelope.Span, origin);
         _round.Add(new RoundProposal(origin, request.Envelope, request, request.Term));
         request.ReleaseEnvelope();
@@ -88,7 +99,8 @@ internal sealed class RoundProposals
             return false;
         }
 
-        _forwardedBy[forward.Origin.Store] = (forward.Origin.Boot, forward.Origin.Sequence);
+        var newest = OriginAt(forward.Origin, (forward.Run?.Length ?? 1) - 1);
+        _forwardedBy[newest.Store] = (newest.Boot, newest.Sequence);
         return true;
     }
 
@@ -101,6 +113,12 @@ internal sealed class RoundProposals
             return;
         }
 
+        if (forward.Run is { } run && FindTooLarge(run) is { } position)
+        {
+            Blame(from, forward.Origin, position, RaftErrorCode.TooLarge);
+            return;
+        }
+
         if (_round.Count >= _store.Options.PendingProposalsMax || _share.IsLogBehind || _store.IsOutOfSpace)
         {
             var code = _store.IsOutOfSpace ? RaftErrorCode.NoSpace : RaftErrorCode.Busy;
@@ -108,11 +126,20 @@ internal sealed class RoundProposals
             return;
         }
 
-        _round.Add(new RoundProposal(
-            forward.Origin,
-            Envelope(forward.Origin, forward.Command),
-            null,
-            forward.Term == 0 ? null : forward.Term));
+        ulong? term = forward.Term == 0 ? null : forward.Term;
+        if (forward.Run is null)
+        {
+            _round.Add(new RoundProposal(forward.Origin, Envelope(forward.Origin, forward.Command), null, term));
+            return;
+        }
+
+        var envelopes = new Memory<byte>[forward.Run.Length];
+        for (var i = 0; i < envelopes.Length; i++)
+        {
+            envelopes[i] = Envelope(OriginAt(forward.Origin, i), forward.Run[i]);
+        }
+
+        _round.Add(new RoundProposal(forward.Origin, default, null, term) { Run = envelopes });
     }
 
     /// <summary>Processes the leader's answer to a request that this store forwarded.</summary>
@@ -129,6 +156,14 @@ internal sealed class RoundProposals
         if (answer.Result is { } result)
         {
             _proposals.Answered(answer.Origin.Sequence, result);
+            return;
+        }
+
+        if (answer.RefusedCommand is { } position)
+        {
+            var code = answer.Refused == RaftErrorCode.TooLarge ? answer.Refused : RaftErrorCode.UnknownCommand;
+            var reason = new RaftException(code, RequestOutcome.NotApplied, $"the leader refused: {code}");
+            _proposals.Refuse(answer.Origin.Sequence, position, reason);
             return;
         }
 
@@ -206,7 +241,16 @@ internal sealed class RoundProposals
         _round.Clear();
     }
 
-    private ReadOnlyMemory<byte> Envelope(Origin origin, ReadOnlyMemory<byte> command)
+    private static Origin OriginAt(Origin first, int position) =>
+        first with { Sequence = first.Sequence + (ulong)position };
+
+    private int? FindTooLarge(ReadOnlyMemory<byte>[] commands)
+    {
+        var position = Array.FindIndex(commands, command => command.Length > _store.Options.CommandBytesMax);
+        return position < 0 ? null : position;
+    }
+
+    private Memory<byte> Envelope(Origin origin, ReadOnlyMemory<byte> command)
     {
         var payload = _share.Chunks.Take(CommandEnvelope.HeaderBytes + command.Length);
         CommandEnvelope.Write(payload.Span, origin, command.Span);
@@ -233,22 +277,61 @@ internal sealed class RoundProposals
                 continue;
             }
 
-            var command = CommandEnvelope.CommandOf(proposal.Payload);
-            if (_store.Commands.ObjectionTo(_host.Group, command, proposal.Local is null, newest, view)
-                is { } objection)
+            if (MaybeRefuseCommands(proposal, newest, view))
             {
-                // A store that forwarded the command repeats it, and soon finds the reason itself.
-                var code = proposal.Local is null ? RaftErrorCode.Unavailable : RaftErrorCode.UnknownCommand;
-                Refuse(proposal, code, objection);
                 refused++;
                 continue;
             }
 
             _round[i - refused] = proposal;
-            _batch.Add(new Proposal(proposal.Payload, time));
+            for (var position = 0; position < proposal.Count; position++)
+            {
+                _batch.Add(new Proposal(proposal.PayloadAt(position), time));
+            }
         }
 
         _round.RemoveRange(_round.Count - refused, refused);
+    }
+
+    /// <summary>Refuses a proposal if a member could not apply one of its commands. Returns whether it did.</summary>
+    private bool MaybeRefuseCommands(RoundProposal proposal, Configuration newest, PeerView view)
+    {
+        string? reason = null;
+        for (var position = 0; position < proposal.Count; position++)
+        {
+            var command = CommandEnvelope.CommandOf(proposal.PayloadAt(position));
+            if (_store.Commands.ObjectionTo(_host.Group, command, proposal.Local is null, newest, view)
+                is not { } objection)
+            {
+                continue;
+            }
+
+            if (proposal.Local is not null)
+            {
+                reason ??= objection;
+                proposal.Local.Run?.Attempt.Refuse(
+                    position, new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, objection));
+            }
+            else if (proposal.Run is null)
+            {
+                // A store that forwarded the command repeats it, and soon finds the reason itself.
+                Refuse(proposal, RaftErrorCode.Unavailable, objection);
+                return true;
+            }
+            else
+            {
+                // The other commands of the run must not wait for that.
+                Blame(proposal.Origin.Store, proposal.Origin, position, RaftErrorCode.Unavailable);
+                return true;
+            }
+        }
+
+        if (reason is not null)
+        {
+            Refuse(proposal, RaftErrorCode.UnknownCommand, reason);
+        }
+
+        return reason is not null;
     }
 
     // The core appends proposals in its current term. Another replica forwards them, and its leader decides. No leader
@@ -257,11 +340,11 @@ internal sealed class RoundProposals
 
     private void Placed(LogId last)
     {
-        var index = last.Index - (ulong)_round.Count;
+        var index = last.Index - (ulong)_batch.Count + 1;
         foreach (var proposal in _round)
         {
-            index++;
             var position = new LogId(last.Term, index);
+            index += (ulong)proposal.Count;
             if (proposal.Local is not null)
             {
                 _proposals.Placed(proposal.Origin.Sequence, position);
@@ -298,6 +381,13 @@ internal sealed class RoundProposals
                 continue;
             }
 
+            if (proposal is { Count: > 1, Local.Run: { } run } && !view.TakesRuns(store))
+            {
+                run.Attempt.NeedsSingleCommands = true;
+                Refuse(proposal, RaftErrorCode.LeaderChanged, Refusals.NeedsUpgrade(store));
+                continue;
+            }
+
             proposal.Local.ForwardedTo = leader;
             _store.Transport.Enqueue(store, StoreMessage.Of(new ForwardedProposal
             {
@@ -305,7 +395,10 @@ internal sealed class RoundProposals
                 Replica = leader,
                 Origin = proposal.Origin,
                 Term = proposal.Term ?? 0,
-                Command = CommandEnvelope.CommandOf(proposal.Payload),
+                Command = proposal.Count == 1 ? CommandEnvelope.CommandOf(proposal.PayloadAt(0)) : default,
+                Run = proposal is { Count: > 1, Run: { } envelopes }
+                    ? Array.ConvertAll(envelopes, envelope => CommandEnvelope.CommandOf(envelope))
+                    : null,
             }));
         }
     }
@@ -335,6 +428,17 @@ internal sealed class RoundProposals
             _proposals.Refuse(proposal.Origin.Sequence, code, reason);
         }
     }
+
+    private void Blame(StoreId to, Origin origin, int position, RaftErrorCode refused) =>
+        _store.Transport.Enqueue(to, StoreMessage.Of(new ForwardedProposal
+        {
+            Group = _host.Group,
+            Replica = _host.Replica,
+            Origin = origin,
+            IsAnswer = true,
+            Refused = refused,
+            RefusedCommand = position,
+        }));
 
     private void Answer(StoreId to, Origin origin, LogId accepted, RaftErrorCode refused) =>
         _store.Transport.Enqueue(to, StoreMessage.Of(new ForwardedProposal

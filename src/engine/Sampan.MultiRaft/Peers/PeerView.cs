@@ -158,6 +158,10 @@ internal sealed class PeerView
     public bool AnswersQueries(StoreId store) =>
         _peers.TryGetValue(store, out var peer) && peer is { IsConnected: true, Protocol: >= Handshake.QueryProtocol };
 
+    /// <summary>Whether a store is connected and, while it leads a group, takes runs of commands from others.</summary>
+    public bool TakesRuns(StoreId store) =>
+        _peers.TryGetValue(store, out var peer) && peer is { IsConnected: true, Protocol: >= Handshake.RunProtocol };
+
     /// <summary>Whether a store is connected and can read a configuration with addresses.</summary>
     public bool KnowsAddresses(StoreId store) =>
         _peers.TryGetValue(store, out var peer)

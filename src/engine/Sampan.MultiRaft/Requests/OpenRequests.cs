@@ -70,24 +70,28 @@ internal sealed class OpenRequests
 
     /// <summary>
     /// Adds a request, or returns why it is refused. It belongs to a worker from here on. A proposal gets the memory
-    /// for its command.
+    /// for its commands. A run needs room for only one command, because the limit can be below its length.
     /// </summary>
     public RaftException? TryAdd(PendingRequest request)
     {
+        var bytes = request.Run?.CountBytes() ?? request.Payload.Length;
         lock (_gate)
         {
-            var bytes = request.Payload.Length;
             if (_closed is not null || (!HasCapacity(request.Load, bytes) && !FitsInReserve(request)))
             {
                 return Refusal();
             }
 
-            if (request.Kind == RequestKind.Propose)
+            if (request.Run is { } run)
+            {
+                run.Reserve(_chunks);
+            }
+            else if (request.Kind == RequestKind.Propose)
             {
                 request.Envelope = _chunks.Take(CommandEnvelope.HeaderBytes + bytes);
             }
 
-            Note(request.Load, 1, bytes);
+            Note(request.Load, request.Count, bytes);
             Enlist(request, bytes);
             return null;
         }
@@ -153,7 +157,7 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            var (count, bytes) = request.Batch?.Answered ?? (1, request.Bytes);
+            var (count, bytes) = request.Batch?.Answered ?? (request.Count, request.Bytes);
             Note(request.Load, -count, -bytes);
             var (older, newer) = request.Delist();
             _oldest = _oldest == request ? newer : _oldest;

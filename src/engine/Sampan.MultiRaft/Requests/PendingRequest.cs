@@ -21,7 +21,7 @@ namespace Sampan.MultiRaft.Requests;
 /// then the request is in the store's <see cref="OpenRequests"/>.
 /// </remarks>
 internal sealed class PendingRequest :
-    ICompletion, IValueTaskSource<ApplyResult>, IValueTaskSource<ReadResult>, IValueTaskSource
+    ICompletion, IResultWaiter, IValueTaskSource<ApplyResult>, IValueTaskSource<ReadResult>, IValueTaskSource
 {
     private const int Open = 0;
     private const int Settled = 1;
@@ -64,6 +64,12 @@ internal sealed class PendingRequest :
     /// Proposals: the payload of the entry, which is a <see cref="CommandEnvelope"/> whose header the worker writes.
     /// </summary>
     public Memory<byte> Envelope { get; set; }
+
+    /// <summary>The commands for which this proposal stands; null if the payload is its only command.</summary>
+    public PendingRun? Run { get; set; }
+
+    /// <summary>The number of requests that it counts for.</summary>
+    public int Count => Run?.Count ?? 1;
 
     /// <summary>The only term in which the command may be appended; null for any.</summary>
     public ulong? Term { get; set; }
@@ -181,7 +187,11 @@ internal sealed class PendingRequest :
     /// </summary>
     public void CopyPayload()
     {
-        if (Kind == RequestKind.Propose)
+        if (Run is { } run)
+        {
+            run.CopyCommands();
+        }
+        else if (Kind == RequestKind.Propose)
         {
             Payload.CopyTo(Envelope[CommandEnvelope.HeaderBytes..]);
             Payload = default;
@@ -205,6 +215,13 @@ internal sealed class PendingRequest :
     /// <summary>Worker: the command was applied. Releases the request.</summary>
     public void Settle(ApplyResult result, ICompletionQueue completions)
     {
+        if (Run?.Gap is var (code, message))
+        {
+            Fail(code, RequestOutcome.Unknown, message, completions);
+            return;
+        }
+
+        Run?.Settle(result, completions);
         if (TryLetGo())
         {
             _applied = result;
@@ -434,6 +451,7 @@ internal sealed class PendingRequest :
             Envelope = default;
             Reader = null;
             Batch = null;
+            Run = null;
             Seen = null;
             Term = null;
             Change = null;

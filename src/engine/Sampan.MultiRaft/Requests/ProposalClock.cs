@@ -4,7 +4,7 @@ namespace Sampan.MultiRaft.Requests;
 
 /// <summary>
 /// Measures the stages of proposals if the observer asks for it. The sender's thread calls <see cref="Posted"/>, then
-/// workers call the others.
+/// workers call the others. A run is measured once, up to its last entry.
 /// </summary>
 internal sealed class ProposalClock
 {
@@ -37,18 +37,18 @@ internal sealed class ProposalClock
     }
 
     /// <summary>The proposal is committed.</summary>
-    public void Committed(PendingRequest proposal)
+    public void Committed(IResultWaiter waiter)
     {
-        if (proposal.PostedAt != default)
+        if (waiter is PendingRequest proposal && proposal.PostedAt != default)
         {
             proposal.CommittedAt = _clock.Now;
         }
     }
 
     /// <summary>The proposal is applied. Called before it is settled.</summary>
-    public void Applied(PendingRequest proposal)
+    public void Applied(IResultWaiter waiter)
     {
-        if (proposal.PostedAt != default)
+        if (waiter is PendingRequest proposal && proposal.PostedAt != default)
         {
             _observer.OnApplied(new ProposalTimes(
                 proposal.BegunAt.Since(proposal.PostedAt),

@@ -7,7 +7,7 @@ using Sampan.Raft;
 namespace Sampan.MultiRaft.Requests;
 
 /// <summary>The public handle of a group. Each call becomes a pending request, or joins a batch of reads.</summary>
-internal sealed class RaftGroup : IRaftGroup
+internal sealed class RaftGroup : IRaftGroup, IRunProposer
 {
     private readonly StoreOptions _options;
     private readonly GroupMailbox _mailbox;
@@ -53,6 +53,28 @@ internal sealed class RaftGroup : IRaftGroup
     public ValueTask<ApplyResult> ProposeAsync(
         ReadOnlyMemory<byte> command, ulong term, CancellationToken cancellation) =>
         PostProposal(command, term, cancellation);
+
+    /// <inheritdoc/>
+    public ValueTask ProposeAsync(CommandRun run)
+    {
+        for (var i = 0; i < run.Commands.Length; i++)
+        {
+            if (run.Commands[i].Length > _options.CommandBytesMax)
+            {
+                run.Refuse(i, RefuseSize(run.Commands[i].Length));
+            }
+        }
+
+        run.ThrowIfRefused();
+        var request = _pool.Rent();
+        request.Begin(RequestKind.Propose, Id, ReadOnlyMemory<byte>.Empty);
+        request.Run = new PendingRun(run);
+        request.Term = run.Term;
+        var token = request.Token;
+        _stages.Posted(request);
+        Post(request, CancellationToken.None);
+        return new ValueTask(request, token);
+    }
 
     /// <inheritdoc/>
     public ValueTask<ReadResult> ReadAsync(
@@ -147,10 +169,7 @@ internal sealed class RaftGroup : IRaftGroup
         var token = request.Token;
         if (command.Length > _options.CommandBytesMax)
         {
-            request.Refuse(new RaftException(
-                RaftErrorCode.TooLarge,
-                RequestOutcome.NotApplied,
-                $"command of {command.Length} bytes; at most {_options.CommandBytesMax} are allowed"));
+            request.Refuse(RefuseSize(command.Length));
         }
         else
         {
@@ -160,6 +179,11 @@ internal sealed class RaftGroup : IRaftGroup
 
         return new ValueTask<ApplyResult>(request, token);
     }
+
+    private RaftException RefuseSize(int bytes) => new(
+        RaftErrorCode.TooLarge,
+        RequestOutcome.NotApplied,
+        $"command of {bytes} bytes; at most {_options.CommandBytesMax} are allowed");
 
     private ValueTask PostControl(
         RequestKind kind, MembershipChange? change, ReplicaId target, CancellationToken cancellation)

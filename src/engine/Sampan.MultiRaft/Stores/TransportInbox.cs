@@ -142,6 +142,11 @@ internal sealed class TransportInbox : ITransportHandler
         var bytes = (long)HeaderBytes + (message.Forward?.Command.Length ?? 0)
             + (message.Forward?.Control?.Query?.Length ?? 0) + (message.Forward?.Result?.Answer?.Answer.Length ?? 0)
             + (message.Snapshot?.Bytes.Length ?? 0) + (message.Snapshot?.Manifest.Length ?? 0);
+        foreach (var command in message.Forward?.Run ?? [])
+        {
+            bytes += Entry.HeaderBytes + command.Length;
+        }
+
         foreach (var entry in message.Raft?.Entries ?? [])
         {
             bytes += entry.SizeBytes;

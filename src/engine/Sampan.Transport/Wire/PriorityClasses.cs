@@ -26,12 +26,16 @@ internal static class PriorityClasses
     {
         StoreMessageKind.Snapshot => Traffic.Snapshot,
         // In one order with proposals, because the leader accepts only rising sequence numbers.
-        StoreMessageKind.Forward or StoreMessageKind.Control or StoreMessageKind.Query => Traffic.Forward,
-        StoreMessageKind.ForwardAnswer or StoreMessageKind.ControlAnswer or StoreMessageKind.QueryAnswer =>
-            Traffic.Answer,
+        StoreMessageKind.Forward or StoreMessageKind.ForwardRun or StoreMessageKind.Control
+            or StoreMessageKind.Query => Traffic.Forward,
+        var kind when IsAnswer(kind) => Traffic.Answer,
         StoreMessageKind.Raft when message.Raft?.Kind == MessageKind.Append => Traffic.Append,
         _ => Traffic.Control,
     };
+
+    /// <summary>Whether messages of a kind answer a forwarded request.</summary>
+    public static bool IsAnswer(StoreMessageKind kind) => kind is StoreMessageKind.ForwardAnswer
+        or StoreMessageKind.RunRefusal or StoreMessageKind.ControlAnswer or StoreMessageKind.QueryAnswer;
 
     /// <summary>Returns the priority class of a kind of message.</summary>
     public static byte Of(Traffic traffic) => traffic switch

@@ -81,6 +81,9 @@ internal static class StoreMessageCodec
             case StoreMessageKind.Query or StoreMessageKind.QueryAnswer:
                 message = StoreMessage.Of(ReadForward(ref reader, kind, protocol >= Handshake.AddressProtocol));
                 break;
+            case StoreMessageKind.ForwardRun or StoreMessageKind.RunRefusal when protocol >= Handshake.RunProtocol:
+                message = StoreMessage.Of(ReadForward(ref reader, kind, hasTerm: true));
+                break;
             case StoreMessageKind.Snapshot when TryReadSnapshot(ref reader, out var snapshot):
                 if (snapshot.Kind == SnapshotFrameKind.Request && protocol < Handshake.AttachedProtocol)
                 {
@@ -138,6 +141,20 @@ internal static class StoreMessageCodec
         {
             ControlCodec.Write(writer, request);
         }
+        else if (forward.RefusedCommand is { } position)
+        {
+            writer.Byte((byte)forward.Refused);
+            writer.Int32(position);
+        }
+        else if (forward.Run is { } run)
+        {
+            writer.UInt64(forward.Term);
+            writer.Int32(run.Length);
+            foreach (var command in run)
+            {
+                writer.Bytes(command.Span);
+            }
+        }
         else if (forward.IsAnswer)
         {
             writer.LogId(forward.Accepted);
@@ -158,16 +175,20 @@ internal static class StoreMessageCodec
     {
         var isAnswer = kind == StoreMessageKind.ForwardAnswer;
         var isProposal = kind == StoreMessageKind.Forward;
+        var isBlame = kind == StoreMessageKind.RunRefusal;
+        var isRun = kind == StoreMessageKind.ForwardRun;
         var forward = new ForwardedProposal
         {
             Group = new GroupId(reader.UInt64()),
             Replica = new ReplicaId(reader.UInt64()),
             Origin = new Origin(new StoreId(reader.UInt64()), new BootId(reader.UInt64()), reader.UInt64()),
-            IsAnswer = isAnswer || kind is StoreMessageKind.ControlAnswer or StoreMessageKind.QueryAnswer,
+            IsAnswer = PriorityClasses.IsAnswer(kind),
             Accepted = isAnswer ? reader.LogId() : default,
-            Refused = isAnswer ? (RaftErrorCode)reader.Byte((byte)RaftErrorCode.NotLeader) : default,
-            Term = isProposal && hasTerm ? reader.UInt64() : 0,
+            Refused = isAnswer || isBlame ? (RaftErrorCode)reader.Byte((byte)RaftErrorCode.NotLeader) : default,
+            RefusedCommand = isBlame ? reader.Count(CommandRun.CommandsMax - 1) : null,
+            Term = (isProposal || isRun) && hasTerm ? reader.UInt64() : 0,
             Command = isProposal ? reader.Data() : default,
+            Run = isRun ? ReadRun(ref reader) : null,
             Control = kind == StoreMessageKind.Control ? ControlCodec.Read(ref reader)
                 : kind == StoreMessageKind.Query ? new ControlRequest { Query = reader.Data() }
                 : null,
@@ -181,6 +202,22 @@ internal static class StoreMessageCodec
         }
 
         return forward;
+    }
+
+    private static ReadOnlyMemory<byte>[] ReadRun(ref ByteReader reader)
+    {
+        var commands = new ReadOnlyMemory<byte>[reader.Count(CommandRun.CommandsMax)];
+        if (commands.Length == 0)
+        {
+            reader.Fail();
+        }
+
+        for (var i = 0; i < commands.Length; i++)
+        {
+            commands[i] = reader.Data();
+        }
+
+        return commands;
     }
 
     private static void WriteSnapshot(ByteWriter writer, SnapshotFrame frame)

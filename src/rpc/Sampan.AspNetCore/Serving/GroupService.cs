@@ -22,6 +22,15 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
         AnswerAsync(request.Group, context, ended => _requests.ProposeAsync(request, ended));
 
     /// <inheritdoc/>
+    public override Task ProposeRun(
+        RunRequest request, IServerStreamWriter<RunResponse> responseStream, ServerCallContext context) =>
+        AnswerAsync(request.Group, context, async ended =>
+        {
+            await _requests.ProposeAsync(request, part => responseStream.WriteAsync(part), ended).ConfigureAwait(false);
+            return true;
+        });
+
+    /// <inheritdoc/>
     public override Task<ReadResponse> Read(ReadRequest request, ServerCallContext context) =>
         AnswerAsync(request.Group, context, ended => _requests.ReadAsync(request, ended));
 

@@ -55,6 +55,7 @@ internal static class ProblemAnswers
         } => null,
         { Outcome: RequestOutcome.Unknown } => StatusCodes.Status504GatewayTimeout,
         { Code: RaftErrorCode.TooLarge } => StatusCodes.Status413PayloadTooLarge,
+        { Code: RaftErrorCode.IdConflict } => StatusCodes.Status422UnprocessableEntity,
         { Code: RaftErrorCode.InvalidChange or RaftErrorCode.BadTarget } => StatusCodes.Status409Conflict,
         _ => StatusCodes.Status503ServiceUnavailable,
     };

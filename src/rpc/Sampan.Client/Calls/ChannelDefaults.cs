@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Grpc.Net.Client;
 
 namespace Sampan.Calls;
@@ -46,11 +47,19 @@ internal static class ChannelDefaults
         options.ThrowOperationCanceledOnCancellation = false;
 
     /// <summary>Creates a channel. It connects with the first call, and again after the connection was lost.</summary>
-    public static GrpcChannel Create(string address, Action<GrpcChannelOptions>? configure)
+    public static GrpcChannel Create(string address, Action<GrpcChannelOptions>? configure) =>
+        Create(address, configure, out _);
+
+    /// <summary>The same. Also tells whether the channel can run code of the application for each call.</summary>
+    public static GrpcChannel Create(string address, Action<GrpcChannelOptions>? configure, out bool callsApplication)
     {
         var options = new GrpcChannelOptions();
         Apply(options);
         configure?.Invoke(options);
+        var hasCallCredentials = options.Credentials is { } credentials
+            && credentials != ChannelCredentials.Insecure && credentials != ChannelCredentials.SecureSsl;
+        callsApplication = hasCallCredentials || options.HttpClient is not null
+            || options.HttpHandler is not (null or SocketsHttpHandler or HttpClientHandler);
         ReportFailures(options);
         if (options is { HttpHandler: null, HttpClient: null })
         {

@@ -12,7 +12,7 @@ namespace Sampan.Calls;
 /// Carries requests to a group by gRPC. A request that certainly had no effect goes to the next endpoint at once. Any
 /// thread.
 /// </summary>
-internal sealed class GroupChannel : IGroupChannel
+internal sealed partial class GroupChannel : IGroupChannel
 {
     // A store can accept a request and then lose its connection to the others. So another store is asked in time.
     private const int AttemptsPerTimeout = 3;
@@ -41,6 +41,9 @@ internal sealed class GroupChannel : IGroupChannel
     /// understand.
     /// </summary>
     public Func<StoreEndpoint, RequestBatches>? Batches { get; init; }
+
+    /// <inheritdoc/>
+    public CallerContext Context { get; init; } = CallerContext.Traced;
 
     /// <summary>Returns how long one endpoint may take to answer.</summary>
     public static TimeSpan AttemptTimeoutOf(TimeSpan requestTimeout, int endpoints) =>

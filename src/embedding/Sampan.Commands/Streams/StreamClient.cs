@@ -1,0 +1,55 @@
+using Sampan.Json;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Sessions;
+
+namespace Sampan.Streams;
+
+/// <summary>Sends the typed commands of an application through a stream, and its queries. Any thread.</summary>
+internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandStream stream, LossPolicy? losses)
+    where TState : class, new()
+{
+    /// <summary>The stream.</summary>
+    public CommandStream Stream => stream;
+
+    /// <summary>
+    /// Proposes a command and returns its result. The command has its place in the stream before this returns.
+    /// </summary>
+    public ValueTask<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, CommandId? id, ulong? term, CancellationToken cancellation)
+    {
+        if (cancellation.IsCancellationRequested)
+        {
+            return ValueTask.FromCanceled<TResult>(cancellation);
+        }
+
+        Memory<byte> bytes;
+        try
+        {
+            bytes = commands.Encode(command, losses);
+            if (id is not null)
+            {
+                bytes = RequestFormat.AddId(bytes.Span, id, commands.HashOf(command));
+            }
+        }
+        catch (Exception thrown) when (UserCode.MayThrow(thrown))
+        {
+            return ValueTask.FromException<TResult>(thrown);
+        }
+
+        var call = new TypedCommand<TResult>(bytes, term, commands.Json);
+        stream.Add(call, cancellation);
+        return new ValueTask<TResult>(call, token: 0);
+    }
+
+    /// <summary>Sends a query and returns its answer.</summary>
+    public async ValueTask<TResult> ReadAsync<TResult>(
+        IQuery<TState, TResult> query, ReadConsistency consistency, CancellationToken cancellation)
+    {
+        var read = await stream.Retries.SendAsync(
+            (Stream: stream, Query: commands.Encode(query, losses), Consistency: consistency),
+            consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,
+            static (request, limit) => request.Stream.ReadAsync(request.Query, request.Consistency, limit),
+            cancellation).ConfigureAwait(false);
+        return ResultReader.Decode<TResult>(read.Answer, commands.Json);
+    }
+}

@@ -1,0 +1,120 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Sessions;
+using Sampan.Wire;
+
+namespace Sampan.Calls;
+
+/// <summary>Carries runs of commands.</summary>
+internal sealed partial class GroupChannel
+{
+    // A store of an earlier release is asked again after this time, because it may have been upgraded.
+    private static readonly TimeSpan _singlesTime = TimeSpan.FromSeconds(1);
+
+    /// <inheritdoc/>
+    public async ValueTask ProposeAsync(CommandRun run)
+    {
+        // The bytes are copied, because a canceled call may still read them.
+        var request = new RunRequest { Group = _group, Term = run.Term ?? 0 };
+        request.Commands.AddRange(run.Commands.Select(command => ByteString.CopyFrom(command.Span)));
+        var failure = await TryAllAsync(
+            async endpoint => new RunEnd(await SendAsync(endpoint, request, run).ConfigureAwait(false)),
+            hasEffect: true,
+            isSufficient: null).ConfigureAwait(false);
+        if (failure.Refusal is { } refusal)
+        {
+            throw refusal;
+        }
+
+        if (!run.NeedsSingleCommands)
+        {
+            return;
+        }
+
+        if (run.Term is not null)
+        {
+            // Single commands could overtake the run before this one, so the stream must first wait for that run.
+            throw new RaftException(
+                RaftErrorCode.LeaderChanged, RequestOutcome.NotApplied, "The store runs an earlier release.");
+        }
+
+        await SingleCommands.ProposeAsync(this, run).ConfigureAwait(false);
+    }
+
+    // Returns a failure after which no other endpoint may get the run, and throws other failures.
+    private async Task<RaftException?> SendAsync(StoreEndpoint endpoint, RunRequest request, CommandRun run)
+    {
+        if (endpoint.LackedRunsAt is > 0 and var at && _time.GetElapsedTime(at) < _singlesTime)
+        {
+            run.NeedsSingleCommands = true;
+            return null;
+        }
+
+        using var timeout = new CancellationTokenSource(_attemptTimeout, _time);
+        using var call = endpoint.Client.ProposeRun(request, endpoint.OptionsFor(timeout.Token));
+        try
+        {
+            await ReceiveAsync(call.ResponseStream, run, endpoint).ConfigureAwait(false);
+            Learn(endpoint, call.GetTrailers());
+            return null;
+        }
+        catch (RpcException exception) when (exception.StatusCode == StatusCode.Unimplemented)
+        {
+            endpoint.LackedRunsAt = _time.GetTimestamp();
+            run.NeedsSingleCommands = true;
+            return null;
+        }
+        catch (RpcException exception) when (timeout.IsCancellationRequested)
+        {
+            throw new RaftException(
+                RaftErrorCode.ConnectionLost,
+                RequestOutcome.Unknown,
+                $"{endpoint.Address} did not answer within {_attemptTimeout}.",
+                exception);
+        }
+        catch (RpcException exception)
+        {
+            Learn(endpoint, exception.Trailers);
+            var failure = CallFailures.Of(exception, endpoint.Address);
+
+            // The stream may have relied on the position of this attempt, so it must learn that the attempt has failed.
+            var isLast = run.Refusals is not null || run.WasPlaced;
+            return isLast && failure.Outcome == RequestOutcome.NotApplied ? failure : throw failure;
+        }
+    }
+
+    private static async Task ReceiveAsync(
+        IAsyncStreamReader<RunResponse> responses, CommandRun run, StoreEndpoint endpoint)
+    {
+        var count = 0;
+        while (await responses.MoveNext(CancellationToken.None).ConfigureAwait(false))
+        {
+            var response = responses.Current;
+            if (response.PlacedTerm != 0)
+            {
+                run.Place(response.PlacedTerm);
+            }
+
+            foreach (var (position, refusal) in response.Refusals)
+            {
+                run.Refuse(position, CallFailures.Of(refusal));
+            }
+
+            foreach (var result in response.Results)
+            {
+                run.Results[count++] = result.Memory;
+            }
+        }
+
+        if (count < run.Results.Length)
+        {
+            throw new RaftException(
+                RaftErrorCode.ConnectionLost,
+                RequestOutcome.Unknown,
+                $"{endpoint.Address} ended the call without an answer.");
+        }
+    }
+
+    private sealed record RunEnd(RaftException? Refusal);
+}
