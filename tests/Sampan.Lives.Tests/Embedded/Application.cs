@@ -79,7 +79,14 @@ internal sealed class Application(World world)
     {
         if (world.Choose(Members).Running is { } store)
         {
-            _ = WriteAsync(world.Choose(Groups.Values), store);
+            var receipts = world.Choose(Groups.Values);
+            _ = WriteAsync(
+                world.Choose<Func<SampanStore, Task>>(
+                [
+                    receipts.WriteAsync, receipts.WriteBurstAsync, receipts.WriteAndSettleAsync,
+                    receipts.WriteWithIdAsync,
+                ]),
+                store);
         }
 
         world.Plan(world.UpTo(0.5), KeepWriting);
@@ -151,11 +158,11 @@ internal sealed class Application(World world)
         }
     }
 
-    private async Task WriteAsync(Receipts receipts, SampanStore store)
+    private async Task WriteAsync(Func<SampanStore, Task> write, SampanStore store)
     {
         // An instance of an earlier version does not know the newest group.
         if (store.Find(new GroupId(Version)) is not null
-            && await Record.ExceptionAsync(() => receipts.WriteAsync(store)) is { } failure and not RaftException)
+            && await Record.ExceptionAsync(() => write(store)) is { } failure and not RaftException)
         {
             world.Fail($"A write has thrown: {failure}");
         }

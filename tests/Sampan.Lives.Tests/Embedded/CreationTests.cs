@@ -46,6 +46,29 @@ public sealed class CreationTests(Simulator simulator)
         });
 
     [Fact]
+    public Task A_store_stays_healthy_beside_the_group_of_another_version() => simulator.RunAsync(world =>
+    {
+        var cluster = Application.In(world);
+        new Operator(world, cluster).Found(members: 3);
+        cluster.Release();
+
+        // The versions are deployed and rolled back one store at a time, and each step waits for all stores.
+        foreach (var version in (ulong[])[2, 1, 2])
+        {
+            foreach (var member in cluster.Members)
+            {
+                member.Stop(isOrderly: true);
+                member.Start(cluster.SettingsOf(member), version);
+                world.Pass(TimeSpan.FromSeconds(10));
+                var staying = cluster.Members.Where(one => one.Running?.Find(new GroupId(2)) is null);
+                Assert.All(staying, one => world.Repeat("stay healthy", one.FindProblem));
+            }
+        }
+
+        cluster.AssertLikeNew();
+    });
+
+    [Fact]
     public Task A_founder_of_a_recovered_cluster_is_readmitted_with_its_settings() => simulator.RunAsync(world =>
     {
         var cluster = Application.In(world);

@@ -1,23 +1,29 @@
 using Sampan.Base;
+using Sampan.Io;
 using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
+using Sampan.Streams;
 using Sampan.Testing;
 
 namespace Sampan.Commands.Tests;
 
 /// <summary>Purpose: a caller gets the result of its command, and the command takes effect once.</summary>
-public sealed class CommandClientTests
+public abstract class CommandClientTests
 {
     private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly ManualTime _time = new();
     private readonly FakeGroup _group = new();
-    private readonly CommandClient<Bank> _client;
+    private readonly bool _isStream;
+    private readonly Caller _client;
 
-    public CommandClientTests() => _client = new CommandClient<Bank>(
-        TestMachine.Commands, _group, TimeSpan.FromSeconds(5), _time);
+    private CommandClientTests(bool isStream)
+    {
+        _isStream = isStream;
+        _client = NewCaller();
+    }
 
     [Fact]
     public async Task A_command_whose_answer_is_lost_takes_effect_once()
@@ -34,10 +40,10 @@ public sealed class CommandClientTests
         await RunAsync(ProposeAsync(5));
         _group.Machine = new TestMachine();
         _time.Advance(TimeSpan.FromSeconds(1));
-        var later = new CommandClient<Bank>(TestMachine.Commands, _group, TimeSpan.FromSeconds(5), _time);
+        var later = NewCaller();
         for (var total = 0; total < 22; total += 11)
         {
-            Assert.Equal(total + 1, await later.ProposeAsync(new Bank.Deposit("ann", 1), term: null, default));
+            Assert.Equal(total + 1, await later.ProposeAsync(new Bank.Deposit("ann", 1), null));
             Assert.Equal(total + 11, await ProposeAsync(10));
         }
     }
@@ -71,9 +77,7 @@ public sealed class CommandClientTests
     public async Task A_query_returns_its_answer()
     {
         await RunAsync(ProposeAsync(5));
-        var balance = _client.ReadAsync(
-            new Bank.Balance("ann"), ReadConsistency.Linearizable, CancellationToken.None).AsTask();
-        Assert.Equal(5, await RunAsync(balance));
+        Assert.Equal(5, await RunAsync(_client.ReadAsync().AsTask()));
     }
 
     [Fact]
@@ -133,13 +137,63 @@ public sealed class CommandClientTests
     }
 
     private Task<long> ProposeAsync(long amount, ulong? term = null) =>
-        _client.ProposeAsync(new Bank.Deposit("ann", amount), term, CancellationToken.None).AsTask();
+        _client.ProposeAsync(new Bank.Deposit("ann", amount), term).AsTask();
+
+    private Caller NewCaller()
+    {
+        var (limit, query) = (TimeSpan.FromSeconds(5), new Bank.Balance("ann"));
+        var single = new CommandClient<Bank>(TestMachine.Commands, _group, limit, _time);
+        var stream = new StreamClient<Bank>(
+            TestMachine.Commands,
+            new CommandStream(_group, new RequestRetries(limit, _time), new ThreadPoolCompletionQueue()),
+            losses: null);
+        return _isStream
+            ? new Caller(
+                (command, term) => stream.ProposeAsync(command, id: null, term, default),
+                () => stream.ReadAsync(query, ReadConsistency.Linearizable, default))
+            : new Caller(
+                (command, term) => single.ProposeAsync(command, term, default),
+                () => single.ReadAsync(query, ReadConsistency.Linearizable, default));
+    }
 
     private async Task<TResult> RunAsync<TResult>(Task<TResult> request)
     {
         await _time.AdvanceUntilAsync(request, _retryDelay);
         return await request;
     }
+
+    public sealed class OfSingleCommands() : CommandClientTests(isStream: false);
+
+    public sealed class OfAStream() : CommandClientTests(isStream: true)
+    {
+        [Fact]
+        public async Task A_read_settles_a_command_that_could_still_arrive()
+        {
+            await RunAsync(ProposeAsync(5));
+            _group.CommandsToLose = int.MaxValue;
+            var failure = await Assert.ThrowsAsync<RaftException>(() => RunAsync(ProposeAsync(1)));
+            Assert.Equal(RequestOutcome.Unknown, failure.Outcome);
+            _group.CommandsToLose = 0;
+
+            Assert.Equal(5, await RunAsync(_client.ReadAsync().AsTask()));
+
+            Assert.Equal(ResultKind.Forgotten, TestMachine.KindOf(_group.Machine.Apply(_group.LastLost)));
+            Assert.Equal(5, _group.Machine.State.Total);
+        }
+
+        [Fact]
+        public async Task A_caller_waits_for_room()
+        {
+            await RunAsync(ProposeAsync(5));
+            _group.Failure = new RaftException(RaftErrorCode.Busy, RequestOutcome.NotApplied, "the queue is full");
+            var failure = await Assert.ThrowsAsync<RaftException>(() => RunAsync(ProposeAsync(1)));
+            Assert.Equal((RaftErrorCode.TimedOut, RequestOutcome.NotApplied), (failure.Code, failure.Outcome));
+            Assert.EndsWith("the queue is full", failure.Message);
+        }
+    }
+
+    private sealed record Caller(
+        Func<Bank.Deposit, ulong?, ValueTask<long>> ProposeAsync, Func<ValueTask<long>> ReadAsync);
 
     private sealed class FakeGroup : IGroupChannel
     {
@@ -159,6 +213,8 @@ public sealed class CommandClientTests
 
         public int CommandsToLose { get; set; }
 
+        public byte[] LastLost { get; private set; } = [];
+
         public TimeSpan PauseAfterLoss { get; set; }
 
         public ulong Term { get; set; } = 1;
@@ -177,6 +233,7 @@ public sealed class CommandClientTests
 
                 if (CommandsToLose-- > 0)
                 {
+                    LastLost = command.ToArray();
                     throw Lost();
                 }
 

@@ -107,7 +107,8 @@ public sealed class ReplayTests
     }
 
     [Theory]
-    [InlineData("""{"Amount":1,"Tip":0}""", true, false)]
+    [InlineData("""{"Amount":1,"Tip":0}""", true, true)]
+    [InlineData("""{"Amount":1}""", true, false)]
     [InlineData("""{"Amount":1,"Tip":5}""", false, false)]
     [InlineData("""{"Amount":1,"Tip":5}""", true, true)]
     public void Data_that_only_other_members_read_is_a_doubt(string json, bool hasOtherMember, bool doubts)

@@ -65,6 +65,32 @@ public sealed class ShapeTests
     }
 
     [Fact]
+    public void Zero_false_and_null_are_data_unless_they_are_the_initial_value()
+    {
+        Assert.Equal("""{"Value":{"Key":"a"}}""", Fit<Optional, Entry>(new("a")));
+        Assert.Equal("$.Value.Limit", Fit<Optional, Entry>(new("a", Limit: 0)));
+        Assert.Equal("$.Value.Notify", Fit<Optional, Entry>(new("a", Notify: false)));
+        Assert.Equal("$.Value.Note", Fit<Optional, Entry>(new("a", Note: null)));
+    }
+
+    [Theory]
+    [InlineData("""{"Key":"a","Notify":true,"Limit":null}""", null)]
+    [InlineData("""{"Key":"a","Notify":false}""", "$.Value.Notify")]
+    [InlineData("""{"Key":"a","Limit":0}""", "$.Value.Limit")]
+    public void The_property_of_a_later_client_is_judged_by_the_member_that_has_it(string value, string? unread)
+    {
+        var fit = new ShapeFit(
+            SetOf<Entry>().Find("put"u8, isCommand: true)!, Encoding.UTF8.GetBytes($$"""{"Value":{{value}}}"""));
+
+        Assert.Equal(unread, fit.FindUnread(CommandShape.Parse(SetOf<Optional>().CommandShapes.Single())));
+        Assert.Equal(unread, fit.Foreign);
+    }
+
+    [Fact]
+    public void Raw_JSON_can_have_a_property_twice() =>
+        AssertFits<JsonElement, JsonElement>(JsonElement.Parse("""{"a":1,"a":2}"""));
+
+    [Fact]
     public void A_property_that_the_other_version_ignores_keeps_or_computes_is_told_apart()
     {
         AssertFits<Expiring, Retired>(new("a", 600));
@@ -121,7 +147,8 @@ public sealed class ShapeTests
 
     [Fact]
     public void The_text_of_a_shape_stays_readable_for_other_releases() => Assert.Equal(
-        "put\0" + """[{"Kind":"any"},{"Kind":"class","Properties":{"Value":2}},{"Kind":"list","Element":3},"""
+        "put\0" + """[{"Kind":"any"},{"Kind":"class","Properties":{"Value":2},"Initial":{"Value":"null"}},"""
+        + """{"Kind":"list","Element":3},"""
         + """{"Kind":"enum","IsValueType":true,"Members":{"Card":0,"Cash":1},"ReadsNames":true}]""",
         SetOf<Short[]>().CommandShapes.Single());
 
@@ -162,6 +189,8 @@ public sealed class ShapeTests
     {
         public string[] Tags { get; init; } = [];
     }
+
+    private sealed record Optional(string Key, int? Limit = null, bool Notify = true, string? Note = "none");
 
     private sealed record Retired(string Key)
     {

@@ -138,6 +138,25 @@ public sealed class StateGuardTests
     }
 
     [Fact]
+    public void Zero_and_false_are_data_if_the_initial_value_is_another()
+    {
+        var rules = new GuardRules { Defaults = ReleaseDefaults.Release03 };
+        Assert.Empty(ReportsOf<Card>(SnapshotOf(new LaterCard("ann") { Number = 1 }), rules));
+        LaterCard[] changed = [new("ann", IsActive: false) { Number = 1 }, new("ann", Limit: 0) { Number = 1 }];
+        foreach (var card in changed)
+        {
+            Assert.Throws<InvalidDataException>(() => ReportsOf<Card>(SnapshotOf(card), rules));
+        }
+    }
+
+    [Fact]
+    public void A_new_and_a_retired_property_are_no_rename_while_nothing_is_lost()
+    {
+        var rules = new GuardRules { Defaults = ReleaseDefaults.Release03 };
+        Assert.Empty(ReportsOf<ColoredCard>(SnapshotOf(new LaterCard("ann") { Number = 1 }), rules));
+    }
+
+    [Fact]
     public void A_check_measures_the_objects_of_the_state()
     {
         var replica = new GuardedReplica<Of<Dictionary<string, Named>>>(new());
@@ -228,6 +247,7 @@ public sealed class StateGuardTests
     [Theory]
     [InlineData("state-history-1.txt")]
     [InlineData("state-notes-1.txt")]
+    [InlineData("state-notes-1-initial-values.txt")]
     [InlineData("state-notes-2.txt")]
     public void A_stored_snapshot_restores_the_free_slot_of_a_dictionary(string name)
     {
@@ -236,7 +256,7 @@ public sealed class StateGuardTests
         var replica = new GuardedReplica<Of<Dictionary<string, int>>>(
             new CommandSet<Of<Dictionary<string, int>>>().Command<Remove>("step"));
         replica.Machine.Install(new MemorySnapshot(new FrozenFiles([.. files])));
-        Assert.Equal(LinesOf("state-notes-1.txt"), replica.Snapshot().Contents);
+        Assert.Equal(LinesOf("state-notes-1-initial-values.txt"), replica.Snapshot().Contents);
         replica.State.Value["c"] = 1;
         Assert.Equal("""{"Value":{"c":1,"b":1}}""", replica.Json);
 
@@ -369,5 +389,17 @@ public sealed class StateGuardTests
     private sealed record Preset(int Limit = 5)
     {
         public List<string> Tags { get; init; } = ["a"];
+    }
+
+    private sealed record Card(string Owner, int Number);
+
+    private sealed record ColoredCard(string Owner, int Number, string? Color = null);
+
+    // No object of it can be read from an empty one.
+    private sealed record LaterCard(string Owner, bool IsActive = true, int? Limit = null)
+    {
+        public string Owner { get; } = Owner ?? throw new ArgumentNullException(nameof(Owner));
+
+        public required int Number { get; init; }
     }
 }

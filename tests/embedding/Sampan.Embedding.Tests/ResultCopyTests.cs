@@ -77,6 +77,7 @@ public sealed class ResultCopyTests
         AssertIsShared(numbers.ToImmutableList());
         AssertIsShared(numbers.ToImmutableSortedDictionary(number => number, _ => new ReadOnlyMemory<byte>([1])));
         AssertIsShared(numbers.ToFrozenSet());
+        AssertIsShared(numbers.Select(IPayment (number) => new Cash(number)).ToImmutableList());
 
         static void AssertIsShared<T>(T value)
             where T : class
@@ -129,11 +130,21 @@ public sealed class ResultCopyTests
     // A label is not sealed, as most records are not.
     internal sealed record Unused() : Label("", [], []);
 
+    [JsonDerivedType(typeof(Cash), "cash")]
+    internal interface IPayment
+    {
+        int Amount { get; }
+    }
+
+    internal sealed record Cash(int Amount) : IPayment;
+
     internal sealed class Bank
     {
         public List<Account> Accounts { get; } = [];
 
         public ImmutableDictionary<string, Label> Labels { get; set; } = [];
+
+        public ImmutableList<IPayment> Payments { get; set; } = [];
 
         public Node Root { get; } = new();
     }

@@ -26,15 +26,19 @@ internal sealed class JsonScan
     public (string Name, string? Added)? Unknown { get; private set; }
 
     /// <summary>
-    /// Whether an unknown property has a value other than null, 0, false, an empty or an initial one.
+    /// Whether an unknown property has another value than its initial one. If that was not recorded, null, 0, false
+    /// and empty values count as initial. Empty values also do if the initial value is null.
     /// </summary>
     public bool HasUnknownData { get; private set; }
+
+    /// <summary>Whether each unknown property is recorded to have its initial value.</summary>
+    public bool DropsOnlyInitialValues { get; private set; }
 
     /// <summary>Whether an object lacks a property that its class always writes.</summary>
     public bool LacksProperty { get; private set; }
 
     /// <summary>The <see cref="InitialValues"/> of the version that has written the JSON.</summary>
-    public IReadOnlySet<ulong>? Initial { get; init; }
+    public InitialValues? Initial { get; init; }
 
     /// <summary>The memory that the objects of the value need, by the layout of a 64-bit process.</summary>
     public long ObjectBytes { get; private set; }
@@ -48,6 +52,7 @@ internal sealed class JsonScan
     public StateDigest Run(ReadOnlySequence<byte> json, bool omitsAbsent = false)
     {
         (Unknown, HasUnknownData, LacksProperty) = (null, false, false);
+        DropsOnlyInitialValues = true;
         ObjectBytes = 0;
         _columns.ForEach(column => (column.Sum, column.IsMet) = (0, false));
         var reader = JsonImage.ReaderOf(json);
@@ -75,7 +80,8 @@ internal sealed class JsonScan
         return isDefault || isEmpty ? 0 : hash;
     }
 
-    private static ReadOnlySpan<byte> TextOf(scoped ref Utf8JsonReader reader) =>
+    /// <summary>Returns the bytes of the current token.</summary>
+    public static ReadOnlySpan<byte> TextOf(scoped ref Utf8JsonReader reader) =>
         reader.HasValueSequence ? reader.ValueSequence.ToArray() : reader.ValueSpan;
 
     private static long LengthOf(ref Utf8JsonReader reader) =>
@@ -228,7 +234,7 @@ internal sealed class JsonScan
             {
                 Visit(ref reader, values, Hash64.Join(place, property.Id));
             }
-            else if (IsData(SkipData(ref reader), name) && !HasUnknownData)
+            else if (SkipUnread(ref reader, column, name) && !HasUnknownData)
             {
                 // The first property with data is the one to report.
                 (HasUnknownData, unknown, Unknown) = (true, name, Unknown?.Added is null ? null : Unknown);
@@ -244,8 +250,29 @@ internal sealed class JsonScan
         }
     }
 
-    private bool IsData(ulong value, string? name) =>
-        value != 0 && name is not null && Initial?.Contains(InitialValues.IdOf(name, value)) != true;
+    // Returns whether the value is data. A property without a name is ignored on purpose.
+    private bool SkipUnread(ref Utf8JsonReader reader, JsonColumn owner, string? name)
+    {
+        var start = reader;
+        var value = InitialValues.SkipValue(ref reader);
+        if (name is null)
+        {
+            return false;
+        }
+
+        var isInitial = Initial?.IsInitial(owner.Info, name, value);
+        DropsOnlyInitialValues &= isInitial == true;
+
+        // An application can delete a property that was never set, or set only to empty texts and collections.
+        var isScalar = start.TokenType is JsonTokenType.Number or JsonTokenType.False;
+        var replacesNull = !isScalar && Initial?.IsInitial(owner.Info, name, InitialValues.Null) == true;
+        if (isInitial is null || replacesNull)
+        {
+            return SkipData(ref start) != 0;
+        }
+
+        return !isInitial.Value;
+    }
 
     private void NoteUnknown(JsonColumn column, string name, long number)
     {

@@ -11,6 +11,7 @@ namespace Sampan.Shapes;
 internal sealed class CommandShape
 {
     private const char Separator = '\0';
+    private const int InitialLengthMax = 64;
 
     private readonly List<TypeShape> _types;
 
@@ -97,6 +98,7 @@ internal sealed class CommandShape
             one => one.Name,
             one => one is { Get: not null, CustomConverter: null } ? positionOf(one.PropertyType) : 0,
             StringComparer.Ordinal);
+        shape.Initial = FindConstants(info);
         string[] required = [.. info.Properties.Where(one => one.IsRequired).Select(one => one.Name)];
         shape.Required = required.Length > 0 ? required : null;
         shape.KeepsUnknown = info.Properties.Any(one => one.IsExtensionData);
@@ -105,6 +107,14 @@ internal sealed class CommandShape
             .DistinctBy(one => $"{one.TypeDiscriminator}", StringComparer.Ordinal)
             .ToDictionary(
                 one => $"{one.TypeDiscriminator}", one => positionOf(one.DerivedType), StringComparer.Ordinal);
+    }
+
+    // A new ID or the time would give each process another shape.
+    private static Dictionary<string, string>? FindConstants(JsonTypeInfo info)
+    {
+        var again = InitialValues.Find(info) ?? [];
+        return InitialValues.Find(info)?.Intersect(again).Where(one => one.Value.Length <= InitialLengthMax)
+            .ToDictionary(StringComparer.Ordinal);
     }
 
     private static void DescribeEnum(TypeShape shape, JsonTypeInfo info)

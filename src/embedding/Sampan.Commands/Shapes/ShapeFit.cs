@@ -11,8 +11,7 @@ namespace Sampan.Shapes;
 /// </summary>
 internal sealed class ShapeFit(StoredType type, ReadOnlyMemory<byte> json)
 {
-    private readonly JsonNode? _root =
-        JsonNode.Parse(json.Span, documentOptions: new() { AllowDuplicateProperties = false });
+    private readonly JsonNode? _root = JsonNode.Parse(json.Span);
     private CommandShape _other = type.Shape;
 
     /// <summary>Whether a property has been removed.</summary>
@@ -30,8 +29,16 @@ internal sealed class ShapeFit(StoredType type, ReadOnlyMemory<byte> json)
     public string? FindUnread(CommandShape other)
     {
         _other = other;
-        var path = Visit(_root, type.Shape.Root, other.Root, "$") ?? (HasRemoved ? FindLost() : null);
-        return path is null ? null : StoredJson.Clean(path);
+        try
+        {
+            var path = Visit(_root, type.Shape.Root, other.Root, "$") ?? (HasRemoved ? FindLost() : null);
+            return path is null ? null : StoredJson.Clean(path);
+        }
+        catch (ArgumentException)
+        {
+            // A node reads its properties when it is visited, so the content of a JsonElement can have any.
+            return "an object that has a property twice";
+        }
     }
 
     private static bool HasData(JsonNode? value)
@@ -40,15 +47,36 @@ internal sealed class ShapeFit(StoredType type, ReadOnlyMemory<byte> json)
         return reader.Read() && JsonScan.SkipData(ref reader) != 0;
     }
 
+    private static bool IsInitial(JsonNode? value, string name, TypeShape owner) =>
+        owner.Initial?.GetValueOrDefault(name) is { } initial
+            && JsonNode.DeepEquals(value, JsonNode.Parse(initial));
+
+    private static string? FindDifference(JsonNode? one, JsonNode? other, string path)
+    {
+        if (JsonNode.DeepEquals(one, other))
+        {
+            return null;
+        }
+
+        var inner = (one, other) switch
+        {
+            (JsonObject left, JsonObject right) => left.Select(property =>
+                FindDifference(property.Value, right[property.Key], $"{path}.{property.Key}")),
+            (JsonArray left, JsonArray right) => left.Zip(right, (a, b) => FindDifference(a, b, $"{path}[*]")),
+            _ => [],
+        };
+        return inner.FirstOrDefault(found => found is not null) ?? path;
+    }
+
     // A removed property loses nothing if this version gives it the same value when it is absent.
     private string? FindLost()
     {
-        var (scan, path) = (new JsonScan(type.Json), default(string));
-        var thrown = UserCode.Try(() => path = DigestOf(json.Span).FindDifference(DigestOf(Json).Bytes.Span));
+        string? path = null;
+        var thrown = UserCode.Try(() => path = FindDifference(Reread(json.Span), Reread(Json), "$"));
         return thrown is null ? path : "a required property";
 
-        StateDigest DigestOf(ReadOnlySpan<byte> bytes) =>
-            scan.Run(new(JsonSerializer.SerializeToUtf8Bytes(JsonSerializer.Deserialize(bytes, type.Json), type.Json)));
+        JsonNode? Reread(ReadOnlySpan<byte> bytes) =>
+            JsonSerializer.SerializeToNode(JsonSerializer.Deserialize(bytes, type.Json), type.Json);
     }
 
     private string? Visit(JsonNode? node, TypeShape own, TypeShape other, string path) => (node, other.Kind) switch
@@ -120,13 +148,15 @@ internal sealed class ShapeFit(StoredType type, ReadOnlyMemory<byte> json)
         }
 
         // A caller from outside the process can have a later version than this store.
-        if (ownType is null && HasData(value[name]))
+        if (ownType is null && otherType is not null && !IsInitial(value[name], name, other))
+        {
+            Foreign = StoredJson.Clean(path);
+            return path;
+        }
+
+        if (ownType is null && otherType is null && HasData(value[name]))
         {
             Foreign ??= StoredJson.Clean(path);
-            if (otherType is not null)
-            {
-                return path;
-            }
         }
 
         HasRemoved |= value.Remove(name);

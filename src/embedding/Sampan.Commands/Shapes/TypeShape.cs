@@ -26,6 +26,9 @@ internal sealed record TypeShape
     /// <summary>The properties of a class that it reads, or ignores on purpose.</summary>
     public Dictionary<string, int>? Properties { get; set; }
 
+    /// <summary>The JSON of the values that a class gives absent properties, if it is short and constant.</summary>
+    public Dictionary<string, string>? Initial { get; set; }
+
     /// <summary>The properties that must be present.</summary>
     public string[]? Required { get; set; }
 

@@ -193,9 +193,20 @@ internal sealed partial class CommandStream
 
     private void Send(Flight flight) => RunAs(flight.Calls[0], () =>
     {
-        // The answer never continues on this thread, which can belong to a caller.
+        // No other caller may continue on this thread, which can belong to a caller.
         var attempt = StartAsync(flight.Run).ConfigureAwait(false).GetAwaiter();
-        attempt.UnsafeOnCompleted(() => End(flight, UserCode.Try(attempt.GetResult)));
+        if (attempt.IsCompleted)
+        {
+            End(flight, UserCode.Try(attempt.GetResult));
+            _completions.Enqueue(_advance);
+            return;
+        }
+
+        attempt.UnsafeOnCompleted(() =>
+        {
+            End(flight, UserCode.Try(attempt.GetResult));
+            Advance(mayRunCaller: true);
+        });
     });
 
     private ValueTask StartAsync(CommandRun run)
@@ -247,8 +258,6 @@ internal sealed partial class CommandStream
         {
             _ = FindResultsAsync(flight, failure);
         }
-
-        Advance(mayRunCaller: true);
     }
 
     private async Task PauseAsync()

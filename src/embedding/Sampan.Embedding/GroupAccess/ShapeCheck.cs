@@ -50,14 +50,16 @@ internal sealed class ShapeCheck(StoreHost host, LossPolicy losses)
         }
 
         var json = RequestFormat.JsonOf(command);
+        foreach (var (store, text) in isRemote && others.Length > 1 ? others : [])
+        {
+            // Each member judges the properties of a later client before the shape of another member removes them.
+            Compare(Parse(type, json), store, text);
+        }
+
         var fit = Parse(type, json);
         foreach (var (store, text) in others)
         {
-            if (fit.FindUnread(ShapeOf(store, type, text)) is { } path)
-            {
-                throw Refuse(
-                    string.Equals(path, fit.Foreign, StringComparison.Ordinal) ? host.Self : store, type, path);
-            }
+            Compare(fit, store, text);
         }
 
         if (isRemote)
@@ -66,6 +68,15 @@ internal sealed class ShapeCheck(StoreHost host, LossPolicy losses)
         }
 
         return fit.HasRemoved ? (byte[])[.. command.Span[..^json.Length], .. fit.Json] : command;
+
+        void Compare(ShapeFit value, StoreId store, string text)
+        {
+            if (value.FindUnread(ShapeOf(store, type, text)) is { } path)
+            {
+                var isOwnLack = string.Equals(path, value.Foreign, StringComparison.Ordinal);
+                throw Refuse(isOwnLack ? host.Self : store, type, path);
+            }
+        }
     }
 
     /// <inheritdoc cref="ICommandShapes.ObjectionTo"/>

@@ -88,7 +88,9 @@ internal sealed class StateTypes
 
         if (type.IsInterface || type == typeof(object))
         {
-            return ResultType.IsComparer(type);
+            var named = _declared.Contains(type) ? DerivedOf(type).ToArray() : [];
+            return ResultType.IsComparer(type)
+                || (named.Length > 0 && (!open.Add(type) || named.All(one => IsConstant(one, isElement, open))));
         }
 
         var (result, derived) = (ResultType.Of(type), DerivedOf(type).ToArray());

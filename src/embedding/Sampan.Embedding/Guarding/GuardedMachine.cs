@@ -257,7 +257,9 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
 
         var scan = _scans.GetValueOrDefault(type) ?? (_scans[type] = new JsonScan(type.Json));
         scan.Run(new(RequestFormat.JsonOf(entry.Payload)));
-        if (mayLose && scan is { Unknown: not null, HasUnknownData: true })
+
+        // A sender that knew this store has removed the properties with initial values, so any value can be data.
+        if (mayLose && scan.Unknown is not null)
         {
             _trust.Raise(TrustEvent.Found, Doubts.ReadInPart);
         }

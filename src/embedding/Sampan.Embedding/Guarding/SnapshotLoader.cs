@@ -93,7 +93,7 @@ internal sealed class SnapshotLoader<TState>(
 
     private StateDigest Scan(ReadOnlySequence<byte> json, SnapshotNotes notes, bool hasHistory)
     {
-        var scan = new JsonScan(commands.StateJson) { Initial = InitialValues.Decode(notes.Types.Span) };
+        var scan = new JsonScan(commands.StateJson) { Initial = new InitialValues(notes.Types.Span) };
         var digest = keeper.DigestOf(json, scan, omitsAbsent: true);
         IsOutdated = scan.LacksProperty || scan.Unknown is not null;
         if (EnumTable.FindShift(notes.Types.Span, scan) is { } shift)
@@ -101,7 +101,7 @@ internal sealed class SnapshotLoader<TState>(
             Refuse(shift, "Give the members of the enum their earlier numbers.", isRefused: true);
         }
 
-        if (scan.Unknown is var (name, added) && (added is not null || scan.HasUnknownData))
+        if (scan.Unknown is var (name, added) && (added is null ? scan.HasUnknownData : !scan.DropsOnlyInitialValues))
         {
             Refuse(
                 added is null

@@ -25,9 +25,10 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
             return HealthCheckResult.Unhealthy("the store has not started or is stopped");
         }
 
-        // The deletion of a tenant's group is no failure.
-        var groups = store.Raft.List().Select(group => group.Status)
-            .Where(group => !group.IsRemoved || !IsTenant(group)).ToArray();
+        // The deletion of a tenant's group is no failure. Neither is the group of another version of the application,
+        // which this store gets during a deployment, and keeps after a rollback.
+        var all = store.Raft.List().Select(group => group.Status).ToLookup(group => IsDeclared(group.Group));
+        var groups = all[true].Where(group => !group.IsRemoved || !IsTenant(group)).ToArray();
         var stopped = groups.Select(group => (Group: group, Reason: store.FailureOf(group)))
             .Where(one => one.Reason is not null).OrderBy(one => IsTenant(one.Group))
             .Select(
@@ -42,7 +43,12 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
             .Where(group => !IsTenant(group) || !store.Presence.HasFailedElsewhere(group.Group)).ToArray();
         var added = await AddedGroups.FindAsync(store, working, cancellationToken).ConfigureAwait(false);
         var waiting = added.Length == 0 ? null : $"{added.Length} new ones wait until more stores are upgraded";
-        var notes = new[] { waiting, stopped.FirstOrDefault().Text ?? store.Guards.Problems.FirstOrDefault().Text };
+        var foreign = all[false].Select(group => $"group {group.Group} waits for a version that declares it");
+        string?[] notes =
+        [
+            waiting, foreign.FirstOrDefault(),
+            stopped.FirstOrDefault().Text ?? store.Guards.Problems.FirstOrDefault().Text,
+        ];
         return FindDegradation(groups, [.. working.ExceptBy(added, group => group.Group)], added)
             ?? await FindLateAsync(working).WaitAsync(cancellationToken).ConfigureAwait(false)
             ?? HealthCheckResult.Healthy(string.Join(
@@ -71,7 +77,7 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
                 data: _unready);
         }
 
-        if (store.Presence.Lacking.ToArray() is [var lacking, ..] all)
+        if (store.Presence.Lacking.Where(IsDeclared).ToArray() is [var lacking, ..] all)
         {
             return HealthCheckResult.Degraded(
                 $"this store is a member of {all.Length} groups that do not run on it, such as group {lacking}: run "
@@ -102,6 +108,8 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
             ? HealthCheckResult.Degraded(
                 $"group {late} is still catching up on this store", data: hasServed ? null : _unready)
             : null;
+
+    private bool IsDeclared(GroupId group) => store.Find(group) is not null;
 
     private bool IsTenant(GroupStatus group) => store.Find(group.Group) is { IsDynamic: true } range
         && (range.IsOfApplication || group.IsRemoved);

@@ -1,0 +1,118 @@
+using Sampan.Json;
+using Sampan.Sessions;
+using Sampan.TestSupport;
+
+namespace Sampan.Commands.Tests;
+
+/// <summary>Purpose: a command with an ID takes effect once within its retention, whoever sends it.</summary>
+public sealed class CommandIdTests
+{
+    private static readonly CommandId _order = new("order-1", TimeSpan.FromDays(1));
+
+    private readonly TestMachine _group = new();
+
+    [Fact]
+    public void Another_session_gets_the_first_result_until_the_retention_ends()
+    {
+        var first = Send(5, _order).ToArray();
+        Send(1, id: null);
+        _group.TimeTicks += _order.Retention.Ticks;
+        Assert.Equal(first, Send(5, _order).ToArray());
+        Assert.Equal(6, _group.State.Total);
+
+        _group.TimeTicks++;
+        Send(5, _order);
+        Assert.Equal(11, _group.State.Total);
+    }
+
+    [Fact]
+    public void Other_content_is_refused_and_a_refusal_is_remembered()
+    {
+        Assert.Equal(ResultKind.Refused, TestMachine.KindOf(Send(-5, _order)));
+        Send(10, id: null);
+        Assert.Equal(ResultKind.Refused, TestMachine.KindOf(Send(-5, _order)));
+        Assert.Equal(ResultKind.IdConflict, TestMachine.KindOf(Send(5, _order)));
+        Assert.Equal(10, _group.State.Total);
+    }
+
+    [Fact]
+    public void A_full_table_refuses_only_new_IDs_until_some_expire()
+    {
+        var table = new CommandIdTable();
+        var (known, next) = (new IdClaim("known", 10, Hash: 1), new IdClaim("next", 10, Hash: 1));
+        var result = new byte[CommandIdTable.BytesMax / 64];
+        for (var i = 0; i < 64; i++)
+        {
+            table.Add(i == 0 ? known : known with { Id = $"{i}" }, result, timeTicks: i);
+        }
+
+        Assert.Same(result, table.FindResult(known));
+        Assert.Equal(ResultKind.IdsFull, TestMachine.KindOf(table.FindResult(next)));
+        table.EndOld(timeTicks: 11);
+        Assert.Null(table.FindResult(next));
+    }
+
+    [Fact]
+    public void The_stored_format_keeps_the_IDs_and_begins_with_the_first_one()
+    {
+        Send(1, id: null);
+        Assert.Equal(1, _group.Machine.Sessions.Encode()[0]);
+        var first = Send(5, _order).ToArray();
+        var path = Path.Combine(RepositoryRoot.Path, "tests/compatibility/sessions-2.txt");
+        var stored = Convert.FromHexString(File.ReadAllText(path).Trim());
+        Assert.Equal(stored, _group.Machine.Sessions.Encode());
+
+        var restored = new SessionTable();
+        restored.Decode(stored);
+        Assert.Equal(first, restored.Ids?.FindResult(RequestFormat.ReadId(Encode(5, _order))!.Value));
+        Assert.Equal(stored, restored.Encode());
+        Assert.Throws<InvalidDataException>(() => restored.Decode(stored.AsSpan(0, 20)));
+    }
+
+    [Fact]
+    public void A_retry_of_another_version_has_the_same_content()
+    {
+        var earlier = HashOf(new Earlier("ann", new() { ["a"] = 1, ["b"] = 0 }));
+        Assert.Equal(earlier, HashOf(new Later(new() { ["b"] = 0, ["a"] = 1 }, "ann")));
+        Assert.NotEqual(earlier, HashOf(new Later(new() { ["a"] = 1 }, "ann")));
+        Assert.NotEqual(earlier, HashOf(new Later(new() { ["a"] = 1, ["b"] = 0 }, "ann", Limit: 0)));
+        Assert.NotEqual(earlier, HashOf(new Later(new() { ["a"] = 1, ["b"] = 0 }, "ann", Tip: 1)));
+
+        static UInt128 HashOf<T>(T command)
+            where T : IStateCommand<Bank> => new CommandSet<Bank>().Command<T>("pay").HashOf(command);
+    }
+
+    [Theory]
+    [InlineData("", 60, "The command ID has 0 bytes; it must have 1 to 255")]
+    [InlineData("a", 0, "must be from a second to 365 days")]
+    [InlineData("a", 400 * 86_400, "must be from a second to 365 days")]
+    public void A_wrong_ID_is_refused(string value, int seconds, string message) => Assert.Contains(
+        message, Assert.ThrowsAny<ArgumentException>(() => new CommandId(value, TimeSpan.FromSeconds(seconds))).Message);
+
+    private static byte[] Encode(long amount, CommandId? id)
+    {
+        var command = new Bank.Deposit("ann", amount);
+        var bytes = TestMachine.Commands.Encode(command).ToArray();
+        return id is null ? bytes : RequestFormat.AddId(bytes, id, TestMachine.Commands.HashOf(command));
+    }
+
+    private ReadOnlyMemory<byte> Send(long amount, CommandId? id)
+    {
+        var entry = Encode(amount, id);
+        RequestFormat.Place(entry, new SessionPosition(_group.Open(), 1, 1));
+        Assert.Null(RequestCheck.ObjectionTo(TestMachine.Commands, entry, isCommand: true, takesIds: true));
+        Assert.Equal(id is null, RequestCheck.ObjectionTo(TestMachine.Commands, entry, isCommand: true) is null);
+        return _group.Apply(entry);
+    }
+
+    private sealed record Earlier(string Owner, Dictionary<string, int> Items) : ICommand<Bank, int>
+    {
+        public int Apply(Bank state, CommandContext context) => 0;
+    }
+
+    private sealed record Later(Dictionary<string, int> Items, string Owner, int Tip = 0, int? Limit = null)
+        : ICommand<Bank, int>
+    {
+        public int Apply(Bank state, CommandContext context) => 0;
+    }
+}
