@@ -179,6 +179,9 @@ public sealed class MultiRaftStore : IGroupDirectory
     /// <inheritdoc cref="StoreWorkers.AskLearners"/>
     internal void AskLearnersWith(Func<GroupId, StoreId[], Task<ServingAnswer>> ask) => _workers.AskLearners = ask;
 
+    /// <inheritdoc cref="GroupTable.Revision"/>
+    internal long GroupsRevision => _table.Revision;
+
     /// <inheritdoc cref="Peers.PeerView.OtherCommands"/>
     internal IReadOnlyDictionary<StoreId, IReadOnlyList<CommandNames>> OtherCommands =>
         _workers.Membership.View.OtherCommands;

@@ -70,6 +70,9 @@ public sealed class BuiltStore : IDisposable
     /// <inheritdoc cref="MultiRaftStore.AskLearnersWith"/>
     internal void AskLearnersWith(Func<GroupId, StoreId[], Task<ServingAnswer>> ask) => _store.AskLearnersWith(ask);
 
+    /// <inheritdoc cref="MultiRaftStore.GroupsRevision"/>
+    internal long GroupsRevision => _store.GroupsRevision;
+
     /// <inheritdoc cref="MultiRaftStore.OtherCommands"/>
     internal IReadOnlyDictionary<StoreId, IReadOnlyList<CommandNames>> OtherCommands => _store.OtherCommands;
 

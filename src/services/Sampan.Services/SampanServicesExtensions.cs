@@ -145,13 +145,25 @@ public static class SampanServicesExtensions
 
     // The documents override files, and the environment variables of one instance override the documents.
     private static void AddDocuments(
-        IConfigurationBuilder configuration, string[] documents, Action<SampanConfigurationOptions> configure)
+        IConfigurationManager configuration, string[] documents, Action<SampanConfigurationOptions> configure)
     {
         var source = new ConfigurationBuilder()
             .AddSampanConfiguration(string.Empty, documents, configure).Sources.Single();
         var variables = configuration.Sources.LastOrDefault(
             other => other is EnvironmentVariablesConfigurationSource { Prefix: null or "" });
         var index = variables is null ? configuration.Sources.Count : configuration.Sources.IndexOf(variables);
+
+        // The insertion creates all providers again, which discards the values that code has assigned.
+        var before = configuration.AsEnumerable().Where(setting => setting.Value is not null).ToArray();
         configuration.Sources.Insert(index, source);
+        var stored = (configuration as IConfigurationRoot)?.Providers.ElementAt(index);
+        foreach (var (key, value) in before)
+        {
+            if (!string.Equals(configuration[key], value, StringComparison.Ordinal)
+                && stored?.TryGet(key, out _) != true)
+            {
+                configuration[key] = value;
+            }
+        }
     }
 }

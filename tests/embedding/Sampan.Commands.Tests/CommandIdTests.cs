@@ -59,12 +59,14 @@ public sealed class CommandIdTests
         Assert.Equal(1, _group.Machine.Sessions.Encode()[0]);
         var first = Send(5, _order).ToArray();
         var path = Path.Combine(RepositoryRoot.Path, "tests/compatibility/sessions-2.txt");
-        var stored = Convert.FromHexString(File.ReadAllText(path).Trim());
+        var lines = File.ReadAllLines(path).Select(Convert.FromHexString).ToArray();
+        var (stored, entry) = (lines[0], lines[1]);
+        Assert.Equal(entry, Encode(5, _order));
         Assert.Equal(stored, _group.Machine.Sessions.Encode());
 
         var restored = new SessionTable();
         restored.Decode(stored);
-        Assert.Equal(first, restored.Ids?.FindResult(RequestFormat.ReadId(Encode(5, _order))!.Value));
+        Assert.Equal(first, restored.Ids?.FindResult(RequestFormat.ReadId(entry)!.Value));
         Assert.Equal(stored, restored.Encode());
         Assert.Throws<InvalidDataException>(() => restored.Decode(stored.AsSpan(0, 20)));
     }

@@ -81,6 +81,11 @@ internal sealed class GuardedReplica<TState> : IGuardHost
 
     public void Save(ReadOnlySpan<byte> record, bool isUrgent) => Record = record.ToArray();
 
+    public void OnChanged()
+    {
+        // No jobs run here.
+    }
+
     public void OnTrustChanged(TrustStatus before, TrustStatus after, TrustActions actions) =>
         Actions |= actions;
 

@@ -190,6 +190,20 @@ public sealed class SampanServicesTests(SharedClusters clusters) : IClassFixture
     }
 
     [Fact]
+    public async Task A_setting_that_code_has_assigned_is_kept()
+    {
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
+        using var configuration = builder.Configuration;
+        configuration["SampanServices:Endpoints"] = cluster.Addresses[0].ToString();
+        configuration["Shop:Name"] = "corner";
+
+        builder.AddSampanServices("assigned");
+
+        Assert.Equal("corner", configuration["Shop:Name"]);
+    }
+
+    [Fact]
     public async Task A_drain_time_above_that_of_the_host_is_refused()
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);

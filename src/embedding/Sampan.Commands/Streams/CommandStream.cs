@@ -194,7 +194,9 @@ internal sealed partial class CommandStream
     private void Send(Flight flight) => RunAs(flight.Calls[0], () =>
     {
         // No other caller may continue on this thread, which can belong to a caller.
+#pragma warning disable CA2012 // Its result is taken once. An await could continue on this thread.
         var attempt = StartAsync(flight.Run).ConfigureAwait(false).GetAwaiter();
+#pragma warning restore CA2012
         if (attempt.IsCompleted)
         {
             End(flight, UserCode.Try(attempt.GetResult));

@@ -44,6 +44,11 @@ internal sealed class CheckSchedule(TimeProvider time)
         return (isDue, latest?.Digest is not null && _comparisonsLeft > 0 && _comparisonsLeft-- > 0 ? latest : null);
     }
 
+    /// <summary>Whether the latest check covers all commands, and was compared.</summary>
+    public bool IsComplete(ReplicaTrust trust) => trust.Facts.Checks is [.., var latest]
+        ? trust.CommandBytes <= latest.CommandBytes && latest.Index == _checkedIndex && _comparisonsLeft == 0
+        : trust.CommandBytes == 0;
+
     /// <summary>All members have answered for the latest check.</summary>
     public void EndComparisons() => _comparisonsLeft = 0;
 }

@@ -38,6 +38,13 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
     /// <summary>Whether a member was of release 0.2 when it last answered. One job sets it.</summary>
     public bool HasEarlierMember { get; set; }
 
+    /// <summary>Whether its state machine was deleted. <see cref="DueGroups"/> guards it.</summary>
+    public bool IsDeleted { get; set; }
+
+    /// <summary>Whether no job has work for it. Only the job that compares the states asks.</summary>
+    public bool IsIdle => Trust is { Now.Trust.Serves: true, Need: not Machine.ReloadNeed.Due } && file.IsAtRest
+        && Schedule.IsComplete(Trust);
+
     /// <summary>The replica; null if it has stopped, or if this state machine was deleted.</summary>
     public IRaftGroup? Running =>
         guards.Find(id) == this && host.ReplicaOf(id) is { Status.Failure: null } raft ? raft : null;
@@ -116,6 +123,7 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
         try
         {
             file.Write(record, isUrgent);
+            OnChanged();
 
             // The records of new groups can wait for the next round, which syncs many together.
             if (isUrgent && rules.IsRecovered)
@@ -136,8 +144,12 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
     }
 
     /// <inheritdoc/>
+    public void OnChanged() => guards.Due.Add(this);
+
+    /// <inheritdoc/>
     public void OnTrustChanged(TrustStatus before, TrustStatus after, TrustActions actions)
     {
+        OnChanged();
         if (actions.HasFlag(TrustActions.Report) && after.Refusal is { } refusal)
         {
             Report(refusal.Reason);

@@ -111,6 +111,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
 
         _trust.Need = _keeper.Need;
         _trust.HasIds = Inner.Sessions.Ids is not null;
+        _host.OnChanged();
         Inner.Notify();
         return commands.Length;
     }
@@ -149,6 +150,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         }
 
         _trust.Need = _keeper.Need;
+        _host.OnChanged();
         Inner.Notify();
     }
 

@@ -22,4 +22,7 @@ internal interface IGuardHost
 
     /// <summary>Whether another member has told another shape of this command.</summary>
     bool HasOtherShape(StoredType command);
+
+    /// <summary>The facts or the state of the replica have changed, so jobs may have work for it.</summary>
+    void OnChanged();
 }

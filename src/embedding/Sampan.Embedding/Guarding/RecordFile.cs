@@ -45,6 +45,22 @@ internal sealed class RecordFile(IFileSystem files, string dataPath, GroupId gro
         }
     }
 
+    /// <summary>Whether <see cref="Tend"/> has nothing to do. It never waits for the disk.</summary>
+    public bool IsAtRest
+    {
+        get
+        {
+            if (!_gate.TryEnter())
+            {
+                return false;
+            }
+
+            var isAtRest = _file is null && !_isUrgent;
+            _gate.Exit();
+            return isAtRest;
+        }
+    }
+
     /// <summary>
     /// Closes the file if nothing was written since the last call. Returns whether <see cref="TrySync"/> must follow.
     /// It never waits for the disk.

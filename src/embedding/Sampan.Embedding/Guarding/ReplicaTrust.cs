@@ -72,12 +72,15 @@ internal sealed class ReplicaTrust(GuardRules rules, IGuardHost host)
     /// <summary>Changes the facts, and returns the earlier ones.</summary>
     public ReplicaFacts Change(Func<ReplicaFacts, ReplicaFacts> change)
     {
+        ReplicaFacts before;
         lock (_gate)
         {
-            var before = _facts;
+            before = _facts;
             _facts = change(before);
-            return before;
         }
+
+        host.OnChanged();
+        return before;
     }
 
     /// <summary>Logs a finding, and keeps the first one for the health check.</summary>

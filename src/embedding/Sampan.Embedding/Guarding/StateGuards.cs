@@ -72,6 +72,9 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Compares commands with what the other members can read.</summary>
     public ShapeCheck Shapes { get; }
 
+    /// <summary>The groups that the jobs visit.</summary>
+    public DueGroups Due { get; } = new();
+
     /// <summary>Admits commands with an ID.</summary>
     public IdAdmission Ids { get; }
 
@@ -116,6 +119,7 @@ internal sealed class StateGuards : IDisposable
         var machine = new GuardedMachine<TState>(commands, rules, group.Trust, group, record);
         _opened += rules.IsRecovered ? machine.Open : null;
         _groups[id] = group;
+        Due.Add(group);
         return machine;
     }
 
@@ -130,7 +134,11 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Forgets a deleted state machine.</summary>
     public void Delete(GroupId id)
     {
-        _groups.TryRemove(id, out var group);
+        if (_groups.TryRemove(id, out var group))
+        {
+            Due.Delete(group);
+        }
+
         using var file = group?.File ?? FileOf(id);
         file.Delete();
     }
@@ -220,7 +228,7 @@ internal sealed class StateGuards : IDisposable
 
     private Task VerifyAllAsync(CancellationToken stopping)
     {
-        foreach (var group in All.Where(group => !group.Trust.Now.Trust.Serves))
+        foreach (var group in Due.List().Where(group => !group.Trust.Now.Trust.Serves))
         {
             var verification = new StateVerification(group, _host, _options.ElectionTimeout);
             _host.Jobs.Begin("verify a state", group.Id.Value, verification.RunAsync);
@@ -230,16 +238,15 @@ internal sealed class StateGuards : IDisposable
     }
 
     private Task SyncAllAsync(CancellationToken stopping) =>
-        All.Select(group => group.File).Where(file => file.Tend()).ToList() is { Count: > 0 } urgent
+        Due.List().Select(group => group.File).Where(file => file.Tend()).ToList() is { Count: > 0 } urgent
             ? _host.RunBlockingAsync(
                 "record-sync", () => RecordFile.TrySync(urgent, _environment.Files, _options.FullDataPath))
             : Task.CompletedTask;
 
     private Task WatchMemoryAsync(CancellationToken stopping)
     {
-        var all = _groups.Select(entry => entry.Value.Trust).ToArray();
-        var largest = all.Select(trust => trust.StateBytes).DefaultIfEmpty().Max();
-        foreach (var group in Memory.Update(all.Sum(trust => trust.ObjectBytes), largest) ? All : [])
+        var (objectBytes, largestJsonBytes) = Due.SumSizes();
+        foreach (var group in Memory.Update(objectBytes, largestJsonBytes) ? Due.List() : [])
         {
             var measured = group.Trust.Facts.Checks is [.., var last] ? last.CommandBytes : 0;
             if (group.Trust.CommandBytes > measured && group.Running is { } raft)
@@ -255,7 +262,8 @@ internal sealed class StateGuards : IDisposable
     private async Task CompareAllAsync(CancellationToken stopping)
     {
         await Enums.AskAsync(stopping).ConfigureAwait(false);
-        var due = All.Select(group => (Group: group, Round: group.Schedule.BeginRound(group.Trust)))
+        Array.ForEach(Due.List(), Due.MaybeRetire);
+        var due = Due.List().Select(group => (Group: group, Round: group.Schedule.BeginRound(group.Trust)))
             .Where(one => (one.Round != default || one.Group.Trust.Need == ReloadNeed.Due)
                 && one.Group.Trust is { Now.Trust.Serves: true, Facts.IsClosing: false });
         foreach (var some in due.ToArray().Chunk(ParallelGroups))

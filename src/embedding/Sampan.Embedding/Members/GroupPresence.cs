@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Health;
+using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
@@ -14,19 +16,27 @@ namespace Sampan.Members;
 internal sealed class GroupPresence
 {
     private const int ParallelGroups = 16;
+    private const byte Unchanged = 0;
 
     // A new member must receive the state.
     private static readonly TimeSpan _changeLimit = TimeSpan.FromHours(1);
 
     private readonly StoreHost _host;
     private readonly SampanOptions _options;
+
+    // The latest answer about each store, and the revision of the groups that it describes.
+    private readonly ConcurrentDictionary<StoreId, (long Revision, byte[] List, ulong Hash)> _told = new();
+
+    // One job uses these: the latest list of each store that answers, and the revision that was compared with them.
+    private Dictionary<ulong, (byte[] List, ulong Hash)> _heard = [];
+    private long _comparedRevision;
     private volatile Findings _findings = new([], [], []);
 
     /// <summary>Creates it for a store that has not started.</summary>
     public GroupPresence(StoreHost host, SampanOptions options)
     {
         (_host, _options) = (host, options);
-        host.Questions.Answer(Question.Groups, reader => List(new StoreId(reader.UInt64())));
+        host.Questions.Answer(Question.Groups, reader => Answer(new StoreId(reader.UInt64()), reader.UInt64()));
         host.Questions.AnswerLater(
             Question.Readmission, reader => ReplaceAsync(new GroupId(reader.UInt64()), new StoreId(reader.UInt64())));
     }
@@ -47,7 +57,15 @@ internal sealed class GroupPresence
     /// <summary>Asks the other stores which groups this store should have.</summary>
     public async Task CompareAsync(CancellationToken stopping)
     {
-        var all = await AskAsync(_host.Peers, _host.Self.Value, stopping).ConfigureAwait(false);
+        var revision = _host.Store.GroupsRevision;
+        var hasNews = await HearAsync(stopping).ConfigureAwait(false);
+        if (!hasNews && revision == _comparedRevision && _findings.Missing.Count == _findings.Lacking.Length)
+        {
+            return;
+        }
+
+        _comparedRevision = revision;
+        var all = Decode(_heard.ToDictionary(one => one.Key, one => one.Value.List));
         HashSet<GroupId> missing =
             [.. all.Where(one => one.Condition == Condition.Led).Select(one => one.Group).Where(Lacks)];
 
@@ -161,6 +179,36 @@ internal sealed class GroupPresence
         return lost.Length == 0 ? null : new([.. MembershipChange.Remove(store).Steps, successor]);
     }
 
+    // Returns whether any list is another one than before.
+    private async Task<bool> HearAsync(CancellationToken stopping)
+    {
+        var before = _heard;
+        var answers = await Task.WhenAll(_host.Peers.Select(store => _host.Questions.AskAsync(
+            [store],
+            Question.Groups,
+            StoreQuestions.Encode(_host.Self.Value, before.GetValueOrDefault(store).Hash),
+            stopping))).ConfigureAwait(false);
+        _heard = answers.SelectMany(answer => answer).ToDictionary(
+            one => one.Key, one => one.Value is [Unchanged] ? before[one.Key] : (one.Value, HashOf(one.Value)));
+        return _heard.Count != before.Count
+            || _heard.Any(one => before.GetValueOrDefault(one.Key).Hash != one.Value.Hash);
+    }
+
+    // A store that knows no list sends 0.
+    private static ulong HashOf(byte[] list) => Hash64.Join(0, list) | 1;
+
+    private byte[] Answer(StoreId store, ulong knownHash)
+    {
+        var revision = _host.Store.GroupsRevision;
+        if (!_told.TryGetValue(store, out var told) || told.Revision != revision)
+        {
+            var list = List(store);
+            _told[store] = told = (revision, list, HashOf(list));
+        }
+
+        return told.Hash == knownHash ? [Unchanged] : told.List;
+    }
+
     private byte[] List(StoreId store)
     {
         var writer = new ByteWriter();
@@ -180,6 +228,11 @@ internal sealed class GroupPresence
     {
         var answers = await _host.Questions
             .AskAsync(stores, Question.Groups, StoreQuestions.Encode(member), cancellation).ConfigureAwait(false);
+        return Decode(answers);
+    }
+
+    private static List<Listed> Decode(Dictionary<ulong, byte[]> answers)
+    {
         var all = new List<Listed>();
         foreach (var (store, bytes) in answers.OrderBy(answer => answer.Key))
         {

@@ -14,12 +14,21 @@ internal sealed class OwnPriority(StoreHost host, int priority, bool isHighest)
 
     private readonly HashSet<IRaftGroup> _done = [];
 
+    // The list of groups when all of them were done.
+    private IReadOnlyList<IRaftGroup>? _complete;
+
     /// <summary>Handles the groups that are not done yet.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         var groups = host.Groups.List();
+        if (ReferenceEquals(groups, _complete))
+        {
+            return;
+        }
+
         _done.IntersectWith(groups);
         var open = groups.Except(_done).Where(group => host.Find(group.Id)?.IsOfApplication == true).ToArray();
+        _complete = open.Length == 0 ? groups : null;
         foreach (var some in open.Chunk(ParallelGroups))
         {
             var areDone = await Task.WhenAll(some.Select(group => ApplyAsync(group, stopping))).ConfigureAwait(false);

@@ -24,6 +24,9 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
     // The groups that this store has deleted since its start.
     private readonly ConcurrentDictionary<GroupId, bool> _deleted = new(), _left = new();
 
+    // The revision of the groups at which no replica was suspected to be removed. One job uses it.
+    private long? _unsuspectedRevision;
+
     /// <summary>Whether a dynamic group of the application was deleted on all stores since this one started.</summary>
     public bool WasDeleted(GroupId group) => _deleted.ContainsKey(group);
 
@@ -117,8 +120,15 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
     /// </summary>
     public async Task DeleteRemovedAsync(CancellationToken stopping)
     {
+        var revision = host.Store.GroupsRevision;
+        if (revision == _unsuspectedRevision)
+        {
+            return;
+        }
+
         var suspects = host.Statuses
-            .Where(status => status.Leader == ReplicaId.None && host.Find(status.Group)?.IsMovable == true);
+            .Where(status => status.Leader == ReplicaId.None && host.Find(status.Group)?.IsMovable == true).ToArray();
+        _unsuspectedRevision = suspects.Length == 0 ? revision : null;
         foreach (var own in suspects.OrderBy(_ => host.NextRandom()).Take(SuspectsMax))
         {
             var others = host.Peers;

@@ -39,11 +39,24 @@ internal sealed class RaftGroup : IRaftGroup, IRunProposer
     /// <summary>The core behind it, only for checkers that run on the same thread.</summary>
     public RaftReplica? Core { get; init; }
 
+    /// <summary>The table that lists it.</summary>
+    public GroupTable? Table { get; set; }
+
     /// <inheritdoc/>
     public GroupStatus Status => Volatile.Read(ref _status);
 
     /// <summary>Publishes a new status; called by the group worker.</summary>
-    public void Publish(GroupStatus status) => Volatile.Write(ref _status, status);
+    public void Publish(GroupStatus status)
+    {
+        var before = _status;
+        Volatile.Write(ref _status, status);
+        if (before.Leader != status.Leader || before.IsRemoved != status.IsRemoved
+            || !ReferenceEquals(before.Failure, status.Failure)
+            || !ReferenceEquals(before.Configuration, status.Configuration))
+        {
+            Table?.OnChanged();
+        }
+    }
 
     /// <inheritdoc/>
     public ValueTask<ApplyResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) =>

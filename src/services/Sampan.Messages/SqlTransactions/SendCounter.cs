@@ -29,6 +29,9 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
     private const string Reset = "The code has reset the settings of its connection after a send, which would discard "
         + "its messages. Reset single settings instead of running RESET ALL.";
 
+    private static readonly string _firstSendSql =
+        $"select txid_current(), set_config('sampan.sent', '1', true), pg_advisory_xact_lock_shared({MarkKey}, 1)";
+
     private readonly SagaCall? _row =
         dialect == SqlDialect.Postgres ? null : new SagaCall(Guid.NewGuid().ToString(), "sampan/sent");
 
@@ -85,9 +88,11 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
         if (_row is null)
         {
             // PostgreSQL would turn the commit of an aborted transaction into a rollback, without an error. It refuses
-            // the savepoint both then and outside of a transaction.
+            // every statement then, and the savepoint also outside of a transaction. After a send, the lost setting
+            // reveals that.
+            var probe = _first is null ? "savepoint sampan; release savepoint sampan; " : string.Empty;
             var end = await ReadPostgresAsync(
-                $"savepoint sampan; release savepoint sampan; select {PostgresState.Columns}, {SettingSql} as sent",
+                $"{probe}select {PostgresState.Columns}, {SettingSql} as sent",
                 row => (State: PostgresState.From(row), Count: row.GetInt32("sent"))).ConfigureAwait(false);
             FinalState = end.State;
             if (end.Count == 0)
@@ -118,6 +123,14 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
     private async Task<int> IncrementSettingAsync()
     {
         var mark = ++_increments;
+        if (mark == 1)
+        {
+            // Most transactions send one message, and this statement is cheaper to plan.
+            var first = await ReadPostgresAsync(_firstSendSql, row => row.GetInt64(0)).ConfigureAwait(false);
+            _first = (first, mark);
+            return 1;
+        }
+
         var (count, id) = await ReadPostgresAsync(
             $"select n, txid_current(), case when n = 1 then pg_advisory_xact_lock_shared({MarkKey}, @mark)::text end "
             + $"from set_config('sampan.sent', ({SettingSql} + 1)::text, true) as t, cast(t as int) as n",
