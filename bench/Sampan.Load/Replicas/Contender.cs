@@ -5,4 +5,8 @@ namespace Sampan.Load.Replicas;
 /// <param name="System">What the members run: sampan, typed, keys or dotnext; null for another program.</param>
 /// <param name="Assembly">The build of this program that runs the members, or the other program.</param>
 /// <param name="HasDefaults">Whether the members run without this program's settings of the runtime.</param>
-internal sealed record Contender(string Name, string? System, string Assembly, bool HasDefaults);
+internal sealed record Contender(string Name, string? System, string Assembly, bool HasDefaults)
+{
+    /// <summary>The number of keys.</summary>
+    public int Keys { get; init; }
+}

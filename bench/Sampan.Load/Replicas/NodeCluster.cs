@@ -38,6 +38,7 @@ internal sealed class NodeCluster : IDisposable
                 RedirectStandardOutput = true,
                 UseShellExecute = false,
             };
+            start.Environment[NodeProcess.KeysVariable] = contender.Keys.ToString(CultureInfo.InvariantCulture);
             string[] arguments =
             [
                 .. contender.System is { } system

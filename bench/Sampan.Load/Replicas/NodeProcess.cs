@@ -11,13 +11,19 @@ namespace Sampan.Load.Replicas;
 /// The process of one member. It reads orders from standard input and writes one line for each: <c>leads</c>, or
 /// <c>write 64 4</c> for writes by 64 callers for 4 seconds. The callers are in the process of the leader, as in a
 /// service that embeds the library. The answers are <c>yes</c> or <c>no</c>, and <c>COUNT SECONDS P50 P99</c> with
-/// latencies in milliseconds. Its arguments are its number from 0, the three ports with commas, and its directory.
+/// latencies in milliseconds. <c>fill</c> writes each key once, <c>first</c> reads one key, and both answer
+/// <c>done</c>. Its arguments are its number from 0, the three ports with commas, and its directory.
 /// </summary>
 internal sealed class NodeProcess
 {
-    private const int Keys = 100_000;
-    private const int KeyBytes = 8;
+    /// <summary>The environment variable with the number of keys.</summary>
+    public const string KeysVariable = "LOAD_KEYS";
 
+    private const int KeyBytes = 8;
+    private const int Fillers = 1024;
+
+    private readonly ulong _keys =
+        ulong.Parse(Environment.GetEnvironmentVariable(KeysVariable) ?? "100000", CultureInfo.InvariantCulture);
     private readonly BootTimeProvider _time = new();
     private readonly INode _node;
 
@@ -60,6 +66,18 @@ internal sealed class NodeProcess
             return _node.IsLeader ? "yes" : "no";
         }
 
+        if (order is ["fill"])
+        {
+            await Task.WhenAll(Enumerable.Range(0, Fillers).Select(FillAsync));
+            return "done";
+        }
+
+        if (order is ["first"])
+        {
+            await _node.ReadAsync(new byte[KeyBytes]);
+            return "done";
+        }
+
         var callers = int.Parse(order[1], CultureInfo.InvariantCulture);
         var duration = TimeSpan.FromSeconds(int.Parse(order[2], CultureInfo.InvariantCulture));
         var begin = _time.GetTimestamp();
@@ -77,6 +95,16 @@ internal sealed class NodeProcess
             $"{all.Count} {seconds:F3} {all.Quantile(0.5):F3} {all.Quantile(0.99):F3}");
     }
 
+    private async Task FillAsync(int caller)
+    {
+        var pair = new byte[KeyBytes + _node.ValueBytes];
+        for (var key = (ulong)caller; key < _keys; key += Fillers)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(pair, key);
+            await _node.WriteAsync(pair);
+        }
+    }
+
     private async Task<LatencyHistogram> CallAsync(bool writes, int caller, long begin, TimeSpan duration)
     {
         await Task.Yield();
@@ -86,7 +114,7 @@ internal sealed class NodeProcess
         for (var now = begin; _time.GetElapsedTime(begin, now) < duration;)
         {
             key = ((key * 6364136223846793005) + 1442695040888963407) >> 1;
-            BinaryPrimitives.WriteUInt64LittleEndian(pair, key % Keys);
+            BinaryPrimitives.WriteUInt64LittleEndian(pair, key % _keys);
             if (writes)
             {
                 await _node.WriteAsync(pair);

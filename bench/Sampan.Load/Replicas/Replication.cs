@@ -20,6 +20,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
         var defaults = new Option<bool>("--defaults") { Description = "Runs members with default runtime settings." };
         var keys = new Option<bool>("--keys") { Description = "Measures the key-value store, with values of 256 B." };
         var typed = new Option<bool>("--typed") { Description = "Measures Group<T>, with commands as JSON." };
+        var size = new Option<int>("--size") { Description = "Number of keys.", DefaultValueFactory = _ => 100_000 };
         var other = new Option<FileInfo>("--other")
         {
             Description = "Compares with this Sampan.Load.dll of another build, instead of DotNext.",
@@ -39,7 +40,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
             "Measures three members of Sampan and of DotNext.Net.Cluster that are embedded in a program, alternately.\n"
             + "The callers are in the leader's process; a pair has 108 bytes.")
         {
-            runs, seconds, clients, only, defaults, keys, typed, other, outside, warmUp,
+            runs, seconds, clients, only, defaults, keys, typed, size, other, outside, warmUp,
         };
         command.SetAction(async (parsed, _) =>
         {
@@ -57,7 +58,8 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
             var callers = (parsed.GetValue(clients) ?? string.Empty).Split(',');
             var replication = new Replication(
                 parsed.GetValue(runs), parsed.GetValue(seconds), callers, parsed.GetValue(warmUp));
-            var results = await replication.RunAsync([.. all, .. FindPeer(parsed.GetValue(outside))]);
+            all = [.. all, .. FindPeer(parsed.GetValue(outside))];
+            var results = await replication.RunAsync([.. all.Select(one => one with { Keys = parsed.GetValue(size) })]);
             var suffix = system is "typed" ? ", typed" : string.Empty;
             var table = ResultTable.Of(results.ConvertAll(one => one with { Workload = one.Workload + suffix }));
             await Console.Out.WriteLineAsync($"{table} {replication._failedRuns} failed runs are not in the table.");
@@ -91,7 +93,9 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
             foreach (var contender in contenders)
             {
                 clusters.Add(new NodeCluster(contender, _time));
-                // Compiles the code, and fills the map.
+                await clusters[^1].AskLeaderAsync("fill");
+
+                // Compiles the code.
                 for (var left = contender.System is null ? peerWarmUp : 35; left > 0; left -= 5)
                 {
                     await clusters[^1].AskLeaderAsync("write 256 2");

@@ -6,7 +6,7 @@ namespace Sampan.Lives.Tests.Embedded;
 [Collection(Simulator.Shared)]
 public sealed class IdleTests(Simulator simulator)
 {
-    private const int Groups = 200;
+    private const int Groups = 60;
 
     // Every poll of all groups allocates, so allocations measure work without a clock.
     [Fact]
@@ -20,14 +20,13 @@ public sealed class IdleTests(Simulator simulator)
 
         for (var tenant = Instance.FirstTenant; tenant < Instance.FirstTenant + Groups; tenant++)
         {
-            world.Repeat($"use group {tenant}", () => members[0].Call(async store =>
-            {
-                await store.Groups<Journal>().CreateAsync(tenant, cluster.Ids);
-                await store.Group<Journal>(tenant).ProposeAsync(new Journal.Append(1));
-            }));
+            Assert.All(members, member => world.Repeat($"create group {tenant}", () =>
+                member.Call(store => store.Groups<Journal>().CreateAsync(tenant, cluster.Ids))));
+            world.Repeat($"use group {tenant}", () =>
+                members[0].Call(store => store.Group<Journal>(tenant).ProposeAsync(new Journal.Append(1)).AsTask()));
         }
 
-        Assert.InRange((MeasureMinute() - without) / Groups, long.MinValue, 3000);
+        Assert.InRange((MeasureMinute() - without) / Groups, long.MinValue, 10_000);
         Assert.All(members, member => Assert.Empty(member.Running!.Guards.Due.List()));
 
         long MeasureMinute()

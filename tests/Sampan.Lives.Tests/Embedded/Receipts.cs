@@ -51,7 +51,9 @@ internal sealed class Receipts(World world, ulong group)
         }
     }
 
-    /// <summary>Sends a command with an ID, which any store sends again in a later call, whatever the outcome.</summary>
+    /// <summary>
+    /// Sends a command with an ID, which any store sends again in a later call, whatever the outcome.
+    /// </summary>
     public async Task WriteWithIdAsync(SampanStore store)
     {
         _repeated = world.Random.Chance(1, 3) || _repeated == 0 ? ++_lastNumber : _repeated;

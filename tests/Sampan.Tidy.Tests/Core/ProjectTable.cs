@@ -47,6 +47,7 @@ internal static class ProjectTable
         {
             Friends =
             [
+                "Answers", "Client", "Transport",
                 "Commands", "Embedding", "Embedding.Tests", "KeyValues", "MultiRaft", "Queue", "Regions.Machine",
                 "Store",
             ],

@@ -45,6 +45,9 @@ internal sealed class Threads : Rule
             "src/regions/Sampan.Regions/Regions/Storage/RegionDatabase.cs",
             [.. _locks, .. _atomics, "lock", "volatile"]),
         ("src/regions/Sampan.Regions/Regions/Storage/CachedStorage.cs", [.. _locks, .. _atomics, "lock"]),
+        ("src/embedding/Sampan.Commands/Streams/CommandStream.cs", ["ExecutionContext", "volatile"]),
+        ("src/embedding/Sampan.Commands/Streams/StreamCommand.cs", ["ExecutionContext", "Interlocked"]),
+        ("src/rpc/Sampan.Client/Calls/PoolCompletions.cs", ["ThreadPool"]),
         ("src/engine/Sampan.Transport/", _threads),
         ("src/engine/Sampan.Transport/Streams/EntryFrames.cs", _atomics),
     ];

@@ -4,7 +4,7 @@ using Sampan.TestSupport;
 
 namespace Sampan.Commands.Tests;
 
-/// <summary>Purpose: a command with an ID takes effect once within its retention, whoever sends it.</summary>
+/// <summary>Purpose: a command with an ID takes effect once within its retention, from any process.</summary>
 public sealed class CommandIdTests
 {
     private static readonly CommandId _order = new("order-1", TimeSpan.FromDays(1));
@@ -89,7 +89,8 @@ public sealed class CommandIdTests
     [InlineData("a", 0, "must be from a second to 365 days")]
     [InlineData("a", 400 * 86_400, "must be from a second to 365 days")]
     public void A_wrong_ID_is_refused(string value, int seconds, string message) => Assert.Contains(
-        message, Assert.ThrowsAny<ArgumentException>(() => new CommandId(value, TimeSpan.FromSeconds(seconds))).Message);
+        message,
+        Assert.ThrowsAny<ArgumentException>(() => new CommandId(value, TimeSpan.FromSeconds(seconds))).Message);
 
     private static byte[] Encode(long amount, CommandId? id)
     {

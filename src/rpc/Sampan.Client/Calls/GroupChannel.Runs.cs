@@ -9,9 +9,6 @@ namespace Sampan.Calls;
 /// <summary>Carries runs of commands.</summary>
 internal sealed partial class GroupChannel
 {
-    // A store of an earlier release is asked again after this time, because it may have been upgraded.
-    private static readonly TimeSpan _singlesTime = TimeSpan.FromSeconds(1);
-
     /// <inheritdoc/>
     public async ValueTask ProposeAsync(CommandRun run)
     {
