@@ -97,6 +97,7 @@ embedded.SetAction(async (parsed, _) =>
 root.Add(embedded);
 Array.ForEach(Idle.Commands(), root.Add);
 root.Add(Replication.Command(runs, seconds, clients));
+root.Add(TypedRestart.Command(runs));
 root.Add(Failover.Command());
 root.Add(ChurnCommand.Command());
 root.Add(Streams.Command(runs, seconds));

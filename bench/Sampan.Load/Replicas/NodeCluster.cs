@@ -15,6 +15,7 @@ internal sealed class NodeCluster : IDisposable
         """{ "runtimeOptions": { "framework": { "name": "Microsoft.AspNetCore.App", "version": "10.0.0" } } }""";
 
     private readonly List<Process> _processes = [];
+    private readonly List<ProcessStartInfo> _starts = [];
     private readonly string _path = Directory.CreateTempSubdirectory("sampan-load-").FullName;
     private readonly TimeProvider _time;
 
@@ -53,8 +54,10 @@ internal sealed class NodeCluster : IDisposable
                 start.ArgumentList.Add(argument);
             }
 
-            _processes.Add(Process.Start(start) ?? throw new InvalidOperationException("no process was started"));
+            _starts.Add(start);
         }
+
+        Start();
     }
 
     /// <summary>The name in the results.</summary>
@@ -68,6 +71,34 @@ internal sealed class NodeCluster : IDisposable
             _processes.ForEach(process => process.Refresh());
             return _processes.Sum(process => process.TotalProcessorTime.TotalSeconds);
         }
+    }
+
+    /// <summary>Starts the members on their data.</summary>
+    public void Start() => _processes.AddRange(
+        _starts.Select(start => Process.Start(start) ?? throw new InvalidOperationException("no process was started")));
+
+    /// <summary>Kills all members, or lets them stop in an orderly way.</summary>
+    public void Stop(bool isOrderly)
+    {
+        foreach (var process in _processes)
+        {
+            if (isOrderly)
+            {
+                process.StandardInput.Close();
+            }
+            else
+            {
+                process.Kill();
+            }
+        }
+
+        foreach (var process in _processes)
+        {
+            process.WaitForExit();
+            process.Dispose();
+        }
+
+        _processes.Clear();
     }
 
     /// <summary>Sends a signal to all members: <c>STOP</c> or <c>CONT</c>.</summary>
@@ -103,13 +134,7 @@ internal sealed class NodeCluster : IDisposable
     /// <summary>Stops all members and deletes their data.</summary>
     public void Dispose()
     {
-        foreach (var process in _processes)
-        {
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
-        }
-
+        Stop(isOrderly: false);
         Directory.Delete(_path, recursive: true);
     }
 }

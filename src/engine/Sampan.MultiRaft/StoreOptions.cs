@@ -133,6 +133,12 @@ public sealed record StoreOptions
     public int SnapshotGrowthPercent { get; init; } = 100;
 
     /// <summary>
+    /// Entries of this size need only reach the size of the snapshot, whatever <see cref="SnapshotGrowthPercent"/>
+    /// says. A start after a crash applies them again.
+    /// </summary>
+    internal long LongReplayBytes { get; init; } = long.MaxValue;
+
+    /// <summary>
     /// Entries that are kept before the older snapshot, so that a follower that lags a little needs no snapshot. They
     /// never reach back beyond the snapshot before that.
     /// </summary>

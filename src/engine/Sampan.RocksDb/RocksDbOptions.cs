@@ -13,8 +13,8 @@ public sealed record RocksDbOptions
     public required string Folder { get; init; }
 
     /// <summary>
-    /// The memory that regions may use. A quarter is for caches, up to a half for batches that are not on disk yet.
-    /// The rest is for compactions and for what .NET needs.
+    /// The memory that regions may use. Three quarters are for caches and for batches that are not on disk yet. The
+    /// rest is for compactions and for what .NET needs.
     /// </summary>
     public required long MemoryBytes { get; init; }
 
@@ -24,11 +24,14 @@ public sealed record RocksDbOptions
     /// <summary>The size of each of the four buffers for batches. Larger ones would take longer to search.</summary>
     internal long BufferBytes => Math.Min(MemoryBytes / 8, 32 << 20);
 
-    /// <summary>The part of the caches that is left to the caller, for the values of single keys.</summary>
-    internal long RowCacheBytes => MemoryBytes / 16;
+    /// <summary>
+    /// The cache that is left to the caller, for the values of single keys. It gets what the buffers leave of their
+    /// half.
+    /// </summary>
+    internal long RowCacheBytes => (MemoryBytes / 16) + (MemoryBytes / 2) - (4 * BufferBytes);
 
-    /// <summary>The part of the caches for blocks of files.</summary>
-    internal long BlockCacheBytes => (MemoryBytes / 4) - RowCacheBytes;
+    /// <summary>The cache for blocks of files.</summary>
+    internal long BlockCacheBytes => MemoryBytes / 16 * 3;
 
     /// <summary>Throws <see cref="ArgumentException"/> if a setting is invalid.</summary>
     public void Validate()

@@ -9,12 +9,12 @@ namespace Sampan;
 public sealed record KeyValueOptions
 {
     private const long MemoryBytesMin = 16 << 20;
-    private const long DefaultMax = 1L << 30;
+    private const long DefaultMax = 4L << 30;
     private const int DefaultPart = 8;
 
     /// <summary>
     /// The memory for keys and values that were read or written last. All others are on disk only. By default an eighth
-    /// of the memory that the process may use, at most 1 GiB.
+    /// of the memory that the process may use, at most 4 GiB.
     /// </summary>
     public long MemoryBytes { get; set; } = Math.Clamp(
         GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / DefaultPart, MemoryBytesMin, DefaultMax);

@@ -24,7 +24,7 @@ internal sealed record MemoryBudget
     // What the key-value store does not have in memory, it reads from the disk.
     private const int RegionShare = 8;
     private const long RegionBytesMin = 16L * 1024 * 1024;
-    private const long RegionBytesMax = 1024L * 1024 * 1024;
+    private const long RegionBytesMax = 4L * 1024 * 1024 * 1024;
 
     /// <summary>The bytes that the process may use.</summary>
     public required long TotalBytes { get; init; }

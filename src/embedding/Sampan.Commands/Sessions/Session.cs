@@ -46,9 +46,12 @@ internal sealed class Session
         // The numbers are dense, unless the caller sends nonsense.
         if (unanswered - Unanswered > (ulong)_results.Count)
         {
-            foreach (var answered in _results.Keys.Where(sequence => sequence < unanswered).ToArray())
+            foreach (var sequence in _results.Keys)
             {
-                _results.Remove(answered);
+                if (sequence < unanswered)
+                {
+                    _results.Remove(sequence);
+                }
             }
         }
         else

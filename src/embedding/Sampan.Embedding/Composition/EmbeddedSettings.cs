@@ -35,6 +35,7 @@ internal static class EmbeddedSettings
 
                 // Each snapshot delays the syncs of the log. This is the factor of the Raft thesis, section 5.1.2.
                 SnapshotGrowthPercent = 400,
+                LongReplayBytes = 4L * SegmentBytes,
             },
             Port = options.Stores.Count == 0 ? null : PortOf(options),
             RemembersExclusion = options.ReleaseDefaults.Has(DefaultCase.RememberedExclusion),

@@ -24,18 +24,8 @@ internal sealed class ShapeCheck(StoreHost host, LossPolicy losses)
     public bool HasOthers => host.IsOpen && host.Store.OtherCommands.Count > 0;
 
     /// <summary>Returns the members of a group that have told another shape of a command than this store has.</summary>
-    public (StoreId Store, string Text)[] FindOthers(GroupId id, StoredType command) => !HasOthers
-        ? []
-        :
-        [
-            .. from member in host.StatusOf(id)?.Configuration.Members.ToArray() ?? []
-               from range in host.Store.OtherCommands.GetValueOrDefault(member.Store) ?? []
-               where range.IsOf(id)
-               from text in range.Names
-               where CommandShape.IsOf(text, command.Text)
-                   && !string.Equals(text, command.Shape.Text, StringComparison.Ordinal)
-               select (member.Store, text),
-        ];
+    public (StoreId Store, string Text)[] FindOthers(GroupId id, StoredType command) =>
+        HasOthers ? ListOthers(id, command) : [];
 
     /// <summary>
     /// Returns a command in the form that all members read alike. Throws a <see cref="RaftException"/> if there is
@@ -105,6 +95,17 @@ internal sealed class ShapeCheck(StoreHost host, LossPolicy losses)
         $"Store {store} has another version of the command \"{type.Text}\", which cannot read {path}. Propose the "
         + "command again when all stores have the same version. To retire a property, keep it and mark it with "
         + "[JsonIgnore].");
+
+    private (StoreId Store, string Text)[] ListOthers(GroupId id, StoredType command) =>
+    [
+        .. from member in host.StatusOf(id)?.Configuration.Members.ToArray() ?? []
+           from range in host.Store.OtherCommands.GetValueOrDefault(member.Store) ?? []
+           where range.IsOf(id)
+           from text in range.Names
+           where CommandShape.IsOf(text, command.Text)
+               && !string.Equals(text, command.Shape.Text, StringComparison.Ordinal)
+           select (member.Store, text),
+    ];
 
     // The log gets only what this store reads, so that a later version does not find more in a replay.
     private void DropForeign(ShapeFit fit, StoredType type)

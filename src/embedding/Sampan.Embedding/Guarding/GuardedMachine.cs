@@ -29,6 +29,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
     private readonly HashSet<(StoredType Type, ulong Session)> _inspected = [];
     private readonly HashSet<StoredType> _reported = [];
     private readonly Dictionary<StoredType, JsonScan> _scans = [];
+    private (StoredType? Type, ulong Session) _lastInspected;
     private (TrustStatus? Now, ReplicaFacts? Facts) _saved;
 
     /// <summary>An empty state, whose replica has this stored <see cref="AppliedRecord"/>, if any.</summary>
@@ -252,7 +253,9 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         // The record shows what a replayed command has done.
         var mayLose = !_replay.IsPending && (_replay.IsEarlier(entry) || _host.HasOtherShape(type));
         RequestFormat.TryReadCommand(RequestFormat.WithoutId(entry.Payload.Span), out var position);
-        if (!_inspected.Add((type, position.Session)) && !mayLose)
+        var isKnown = _lastInspected == (type, position.Session) || !_inspected.Add((type, position.Session));
+        _lastInspected = (type, position.Session);
+        if (isKnown && !mayLose)
         {
             return;
         }

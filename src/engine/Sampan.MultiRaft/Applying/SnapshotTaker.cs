@@ -214,7 +214,10 @@ internal sealed class SnapshotTaker
         _options.SnapshotEntries > 0
         && (queue.Applied.Index >= queue.LastSnapshotIndex + _options.SnapshotEntries
             || queue.BytesSinceSnapshot >= LogBytesOf(queue))
-        && queue.BytesSinceSnapshot >= queue.SnapshotBytes / 100.0 * _options.SnapshotGrowthPercent;
+        && queue.BytesSinceSnapshot >= GrowthBytesOf(queue.SnapshotBytes);
+
+    private double GrowthBytesOf(long snapshotBytes) => Math.Min(
+        snapshotBytes / 100.0 * _options.SnapshotGrowthPercent, Math.Max(snapshotBytes, _options.LongReplayBytes));
 
     private long LogBytesOf(ApplyQueue queue) => queue.Machine is IDurableStateMachine
         ? Math.Min(_options.SnapshotLogBytes, DurableLogBytesMax)

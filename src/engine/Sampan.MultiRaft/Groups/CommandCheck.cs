@@ -56,7 +56,7 @@ internal sealed class CommandCheck
             return null;
         }
 
-        if (isForwarded && _known.Any(known => known.IsOf(group)) && !Contains(_known, group, name))
+        if (isForwarded && HasNames(group) && !Contains(_known, group, name))
         {
             return $"the leader does not know the command \"{name}\"";
         }
@@ -74,6 +74,8 @@ internal sealed class CommandCheck
             ? (_catalog as ICommandShapes)?.ObjectionTo(group, command)
             : null;
     }
+
+    private bool HasNames(GroupId group) => _known.Any(known => known.IsOf(group));
 
     private static bool Contains(IReadOnlyList<CommandNames> all, GroupId group, string name) =>
         all.Any(one => one.IsOf(group) && one.Names.Contains(name, StringComparer.Ordinal));
