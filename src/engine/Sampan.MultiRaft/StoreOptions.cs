@@ -133,10 +133,13 @@ public sealed record StoreOptions
     public int SnapshotGrowthPercent { get; init; } = 100;
 
     /// <summary>
-    /// Entries of this size need only reach the size of the snapshot, whatever <see cref="SnapshotGrowthPercent"/>
-    /// says. A start after a crash applies them again.
+    /// Entries of this size need only reach the size of the snapshot, whatever <see cref="SnapshotGrowthPercent"/> and
+    /// <see cref="SnapshotInterval"/> say. A start after a crash applies them again.
     /// </summary>
     internal long LongReplayBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The time of the log that must pass between two snapshots, because each one pauses its group.</summary>
+    internal TimeSpan SnapshotInterval { get; init; }
 
     /// <summary>
     /// Entries that are kept before the older snapshot, so that a follower that lags a little needs no snapshot. They

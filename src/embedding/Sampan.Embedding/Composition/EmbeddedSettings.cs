@@ -35,7 +35,8 @@ internal static class EmbeddedSettings
 
                 // Each snapshot delays the syncs of the log. This is the factor of the Raft thesis, section 5.1.2.
                 SnapshotGrowthPercent = 400,
-                LongReplayBytes = 4L * SegmentBytes,
+                LongReplayBytes = 8L * SegmentBytes,
+                SnapshotInterval = TimeSpan.FromSeconds(5),
             },
             Port = options.Stores.Count == 0 ? null : PortOf(options),
             RemembersExclusion = options.ReleaseDefaults.Has(DefaultCase.RememberedExclusion),

@@ -13,7 +13,8 @@ internal static class SharedResult
     public static string? Describe<TState, TResult>(TResult result, CommandStateMachine<TState> machine)
         where TState : class, new()
     {
-        if (result is null || typeof(TResult).IsValueType || result is string)
+        // The declared type is tested first, because the result is usually not in the cache of the processor.
+        if (typeof(TResult).IsValueType || typeof(TResult) == typeof(string) || result is null or string)
         {
             return null;
         }

@@ -72,6 +72,9 @@ internal sealed class ApplyQueue
     /// <summary>Size of the newest complete snapshot with the state; 0 if there is none.</summary>
     public long SnapshotBytes { get; set; }
 
+    /// <summary>The time of the log at the last snapshot that this process has begun.</summary>
+    public long LastSnapshotTicks { get; set; }
+
     /// <summary>Bytes of the entries applied since <see cref="LastSnapshotIndex"/>.</summary>
     public long BytesSinceSnapshot { get; set; }
 

@@ -412,7 +412,15 @@ internal sealed class ApplyWorker : IWorker
         queue.Applied = last.Id;
         queue.TimeTicks = last.TimeTicks;
         queue.Quiet.Applied(queue, bytes);
+        Answer(queue);
+        Report(queue, end - first, bytes);
+    }
+
+    private void Answer(ApplyQueue queue)
+    {
         var refusal = queue.Guarded?.Refusal;
+        var hasSeveralCallers = _waiters is [PendingRequest, .., PendingRequest];
+        var gathering = hasSeveralCallers ? queue.Host.Mailbox.BeginGathering() : null;
         for (var i = 0; i < _commands.Count; i++)
         {
             if (refusal is not null)
@@ -427,7 +435,10 @@ internal sealed class ApplyWorker : IWorker
             }
         }
 
-        Report(queue, end - first, bytes);
+        if (gathering is not null)
+        {
+            _completions.Enqueue(gathering);
+        }
     }
 
     /// <summary>

@@ -214,10 +214,14 @@ internal sealed class SnapshotTaker
         _options.SnapshotEntries > 0
         && (queue.Applied.Index >= queue.LastSnapshotIndex + _options.SnapshotEntries
             || queue.BytesSinceSnapshot >= LogBytesOf(queue))
-        && queue.BytesSinceSnapshot >= GrowthBytesOf(queue.SnapshotBytes);
+        && (IsReplayLong(queue) || IsWorthItsCost(queue));
 
-    private double GrowthBytesOf(long snapshotBytes) => Math.Min(
-        snapshotBytes / 100.0 * _options.SnapshotGrowthPercent, Math.Max(snapshotBytes, _options.LongReplayBytes));
+    private bool IsReplayLong(ApplyQueue queue) =>
+        queue.BytesSinceSnapshot >= Math.Max(queue.SnapshotBytes, _options.LongReplayBytes);
+
+    private bool IsWorthItsCost(ApplyQueue queue) =>
+        queue.BytesSinceSnapshot >= queue.SnapshotBytes / 100.0 * _options.SnapshotGrowthPercent
+        && queue.TimeTicks - queue.LastSnapshotTicks >= _options.SnapshotInterval.Ticks;
 
     private long LogBytesOf(ApplyQueue queue) => queue.Machine is IDurableStateMachine
         ? Math.Min(_options.SnapshotLogBytes, DurableLogBytesMax)
@@ -296,6 +300,7 @@ internal sealed class SnapshotTaker
             queue.Configuration.Index <= queue.Applied.Index, queue.Configuration.Index, queue.Applied.Index);
         var meta = new SnapshotMeta(queue.Applied, queue.Configuration, queue.TimeTicks);
         queue.LastSnapshotIndex = queue.Applied.Index;
+        queue.LastSnapshotTicks = queue.TimeTicks;
         queue.BytesSinceSnapshot = 0;
         queue.Positions.RemoveTo(queue.Applied.Index);
         queue.IsSnapshotUnderWay = true;

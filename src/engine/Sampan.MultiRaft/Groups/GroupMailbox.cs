@@ -13,6 +13,8 @@ namespace Sampan.MultiRaft.Groups;
 /// </summary>
 internal sealed class GroupMailbox
 {
+    private const int GatheredMax = 512;
+
     // With a slow disk, the followers get proposals before this store has written the earlier ones.
     private static readonly TimeSpan _collectingMax = TimeSpan.FromMilliseconds(2);
 
@@ -40,12 +42,18 @@ internal sealed class GroupMailbox
     private bool _isCollecting;
     private int _collected;
 
+    // See BeginGathering. The end is set by the first round of a gathering.
+    private readonly GatheringEnd _gatheringEnd;
+    private Instant _gatheringUntil = Instant.Never;
+    private int _gatherings;
+
     /// <summary>An empty mailbox.</summary>
     public GroupMailbox(StoreOptions options, ICompletionQueue completions, OpenRequests open)
     {
         _options = options;
         _open = open;
         _completions = completions;
+        _gatheringEnd = new GatheringEnd(this);
     }
 
     /// <summary>Number of peer messages that were dropped because of the limit.</summary>
@@ -211,7 +219,11 @@ internal sealed class GroupMailbox
         into.Clear();
         lock (_gate)
         {
-            (_requests, into.Requests, _collected) = (into.Requests, _requests, 0);
+            if (!IsGathering || _collected < _requests.Count)
+            {
+                (_requests, into.Requests, _collected) = (into.Requests, _requests, 0);
+            }
+
             (_messages, into.Messages) = (into.Messages, _messages);
             (_lost, into.Lost) = (into.Lost, _lost);
             (_stopped, into.Stopped) = (into.Stopped, _stopped);
@@ -245,7 +257,31 @@ internal sealed class GroupMailbox
         {
             _collectingEnd = tookRequests ? now.After(_collectingMax) : _collectingEnd;
             _isCollecting = isWriting && now < _collectingEnd;
+            if (_gatherings > 0)
+            {
+                _gatheringUntil = Instant.Min(_gatheringUntil, now.After(_collectingMax));
+                _gatherings = now < _gatheringUntil ? _gatherings : 0;
+            }
+
+            if (IsGathering)
+            {
+                return _gatheringUntil;
+            }
+
             return _isCollecting ? _collectingEnd : _collected > 0 ? now : Instant.Never;
+        }
+    }
+
+    /// <summary>
+    /// Called by an apply worker before it completes several proposals. Their callers often send the next ones at once.
+    /// These wait until all callers have continued, so that they share one sync. Enqueue the result behind the callers.
+    /// </summary>
+    public ICompletion BeginGathering()
+    {
+        lock (_gate)
+        {
+            _gatheringUntil = _gatherings++ == 0 ? Instant.Never : _gatheringUntil;
+            return _gatheringEnd;
         }
     }
 
@@ -275,6 +311,23 @@ internal sealed class GroupMailbox
         }
     }
 
+    // The caller holds the lock. A long batch does not wait for the rest, so that the disk works while callers run.
+    private bool IsGathering => _gatherings > 0 && _collected < GatheredMax;
+
+    private void EndGathering()
+    {
+        lock (_gate)
+        {
+            _gatherings = Math.Max(_gatherings - 1, 0);
+            if (IsGathering || _isCollecting || _collected == 0)
+            {
+                return;
+            }
+        }
+
+        _handle?.Wake();
+    }
+
     private long BudgetFor(StoreMessage message) => message switch
     {
         _ when IsAnswer(message) => long.MaxValue,
@@ -300,7 +353,7 @@ internal sealed class GroupMailbox
         lock (_gate)
         {
             _requests.Add(request);
-            if (_isCollecting && request.Kind == RequestKind.Propose)
+            if ((_isCollecting || IsGathering) && request.Kind == RequestKind.Propose)
             {
                 _collected++;
                 return;
@@ -348,5 +401,10 @@ internal sealed class GroupMailbox
         }
 
         _handle?.Wake();
+    }
+
+    private sealed class GatheringEnd(GroupMailbox mailbox) : ICompletion
+    {
+        public void Complete() => mailbox.EndGathering();
     }
 }
