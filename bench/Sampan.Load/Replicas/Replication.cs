@@ -95,6 +95,10 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
                 clusters.Add(new NodeCluster(contender, _time));
                 await clusters[^1].AskLeaderAsync("fill");
 
+                // Fills the caches.
+                var reading = 1 + (contender.Keys / 40_000);
+                await clusters[^1].AskLeaderAsync(FormattableString.Invariant($"read 1024 {reading}"));
+
                 // Compiles the code.
                 for (var left = contender.System is null ? peerWarmUp : 35; left > 0; left -= 5)
                 {

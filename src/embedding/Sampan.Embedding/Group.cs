@@ -56,7 +56,10 @@ public sealed class Group<TState>
         _store = store;
         _channel = new LocalChannel(group, store.Host) { Guards = store.Guards };
         _retries = new RequestRetries(store.Options.RequestTimeout, store.Time);
-        var stream = new CommandStream(_channel, _retries, store.Host.Completions);
+        var stream = new CommandStream(_channel, _retries, store.Host.Completions)
+        {
+            HasWaitingCallers = store.Host.HasWaitingCallers,
+        };
         _client = new StreamClient<TState>(commands, stream, store.Guards.Losses);
         _meter = store.Meter;
     }

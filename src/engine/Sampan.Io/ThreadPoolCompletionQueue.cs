@@ -8,6 +8,9 @@ namespace Sampan.Io;
 /// </summary>
 public sealed class ThreadPoolCompletionQueue : ICompletionQueue
 {
+    /// <summary>Whether items wait for a thread.</summary>
+    internal static bool HasBacklog() => ThreadPool.PendingWorkItemCount > 0;
+
     /// <inheritdoc/>
     // In the local queue of a pool thread, a completion would wait behind the caller's code that runs on that thread.
     public void Enqueue(ICompletion completion) => ThreadPool.UnsafeQueueUserWorkItem(completion, preferLocal: false);

@@ -61,6 +61,12 @@ internal sealed partial class CommandStream
     /// <summary>The time limit of requests, and the pauses between their attempts.</summary>
     public RequestRetries Retries { get; }
 
+    /// <summary>
+    /// Whether other callers are about to continue. Their commands would otherwise miss the run of the first one, and
+    /// wait until a leader has appended it. It must not block.
+    /// </summary>
+    public Func<bool> HasWaitingCallers { get; init; } = static () => false;
+
     /// <summary>Adds a call at the end. It is completed with its result or its failure.</summary>
     public void Add(StreamCommand call, CancellationToken cancellation)
     {
@@ -77,6 +83,11 @@ internal sealed partial class CommandStream
             _queue.Add(call);
             mustTime = !_isTimed;
             _isTimed = true;
+            if (MaySend && _gatherings == 0 && HasWaitingCallers())
+            {
+                Gather();
+            }
+
             maySend = MaySend;
         }
 
@@ -151,7 +162,7 @@ internal sealed partial class CommandStream
         _isSettled = _canceled.Count == 0 && _queue.Unsettled is null;
     }
 
-    // The caller holds the lock. The end of the gathering waits behind the callers, so it finds their next commands.
+    // The caller holds the lock.
     private void EnqueueEnded()
     {
         foreach (var call in _ended)
@@ -161,11 +172,17 @@ internal sealed partial class CommandStream
 
         if (_ended.Count > 1)
         {
-            _gatherings++;
-            _completions.Enqueue(_endGathering);
+            Gather();
         }
 
         _ended.Clear();
+    }
+
+    // The caller holds the lock. The end of the gathering waits behind the callers, so it finds their next commands.
+    private void Gather()
+    {
+        _gatherings++;
+        _completions.Enqueue(_endGathering);
     }
 
     private void EndGathering()

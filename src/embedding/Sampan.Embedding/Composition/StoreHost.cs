@@ -88,6 +88,10 @@ internal sealed class StoreHost : IDisposable
     /// <summary>Continues the callers of requests.</summary>
     public ICompletionQueue Completions => _completions;
 
+    /// <summary>Tells whether work is waiting in the queue of <see cref="Completions"/>.</summary>
+    public Func<bool> HasWaitingCallers =>
+        _completions is ThreadPoolCompletionQueue ? ThreadPoolCompletionQueue.HasBacklog : static () => false;
+
     /// <summary>Logs what happens in the store.</summary>
     public StoreEvents Events => _events;
 
