@@ -42,6 +42,26 @@ public sealed class EarlierReleaseTests
         cluster.RunUntil(() => store.Commands(1).Count == 3);
     }
 
+    [Fact]
+    public void A_run_for_an_earlier_leader_must_be_sent_as_single_commands()
+    {
+        var cluster = new HostCluster(3);
+        cluster.Create(1);
+        var leader = cluster.Leader(1)!; // Create waits for it.
+        var follower = cluster[leader.Store.Value == 1 ? 2 : 1];
+
+        // Either side of a connection can be the earlier one.
+        Restart(cluster, follower, isEarlier: true);
+        cluster.RunUntil(() => follower.Group(1).Status.Leader != ReplicaId.None);
+        var run = new CommandRun(["a"u8.ToArray(), "b"u8.ToArray()], term: null);
+        var proposal = ((IRunProposer)follower.Group(1)).ProposeAsync(run).AsTask();
+        cluster.RunUntil(() => proposal.IsCompleted);
+
+        Assert.True(run.NeedsSingleCommands);
+        var refusal = Assert.IsType<RaftException>(proposal.Exception?.InnerException);
+        Assert.Equal(RequestOutcome.NotApplied, refusal.Outcome);
+    }
+
     private static void Restart(HostCluster cluster, HostUnderTest store, bool isEarlier)
     {
         cluster.Network.Cut(store.Store);

@@ -8,7 +8,7 @@ namespace Sampan.Transport.Tests;
 internal static class RandomMessages
 {
     /// <summary>Returns a random message.</summary>
-    public static StoreMessage Draw(Prng prng) => prng.NextBelow(12) switch
+    public static StoreMessage Draw(Prng prng) => prng.NextBelow(13) switch
     {
         0 => StoreMessage.Of(new Handshake
         {
@@ -50,6 +50,7 @@ internal static class RandomMessages
         }),
         8 => StoreMessage.Of(Query(prng)),
         9 => StoreMessage.Of(AnswerTo(Query(prng), prng)),
+        12 => StoreMessage.Of(RunOrItsRefusal(prng)),
         _ => StoreMessage.Of(Raft(prng)),
     };
 
@@ -61,6 +62,22 @@ internal static class RandomMessages
         Term = prng.Next(),
         Command = Bytes(prng),
     };
+
+    private static ForwardedProposal RunOrItsRefusal(Prng prng)
+    {
+        var isAnswer = prng.Chance(1, 2);
+        return new()
+        {
+            Group = new GroupId(prng.Next()),
+            Replica = new ReplicaId(prng.Next()),
+            Origin = new Origin(new StoreId(prng.Next()), new BootId(prng.Next()), prng.Next()),
+            IsAnswer = isAnswer,
+            Term = isAnswer ? 0 : prng.Next(),
+            Run = isAnswer ? null : [Bytes(prng), Bytes(prng)],
+            Refused = isAnswer ? RaftErrorCode.TooLarge : default,
+            RefusedCommand = isAnswer ? prng.NextBelow(CommandRun.CommandsMax) : null,
+        };
+    }
 
     private static ForwardedProposal Control(Prng prng) => new()
     {
