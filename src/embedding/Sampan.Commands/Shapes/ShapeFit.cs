@@ -71,12 +71,18 @@ internal sealed class ShapeFit(StoredType type, ReadOnlyMemory<byte> json)
     // A removed property loses nothing if this version gives it the same value when it is absent.
     private string? FindLost()
     {
-        string? path = null;
-        var thrown = UserCode.Try(() => path = FindDifference(Reread(json.Span), Reread(Json), "$"));
-        return thrown is null ? path : "a required property";
+        byte[] whole = [], reduced = [];
+        if (UserCode.Try(() => (whole, reduced) = (Reread(json.Span), Reread(Json))) is not null)
+        {
+            return "a required property";
+        }
 
-        JsonNode? Reread(ReadOnlySpan<byte> bytes) =>
-            JsonSerializer.SerializeToNode(JsonSerializer.Deserialize(bytes, type.Json), type.Json);
+        return whole.AsSpan().SequenceEqual(reduced)
+            ? null
+            : FindDifference(JsonNode.Parse(whole), JsonNode.Parse(reduced), "$");
+
+        byte[] Reread(ReadOnlySpan<byte> bytes) =>
+            JsonSerializer.SerializeToUtf8Bytes(JsonSerializer.Deserialize(bytes, type.Json), type.Json);
     }
 
     private string? Visit(JsonNode? node, TypeShape own, TypeShape other, string path) => (node, other.Kind) switch
