@@ -59,6 +59,47 @@ public sealed class StreamTests : IDisposable
         Assert.Equal(6, await remote.ReadAsync(new Counter.Total()));
     }
 
+    [Fact]
+    public async Task A_command_that_the_endpoint_cannot_receive_prevents_no_read()
+    {
+        await using var host = await StoreHost.StartAsync(_folder);
+        await using var client = new SampanClient(host.Address);
+        var counter = client.Group(1, Counter.NewCommands().Command<Upload>("upload"));
+
+        var failure = await Assert.ThrowsAsync<RaftException>(
+            async () => await counter.ProposeAsync(new Upload(new string('x', 5 << 20))));
+
+        Assert.Equal(RequestOutcome.Unknown, failure.Outcome);
+        Assert.Equal(0, await counter.ReadAsync(new Counter.Total()));
+    }
+
+    [Fact]
+    public async Task A_caller_can_block_on_its_result()
+    {
+        await using var host = await StoreHost.StartAsync(_folder);
+        await using var client = new SampanClient(host.Address);
+        var counter = client.Group(1, Counter.NewCommands());
+
+#pragma warning disable CA2012, xUnit1031 // Applications do this, although .NET does not promise that it works.
+        Assert.Equal(5, await Task.Run(() => counter.ProposeAsync(new Counter.Add(5)).Result));
+#pragma warning restore CA2012, xUnit1031
+    }
+
+    [Fact]
+    public async Task Each_call_of_a_disposed_client_gets_an_exception_of_its_own()
+    {
+        await using var host = await StoreHost.StartAsync(_folder);
+        var client = new SampanClient(host.Address);
+        var counter = client.Group(1, Counter.NewCommands());
+        await counter.ProposeAsync(new Counter.Add(1));
+        await client.DisposeAsync();
+
+        var calls = Enumerable.Range(0, 100).Select(_ => counter.ProposeAsync(new Counter.Add(1)).AsTask()).ToArray();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => Task.WhenAll(calls));
+
+        Assert.Equal(100, calls.Select(call => call.Exception!.InnerException).Distinct().Count());
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -80,6 +121,11 @@ public sealed class StreamTests : IDisposable
 
         Assert.Equal(users, watcher.Users.Distinct());
         Assert.Equal(20, await counter.ReadAsync(new Counter.Total()));
+    }
+
+    private sealed record Upload(string Text) : ICommand<Counter, long>
+    {
+        public long Apply(Counter state, CommandContext context) => 0;
     }
 
     /// <summary>Records for whom commands are sent. Without runs, the store seems to be of release 0.3.</summary>

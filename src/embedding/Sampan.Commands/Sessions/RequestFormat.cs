@@ -33,6 +33,7 @@ internal static class RequestFormat
 
     private const int CommandHeaderBytes = 25;
     private const int IdHeaderBytes = 26;
+    private const int FencedBytesMax = 16 * 1024;
 
     /// <summary>Encodes the opening of a session.</summary>
     public static byte[] EncodeOpen() => [Open];
@@ -123,11 +124,15 @@ internal static class RequestFormat
 
     /// <summary>
     /// Encodes the fence of a command that was sent: a copy that calls its own number answered. No group runs it, or
-    /// any later arrival of that number or a lower one. The copy keeps name and JSON, which release 0.3 checks.
+    /// any later arrival of that number or a lower one. It keeps the JSON, which release 0.3 checks, unless that is
+    /// so large that it may be the cause of the failure.
     /// </summary>
     public static byte[] EncodeFence(ReadOnlySpan<byte> command)
     {
-        var fence = WithoutId(command).ToArray();
+        var named = NamedPartOf(command);
+        byte[] fence = named.Length <= FencedBytesMax
+            ? WithoutId(command).ToArray()
+            : [.. WithoutId(command)[..(CommandHeaderBytes + 1 + named[0])], .. "{}"u8];
         var isCommand = TryReadCommand(fence, out var position);
         Invariant.Holds(isCommand);
         Place(fence, position with { Unanswered = position.Sequence + 1 });

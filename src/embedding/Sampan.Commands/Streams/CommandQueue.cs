@@ -165,9 +165,7 @@ internal sealed class CommandQueue(Action<CommandRun, ulong> onPlaced)
         Stop();
         LastFailure = failure.Message;
         var (refusal, refusals) = (failure as RaftException, flight.Run.Refusals);
-        var step = refusal is null
-            ? RunStep.Fail
-            : RunRules.After(refusal, flight.Kind, flight.Calls.Length > 1, refusals is not null);
+        var step = RunRules.After(failure, flight.Kind, flight.Calls.Length > 1, refusals is not null);
         for (var i = 0; i < flight.Calls.Length; i++)
         {
             var call = flight.Calls[i];

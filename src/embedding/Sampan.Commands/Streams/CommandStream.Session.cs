@@ -149,14 +149,18 @@ internal sealed partial class CommandStream
         }
 
         var failure = attempt.Exception?.InnerException ?? new OperationCanceledException();
-        var mayPass = failure is RaftException refusal
-            && RunRules.After(refusal, RunKind.First, hasSeveral: false, namesCommands: false) == RunStep.Retry;
+        var mayPass = RunRules.After(failure, RunKind.First, hasSeveral: false, namesCommands: false) == RunStep.Retry;
         lock (_gate)
         {
             _queue.LastFailure = failure.Message;
             for (var call = mayPass ? null : _queue.Head; call is not null; call = call.Next)
             {
                 CommandQueue.Fail(call, failure);
+                if (failure is not RaftException)
+                {
+                    // The next call gets an exception of its own.
+                    break;
+                }
             }
         }
 
@@ -165,7 +169,8 @@ internal sealed partial class CommandStream
             await Retries.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         }
 
-        Release();
+        // Thousands of calls can fail one after the other, so the next attempt must not deepen the stack.
+        _completions.Enqueue(new Step(Release));
     }
 
     // A command cannot be sent again after its term, but the group knows whether it was applied.

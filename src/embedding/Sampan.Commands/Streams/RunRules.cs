@@ -6,12 +6,18 @@ namespace Sampan.Streams;
 internal static class RunRules
 {
     /// <summary>Returns the step for the commands that the failure does not name.</summary>
-    /// <param name="failure">The failure.</param>
+    /// <param name="thrown">The failure.</param>
     /// <param name="kind">The kind of the run.</param>
     /// <param name="hasSeveral">Whether the run has more than one command.</param>
     /// <param name="namesCommands">Whether certain commands have caused the failure.</param>
-    public static RunStep After(RaftException failure, RunKind kind, bool hasSeveral, bool namesCommands)
+    public static RunStep After(Exception thrown, RunKind kind, bool hasSeveral, bool namesCommands)
     {
+        if (thrown is not RaftException failure)
+        {
+            // It cannot be copied, and callers must not share it, because each throw adds to its stack trace.
+            return hasSeveral ? RunStep.RetrySingly : RunStep.Fail;
+        }
+
         var isUnknown = failure.Outcome == RequestOutcome.Unknown;
         if (kind == RunKind.OfTerm && isUnknown)
         {

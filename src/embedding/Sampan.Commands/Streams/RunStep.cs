@@ -12,7 +12,7 @@ internal enum RunStep
     /// <summary>They are sent again without a pause, because the cause no longer applies to them.</summary>
     RetryAtOnce = 2,
 
-    /// <summary>They are sent again one at a time, to find the command that is too large.</summary>
+    /// <summary>They are sent again one at a time, so that each gets its own outcome.</summary>
     RetrySingly = 3,
 
     /// <summary>They cannot be sent again after their term, so the group is asked for their results.</summary>

@@ -38,7 +38,7 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
 
         var call = new TypedCommand<TResult>(bytes, term, commands.Json);
         stream.Add(call, cancellation);
-        return new ValueTask<TResult>(call, token: 0);
+        return new ValueTask<TResult>(call.Outcome);
     }
 
     /// <summary>Sends a query and returns its answer.</summary>

@@ -1,56 +1,44 @@
 using System.Text.Json;
-using System.Threading.Tasks.Sources;
 using Sampan.Json;
 
 namespace Sampan.Streams;
 
-/// <summary>A call whose caller awaits a typed result. The caller's thread decodes it.</summary>
+/// <summary>A call whose caller awaits a typed result. The thread that continues the caller decodes it.</summary>
 internal sealed class TypedCommand<TResult>(Memory<byte> bytes, ulong? term, JsonSerializerOptions json)
-    : StreamCommand(bytes, term), IValueTaskSource<TResult>
+    : StreamCommand(bytes, term)
 {
-    private ManualResetValueTaskSourceCore<bool> _core;
-    private TResult? _value;
+    // Applications also block on the result, or await it twice. Only a task allows that.
+    private readonly TaskCompletionSource<TResult> _outcome = new();
 
-    /// <inheritdoc/>
-    public ValueTaskSourceStatus GetStatus(short token) => _core.GetStatus(token);
-
-    /// <inheritdoc/>
-    public void OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _core.OnCompleted(continuation, state, token, flags);
-
-    /// <inheritdoc/>
-    public TResult GetResult(short token)
-    {
-        _core.GetResult(token);
-
-        // It is null only if the command returned null.
-        return _value!;
-    }
+    /// <summary>What the caller awaits.</summary>
+    public Task<TResult> Outcome => _outcome.Task;
 
     /// <inheritdoc/>
     protected override void Deliver(Exception? failure)
     {
-        if ((failure ?? TryDecode()) is { } thrown)
+        if (failure is OperationCanceledException canceled)
         {
-            _core.SetException(thrown);
+            _outcome.SetCanceled(canceled.CancellationToken);
+            return;
         }
-        else
-        {
-            _core.SetResult(true);
-        }
-    }
 
-    private Exception? TryDecode()
-    {
+        if (failure is not null)
+        {
+            _outcome.SetException(failure);
+            return;
+        }
+
+        TResult value;
         try
         {
-            _value = ResultReader.Decode<TResult>(Result, json);
-            return null;
+            value = ResultReader.Decode<TResult>(Result, json);
         }
         catch (Exception thrown) when (UserCode.MayThrow(thrown))
         {
-            return thrown;
+            _outcome.SetException(thrown);
+            return;
         }
+
+        _outcome.SetResult(value);
     }
 }

@@ -1,5 +1,6 @@
 using Sampan.Composition;
 using Sampan.Health;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Guarding;
@@ -7,11 +8,10 @@ namespace Sampan.Guarding;
 /// <summary>
 /// Admits commands with a <see cref="CommandId"/> when all members of their group can read them. Any thread.
 /// </summary>
-internal sealed class IdAdmission(StoreHost host, TimeSpan askingInterval)
+internal sealed class IdAdmission(StoreHost host)
 {
-    // Guards the latest refusal. Commands wait while the members are asked, so that happens once in an interval.
-    private readonly Lock _gate = new();
-    private (GuardedGroup Group, RaftException Reason, long Timestamp)? _refusal;
+    // Other commands wait while the members are asked. After a refusal, only the job finds out that it has ended.
+    private volatile bool _hasRefused;
 
     /// <summary>Returns why a group cannot take such commands now; null if it can.</summary>
     public async ValueTask<RaftException?> FindObstacleAsync(GuardedGroup group, IRaftGroup raft)
@@ -21,29 +21,22 @@ internal sealed class IdAdmission(StoreHost host, TimeSpan askingInterval)
             return null;
         }
 
-        lock (_gate)
+        var members = raft.Status.Configuration;
+        if (_hasRefused && host.Features.FindKnownObstacle(Feature.CommandIds, members, NameOf) is { } known)
         {
-            if (_refusal is var (refused, reason, at) && refused == group
-                && host.Time.GetElapsedTime(at) < askingInterval)
-            {
-                return reason;
-            }
+            return known;
         }
 
         var obstacle = await host.Features
-            .FindObstacleAsync(Feature.CommandIds, raft.Status.Configuration, id => $"{id}", CancellationToken.None)
-            .ConfigureAwait(false);
-        lock (_gate)
-        {
-            _refusal = obstacle is null ? null : (group, obstacle, host.Time.GetTimestamp());
-        }
-
+            .FindObstacleAsync(Feature.CommandIds, members, NameOf, CancellationToken.None).ConfigureAwait(false);
+        _hasRefused = obstacle is not null;
         return obstacle;
     }
 
     /// <summary>Asks the stores in advance, so that the first ID can also be used while one of them is down.</summary>
-    public Task PrepareAsync(CancellationToken stopping) => host.Features.PrepareAsync(
-        StoreHost.VotersOn(host.Peers.Union([host.Self.Value]).Take(Model.Configuration.MembersMax)),
-        stopping,
-        [Feature.CommandIds]);
+    public Task PrepareAsync(CancellationToken stopping) => Task.WhenAll(
+        host.Peers.Union([host.Self.Value]).Chunk(Configuration.MembersMax)
+            .Select(stores => host.Features.RefreshAsync(StoreHost.VotersOn(stores), Feature.CommandIds, stopping)));
+
+    private static string NameOf(ulong store) => $"{store}";
 }

@@ -40,7 +40,7 @@ internal sealed class StateGuards : IDisposable
         Memory = new StateMemory(environment.Heap, host.Time, text => log.StoreWarning(text));
         Losses = new(text => log.StoreWarning(text), options.ReleaseDefaults) { NamesEnums = () => enums.IsOn };
         Shapes = new ShapeCheck(host, Losses);
-        Ids = new IdAdmission(host, options.ElectionTimeout);
+        Ids = new IdAdmission(host);
         _build = new(() => BuildId.Of(types()));
         host.Questions.Answer(Question.Digest, Answer);
 

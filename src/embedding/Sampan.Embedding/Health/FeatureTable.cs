@@ -47,6 +47,20 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
         var members = Array.ConvertAll(group.Members.ToArray(), member => member.Store);
         probe ??= member => AskAsync(member, feature, group, cancellation);
         await Task.WhenAll(members.Select(member => RecordAsync(member, feature, probe(member)))).ConfigureAwait(false);
+        if (FindKnownObstacle(feature, group, nameOf) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        return await IsHeldAsync(feature, cancellation).ConfigureAwait(false)
+            ? Refusal(feature, RaftErrorCode.UnknownCommand, "new formats are held back: run `sampan upgrade finish`")
+            : null;
+    }
+
+    /// <summary>Returns the obstacle that the last answers of the members show, without asking them.</summary>
+    public RaftException? FindKnownObstacle(Feature feature, Configuration group, Func<ulong, string> nameOf)
+    {
+        var members = Array.ConvertAll(group.Members.ToArray(), member => member.Store);
         if (Array.Find(members, member => Knows(member, feature) == false) is { Value: > 0 and var old })
         {
             return Refuse(RaftErrorCode.UnknownCommand, $"member {nameOf(old)} runs an earlier release: upgrade it");
@@ -58,18 +72,17 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
             return Refuse(RaftErrorCode.Unavailable, $"member {nameOf(silent)} does not answer: start or remove it");
         }
 
-        if (members.Length == 0)
-        {
-            return Refuse(RaftErrorCode.Unavailable, "this member does not know the others yet");
-        }
-
-        return await IsHeldAsync(feature, cancellation).ConfigureAwait(false)
-            ? Refuse(RaftErrorCode.UnknownCommand, "new formats are held back: run `sampan upgrade finish`")
+        return members.Length == 0
+            ? Refuse(RaftErrorCode.Unavailable, "this member does not know the others yet")
             : null;
 
-        RaftException Refuse(RaftErrorCode code, string reason) =>
-            new(code, RequestOutcome.NotApplied, $"the format for {feature.Purpose} cannot be used, because {reason}");
+        RaftException Refuse(RaftErrorCode code, string reason) => Refusal(feature, code, reason);
     }
+
+    /// <summary>Asks all members again, so that a member that is rolled back and then stops does not count.</summary>
+    public Task RefreshAsync(Configuration cluster, Feature feature, CancellationToken cancellation) => Task.WhenAll(
+        cluster.Members.ToArray().Select(member =>
+            RecordAsync(member.Store, feature, AskAsync(member.Store, feature, cluster, cancellation))));
 
     /// <summary>Whether the administrator holds a feature back.</summary>
     public async Task<bool> IsHeldAsync(Feature feature, CancellationToken cancellation) =>
@@ -98,6 +111,9 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
 
         bool IsMissing(Feature feature) => cluster.Members.ToArray().Any(one => Knows(one.Store, feature) == false);
     }
+
+    private static RaftException Refusal(Feature feature, RaftErrorCode code, string reason) =>
+        new(code, RequestOutcome.NotApplied, $"the format for {feature.Purpose} cannot be used, because {reason}");
 
     private static byte[] Encode(IEnumerable<Feature> features) =>
         Encoding.UTF8.GetBytes(string.Join(',', features.Select(one => one.Name)));
