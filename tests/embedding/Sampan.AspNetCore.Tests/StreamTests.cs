@@ -37,7 +37,7 @@ public sealed class StreamTests : IDisposable
         var local = host.Services.GetRequiredService<SampanStore>().Group<Counter>(1);
         Assert.Equal(
             Enumerable.Range(1, 3000).Where(number => number % 1000 != 500).Select(number => (long)number),
-            await local.ReadAsync(state => state.Numbers));
+            await local.ReadAsync(state => state.Numbers.ToArray()));
     }
 
     [Fact]

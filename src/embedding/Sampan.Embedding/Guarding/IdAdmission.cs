@@ -10,6 +10,8 @@ namespace Sampan.Guarding;
 /// </summary>
 internal sealed class IdAdmission(StoreHost host)
 {
+    private static readonly TimeSpan _askingTimeMax = TimeSpan.FromMilliseconds(250);
+
     // Other commands wait while the members are asked. After a refusal, only the job finds out that it has ended.
     private volatile bool _hasRefused;
 
@@ -27,8 +29,9 @@ internal sealed class IdAdmission(StoreHost host)
             return known;
         }
 
-        var obstacle = await host.Features
-            .FindObstacleAsync(Feature.CommandIds, members, NameOf, CancellationToken.None).ConfigureAwait(false);
+        await host.Features.RefreshAsync(members, Feature.CommandIds, CancellationToken.None)
+            .WaitAsync(_askingTimeMax, host.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var obstacle = host.Features.FindKnownObstacle(Feature.CommandIds, members, NameOf);
         _hasRefused = obstacle is not null;
         return obstacle;
     }
