@@ -47,7 +47,7 @@ internal static class ProjectTable
         {
             Friends =
             [
-                "Answers", "Client", "Transport",
+                "Answers", "Client", "Fuzz.Tests", "Transport",
                 "Commands", "Embedding", "Embedding.Tests", "KeyValues", "MultiRaft", "Queue", "Regions.Machine",
                 "Store",
             ],
