@@ -12,8 +12,9 @@ internal sealed class IdAdmission(StoreHost host)
 {
     private static readonly TimeSpan _askingTimeMax = TimeSpan.FromMilliseconds(250);
 
-    // Other commands wait while the members are asked. After a refusal, only the job finds out that it has ended.
-    private volatile bool _hasRefused;
+    // Other commands wait while the members are asked. After a refusal, only the job finds out that it has ended. A
+    // thread that sees this late asks once more.
+    private bool _hasRefused;
 
     /// <summary>Returns why a group cannot take such commands now; null if it can.</summary>
     public async ValueTask<RaftException?> FindObstacleAsync(GuardedGroup group, IRaftGroup raft)
