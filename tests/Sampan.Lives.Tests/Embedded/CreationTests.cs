@@ -94,6 +94,11 @@ public sealed class CreationTests(Simulator simulator)
             : await store.Group<Journal>(1).ProposeAsync(new Journal.Append(1), id));
     });
 
+    // In this life, only the record of applied commands proves that a readmission was committed before a crash.
+    [Fact]
+    public Task A_crash_after_a_readmission_does_not_revive_the_lost_disk() =>
+        simulator.RunAsync(Operator.Run, seed: 63120018);
+
     [Fact]
     public Task A_founder_of_a_recovered_cluster_is_readmitted_with_its_settings() => simulator.RunAsync(world =>
     {

@@ -87,7 +87,7 @@ internal sealed class ReplicaFactory
             _store.SnapshotWorker.Found(found.Group, snapshot.Last);
         }
 
-        host.Recovered(sound);
+        host.Recovered(sound, RecoveredConfigurations.CommitOf(found));
         return host;
     }
 

@@ -122,8 +122,19 @@ internal sealed partial class ReplicaHost
     /// <summary>Whether it has stopped and accepts nothing.</summary>
     public bool HasFailed => _failure is not null;
 
-    /// <summary>Sets the intact snapshots after recovery, in ascending order.</summary>
-    public void Recovered(IReadOnlyList<SnapshotMeta> snapshots) => _snapshots.Recovered(snapshots);
+    /// <summary>
+    /// Sets the intact snapshots after recovery, in ascending order. The identity worker has read the log up to
+    /// <paramref name="storedCommit"/>, so it must learn of a later configuration that recovery has proven committed.
+    /// </summary>
+    public void Recovered(IReadOnlyList<SnapshotMeta> snapshots, ulong storedCommit)
+    {
+        _snapshots.Recovered(snapshots);
+        var committed = _core.ConfigurationAt(_core.CommitIndex);
+        if (committed.Index > storedCommit)
+        {
+            _committedConfiguration = committed.Configuration;
+        }
+    }
 
     /// <summary>Whether it was removed from its group and must be deleted.</summary>
     public bool IsRemoved => _core.IsRemoved || _isSuperseded;
