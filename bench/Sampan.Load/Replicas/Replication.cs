@@ -8,6 +8,7 @@ namespace Sampan.Load.Replicas;
 internal sealed class Replication(int runs, int seconds, string[] callers, int peerWarmUp)
 {
     private const string Own = "Sampan";
+    private const int KeysCachedPerSecond = 60_000;
 
     private readonly BootTimeProvider _time = new();
     private int _failedRuns;
@@ -95,10 +96,6 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
                 clusters.Add(new NodeCluster(contender, _time));
                 await clusters[^1].AskLeaderAsync("fill");
 
-                // Fills the caches.
-                var reading = 1 + (contender.Keys / 40_000);
-                await clusters[^1].AskLeaderAsync(FormattableString.Invariant($"read 1024 {reading}"));
-
                 // Compiles the code.
                 for (var left = contender.System is null ? peerWarmUp : 35; left > 0; left -= 5)
                 {
@@ -117,10 +114,12 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
                 var cluster = clusters[turn % clusters.Count];
                 cluster.Signal("CONT");
 
-                // The members can elect another leader after the pause, whose code is not compiled yet.
+                // The members can elect another leader after the pause. Its code is not compiled yet, and its caches
+                // are empty.
+                var readingSeconds = Math.Max(1, contenders[turn % clusters.Count].Keys / KeysCachedPerSecond);
                 await Task.Delay(TimeSpan.FromSeconds(2), _time);
+                await cluster.AskLeaderAsync(FormattableString.Invariant($"read 1024 {readingSeconds}"));
                 await cluster.AskLeaderAsync("write 256 1");
-                await cluster.AskLeaderAsync("read 256 1");
                 await MeasureAsync(cluster, results);
                 cluster.Signal("STOP");
             }

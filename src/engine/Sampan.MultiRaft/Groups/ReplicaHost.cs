@@ -133,6 +133,7 @@ internal sealed partial class ReplicaHost
         if (committed.Index > storedCommit)
         {
             _committedConfiguration = committed.Configuration;
+            IsActive = true;
         }
     }
 
