@@ -8,6 +8,7 @@ namespace Sampan.Load.Replicas;
 internal sealed class Replication(int runs, int seconds, string[] callers, int peerWarmUp)
 {
     private const string Own = "Sampan";
+    private const int DefaultKeys = 100_000;
     private const int KeysCachedPerSecond = 60_000;
 
     private readonly BootTimeProvider _time = new();
@@ -21,7 +22,11 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
         var defaults = new Option<bool>("--defaults") { Description = "Runs members with default runtime settings." };
         var keys = new Option<bool>("--keys") { Description = "Measures the key-value store, with values of 256 B." };
         var typed = new Option<bool>("--typed") { Description = "Measures Group<T>, with commands as JSON." };
-        var size = new Option<int>("--size") { Description = "Number of keys.", DefaultValueFactory = _ => 100_000 };
+        var size = new Option<int>("--size")
+        {
+            Description = "Number of keys.",
+            DefaultValueFactory = _ => DefaultKeys,
+        };
         var other = new Option<FileInfo>("--other")
         {
             Description = "Compares with this Sampan.Load.dll of another build, instead of DotNext.",
@@ -62,6 +67,11 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
             all = [.. all, .. FindPeer(parsed.GetValue(outside))];
             var results = await replication.RunAsync([.. all.Select(one => one with { Keys = parsed.GetValue(size) })]);
             var suffix = system is "typed" ? ", typed" : string.Empty;
+            if (parsed.GetValue(size) != DefaultKeys)
+            {
+                suffix += FormattableString.Invariant($", {parsed.GetValue(size):N0} keys");
+            }
+
             var table = ResultTable.Of(results.ConvertAll(one => one with { Workload = one.Workload + suffix }));
             await Console.Out.WriteLineAsync($"{table} {replication._failedRuns} failed runs are not in the table.");
         });
