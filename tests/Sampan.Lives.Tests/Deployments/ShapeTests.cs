@@ -73,6 +73,7 @@ public sealed class ShapeTests(Simulator simulator)
 
     private sealed record LaterAppend(int Number, int Later) : ICommand<Journal, int>
     {
-        public int Apply(Journal state, CommandContext context) => throw new NotSupportedException();
+        public int Apply(Journal state, CommandContext context) =>
+            throw new InvalidOperationException("Only the client has this type. The store applies its own version.");
     }
 }

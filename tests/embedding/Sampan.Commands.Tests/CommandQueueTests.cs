@@ -81,7 +81,8 @@ public sealed class CommandQueueTests
     {
         public string Account => $"{number}";
 
-        protected override void Deliver(Exception? failure) => throw new NotSupportedException();
+        protected override void Deliver(Exception? failure) =>
+            Assert.Fail("Only a stream delivers results, and these tests have none.");
     }
 
     private sealed class Attempt(Flight flight)
@@ -158,7 +159,7 @@ public sealed class CommandQueueTests
             }
         }
 
-        // A run that its sender has given up can arrive much later.
+        // A run that its sender has abandoned can arrive much later.
         private void Arrive()
         {
             if (Choose(one => !one.HasArrived && (!one.IsEnded || _random.Chance(1, 8))) is not { } attempt)

@@ -14,7 +14,7 @@ public sealed class RunTests
     public void A_run_is_one_request_and_each_command_is_an_entry(bool isOnLeader)
     {
         var (cluster, leader, follower) = Start(options => options with { AppendBytesMax = 1024 });
-        var door = isOnLeader ? leader : follower;
+        var proposer = isOnLeader ? leader : follower;
         var (before, forwards, placed) = (leader.Group(1).Status.LastIndex, 0, 0UL);
         cluster.Network.Tap = (_, message) =>
         {
@@ -24,9 +24,9 @@ public sealed class RunTests
         string[] texts = [.. Enumerable.Range(0, 300).Select(number => $"command {number}")];
         var run = new CommandRun(Encode(texts), term: null) { OnPlaced = (_, term) => placed = term };
 
-        Assert.Null(Propose(cluster, door, run));
+        Assert.Null(Propose(cluster, proposer, run));
 
-        Assert.Equal(texts, door.Commands(1));
+        Assert.Equal(texts, proposer.Commands(1));
         Assert.Equal(before + 300, leader.Group(1).Status.LastIndex);
         Assert.Equal((leader.Group(1).Status.Term, isOnLeader ? 0 : 2), (placed, forwards));
     }

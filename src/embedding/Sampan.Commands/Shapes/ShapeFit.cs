@@ -132,7 +132,8 @@ internal sealed class ShapeFit(StoredType type, ReadOnlyMemory<byte> json)
                 return $"the type \"{derived}\" at {path}";
             }
 
-            (own, other) = (type.Shape[position], _other[otherPosition]);
+            own = type.Shape[position];
+            other = _other[otherPosition];
         }
 
         if (other.Required?.FirstOrDefault(name => !value.ContainsKey(name)) is { } absent)
@@ -168,8 +169,14 @@ internal sealed class ShapeFit(StoredType type, ReadOnlyMemory<byte> json)
         HasRemoved |= value.Remove(name);
         return null;
 
-        static TypeShape? TypeOf(string name, TypeShape owner, CommandShape all) =>
-            owner.Properties?.TryGetValue(name, out var position) == true ? all[position]
-            : owner.KeepsUnknown ? all[0] : null;
+        static TypeShape? TypeOf(string name, TypeShape owner, CommandShape all)
+        {
+            if (owner.Properties?.TryGetValue(name, out var position) == true)
+            {
+                return all[position];
+            }
+
+            return owner.KeepsUnknown ? all[0] : null;
+        }
     }
 }

@@ -345,7 +345,7 @@ internal sealed class CommandQueue(Action<CommandRun, ulong> onPlaced)
         return _flights[^1];
     }
 
-    // Returns false if the run was given up before.
+    // Returns false if the run was already abandoned.
     private bool Land(Flight flight)
     {
         if (!_flights.Remove(flight))

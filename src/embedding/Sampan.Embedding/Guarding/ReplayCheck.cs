@@ -27,7 +27,10 @@ internal sealed class ReplayCheck<TState>
     /// <summary>Continues with the stored bytes of a record, if any.</summary>
     public ReplayCheck(GuardRules rules, ReplicaTrust trust, IGuardHost host, ResultTotals results, byte[]? stored)
     {
-        (_rules, _trust, _host, Results) = (rules, trust, host, results);
+        _rules = rules;
+        _trust = trust;
+        _host = host;
+        Results = results;
         var found = AppliedRecord.TryDecode(stored);
         var kept = _record = found ?? default;
         IsNewBuild = found is not null && kept.Build != rules.Build;
@@ -70,7 +73,8 @@ internal sealed class ReplayCheck<TState>
     public void Installed(LogId last, SnapshotNotes notes)
     {
         var isCopy = notes.Author != _rules.Store && last.Index > _record.Last.Index;
-        (Last, Latest) = (last, default);
+        Last = last;
+        Latest = default;
         IsPending &= last.Index < _record.Last.Index;
         Results.Decode(notes.Results.Span);
         if (isCopy)
@@ -85,7 +89,8 @@ internal sealed class ReplayCheck<TState>
     public void Ran(in Command entry, StateKeeper<TState> state)
     {
         Invariant.Holds(entry.Position.Index > Last.Index, entry.Position.Index, Last.Index);
-        (Last, _hasRun) = (entry.Position, true);
+        Last = entry.Position;
+        _hasRun = true;
         if (Last.Term > _record.Last.Term || Last.Index > _record.Last.Index)
         {
             GiveUp();

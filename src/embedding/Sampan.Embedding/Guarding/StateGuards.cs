@@ -34,7 +34,10 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Creates it for a store that has not started, and whose groups have these types.</summary>
     public StateGuards(StoreHost host, SampanOptions options, StoreEnvironment environment, Log log, Func<Type[]> types)
     {
-        (_host, _options, _environment, Log) = (host, options, environment, log);
+        _host = host;
+        _options = options;
+        _environment = environment;
+        Log = log;
         var enums = Enums = new EnumNaming(host, options, environment.Files);
         Budget = new DigestBudget(host.Time);
         Memory = new StateMemory(environment.Heap, host.Time, text => log.StoreWarning(text));

@@ -79,8 +79,12 @@ internal sealed class StateKeeper<TState>(
     /// <summary>Continues with a loaded state. It may be inexact if it needed its history.</summary>
     public void Begin(CommandHistory? history, long sizeBytes, bool wasInexact)
     {
-        (History, trust.StateBytes, _inexactBytes) = (history, sizeBytes, history?.CommandBytes ?? 0);
-        (Loss, _isUnsavable, _needsCopy) = (null, false, wasInexact);
+        History = history;
+        trust.StateBytes = sizeBytes;
+        _inexactBytes = history?.CommandBytes ?? 0;
+        Loss = null;
+        _isUnsavable = false;
+        _needsCopy = wasInexact;
     }
 
     /// <summary>Records a command that has run.</summary>
@@ -235,7 +239,9 @@ internal sealed class StateKeeper<TState>(
     private void Found(string? loss, JsonImage? json, byte[] layout, bool rebases)
     {
         var isNew = Loss is null || _isUnsavable != (json is null);
-        (Loss, _isUnsavable, _needsCopy) = (loss, json is null, false);
+        Loss = loss;
+        _isUnsavable = json is null;
+        _needsCopy = false;
         if (loss is null && json is not null)
         {
             _inexactBytes = 0;

@@ -58,11 +58,12 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
         var committed = replicas.Values.Select(one => one?.CommitIndex ?? 0).Append(status.CommitIndex).Max();
         var members = stores.Select(store => new StoreId(store)).Select(store => new MemberStatus(
             store,
-            replicas.TryGetValue(store.Value, out var replica) ? TimeSpan.Zero
-            : _received.TryGetValue(store, out var last) ? host.Time.GetElapsedTime(last.Timestamp)
-            : null,
+            replicas.TryGetValue(store.Value, out var replica) ? TimeSpan.Zero : SilenceOf(store),
             replica is { IsRunning: true } ? committed - Math.Min(replica.AppliedIndex, committed) : null));
         return status with { Members = [.. members] };
+
+        TimeSpan? SilenceOf(StoreId store) =>
+            _received.TryGetValue(store, out var last) ? host.Time.GetElapsedTime(last.Timestamp) : null;
     }
 
     /// <summary>

@@ -64,11 +64,7 @@ internal sealed partial class GroupChannel
         }
         catch (RpcException exception) when (timeout.IsCancellationRequested)
         {
-            throw new RaftException(
-                RaftErrorCode.ConnectionLost,
-                RequestOutcome.Unknown,
-                $"{endpoint.Address} did not answer within {_attemptTimeout}.",
-                exception);
+            throw NoAnswer(endpoint.Address, _attemptTimeout, exception);
         }
         catch (RpcException exception)
         {
@@ -112,6 +108,9 @@ internal sealed partial class GroupChannel
                 $"{endpoint.Address} ended the call without an answer.");
         }
     }
+
+    private static RaftException NoAnswer(string address, TimeSpan? limit, RpcException cause) => new(
+        RaftErrorCode.ConnectionLost, RequestOutcome.Unknown, $"{address} did not answer within {limit}.", cause);
 
     private sealed record RunEnd(RaftException? Refusal);
 }

@@ -311,11 +311,7 @@ internal sealed partial class GroupChannel : IGroupChannel
         }
         catch (RpcException exception) when (timeout.IsCancellationRequested)
         {
-            throw new RaftException(
-                RaftErrorCode.ConnectionLost,
-                RequestOutcome.Unknown,
-                $"{endpoint.Address} did not answer within {limit}.",
-                exception);
+            throw NoAnswer(endpoint.Address, limit, exception);
         }
         catch (RpcException exception)
         {
