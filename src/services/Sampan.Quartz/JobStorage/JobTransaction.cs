@@ -72,11 +72,23 @@ internal sealed class JobTransaction(JobTables tables, JobPaths paths, QuartzJso
         tables.FiringsOf(job).Any(firing => !_changes.ContainsKey(firing.Path))
         || _changes.Values.OfType<StoredFiring>().Any(firing => firing.JobKey.Equals(job));
 
-    /// <summary>Writes a document. A declared trigger stays declared.</summary>
-    public void Put(StoredDocument document) => _changes[document.Path] =
-        document is StoredTrigger trigger && tables.Find(trigger.Path) is StoredTrigger { IsDeclared: true }
-            ? trigger.AsDeclared()
-            : document;
+    /// <summary>Writes a document. A trigger keeps its declaration.</summary>
+    public void Put(StoredDocument document)
+    {
+        if (document is StoredTrigger trigger)
+        {
+            var before = _changes.GetValueOrDefault(trigger.Path, tables.Find(trigger.Path)) as StoredTrigger;
+            PutNew(trigger.DeclaredAs(before?.Declaration));
+        }
+        else
+        {
+            _changes[document.Path] = document;
+        }
+    }
+
+    /// <summary>Writes a trigger with a new schedule. A declared name stays declared.</summary>
+    public void PutNew(StoredTrigger trigger) => _changes[trigger.Path] =
+        tables.Find(trigger.Path) is StoredTrigger { IsDeclared: true } ? trigger.AsDeclared() : trigger;
 
     /// <summary>Deletes a document.</summary>
     public void Delete(StoredDocument document)

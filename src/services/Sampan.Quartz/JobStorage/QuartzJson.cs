@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Quartz;
 using Quartz.Extensibility;
 using Quartz.Impl;
@@ -29,6 +30,11 @@ internal sealed class QuartzJson(SystemTextJsonSerializerRegistry registry, ITyp
                 $"{description} cannot be stored as JSON: {exception.Message}", exception);
         }
     }
+
+    /// <summary>The fields of a trigger's JSON.</summary>
+    /// <exception cref="JobPersistenceException">The trigger has data that JSON cannot represent.</exception>
+    public JsonObject FieldsOf(ITrigger trigger) =>
+        JsonNode.Parse(Write(trigger, $"The trigger {trigger.Key}"))?.AsObject() ?? [];
 
     /// <summary>A new trigger with the stored state.</summary>
     /// <exception cref="JobPersistenceException">This version of the program cannot read it.</exception>

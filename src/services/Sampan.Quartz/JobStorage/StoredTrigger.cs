@@ -38,6 +38,7 @@ internal sealed class StoredTrigger : OwnedDocument
         StartsAfterEnd = trigger.Flag("MeasureIntervalFromCompletion");
         Tenant = TenantStamps.Read(trigger, "JobDataMap");
         IsDeclared = root.Flag("declared");
+        Declaration = root.TryGetProperty("declaration", out var declared) ? TriggerDeclaration.Read(declared) : null;
         if (!Enum.IsDefined(Status) || !Enum.IsDefined(Overlap))
         {
             throw new FormatException("The status or the overlap policy is unknown.");
@@ -57,6 +58,9 @@ internal sealed class StoredTrigger : OwnedDocument
 
     /// <summary>Whether an instance has declared it in <c>AddQuartz</c>.</summary>
     public bool IsDeclared { get; }
+
+    /// <summary>How <c>AddQuartz</c> has declared it; null if other code or an earlier release has stored it.</summary>
+    public TriggerDeclaration? Declaration { get; }
 
     /// <summary>The job that it fires.</summary>
     public JobKey JobKey { get; }
@@ -131,18 +135,22 @@ internal sealed class StoredTrigger : OwnedDocument
         }));
 
     /// <summary>The same trigger with <see cref="IsDeclared"/>.</summary>
-    public StoredTrigger AsDeclared() => IsDeclared ? this : new(
-        Path,
-        Write(writer =>
-        {
-            using var document = JsonDocument.Parse(Value);
-            foreach (var field in document.RootElement.EnumerateObject())
-            {
-                field.WriteTo(writer);
-            }
+    public StoredTrigger AsDeclared() => IsDeclared ? this : Append(writer => writer.WriteBoolean("declared", true));
 
-            writer.WriteBoolean("declared", value: true);
-        }));
+    /// <summary>The same trigger with a <see cref="Declaration"/>, unless it has one.</summary>
+    public StoredTrigger DeclaredAs(TriggerDeclaration? declaration)
+    {
+        if (Declaration is not null || declaration is null)
+        {
+            return this;
+        }
+
+        return Append(writer =>
+        {
+            writer.WritePropertyName("declaration");
+            declaration.Write(writer);
+        });
+    }
 
     /// <summary>A new object of Quartz with the stored state.</summary>
     public IOperableTrigger Open(QuartzJson json) => json.ReadTrigger(Encoding.UTF8.GetBytes(TriggerText()));
@@ -173,6 +181,19 @@ internal sealed class StoredTrigger : OwnedDocument
         using var document = JsonDocument.Parse(Value);
         return json.ReadData(document.RootElement.GetProperty("trigger").Raw("JobDataMap"));
     }
+
+    private StoredTrigger Append(Action<Utf8JsonWriter> append) => new(
+        Path,
+        Write(writer =>
+        {
+            using var document = JsonDocument.Parse(Value);
+            foreach (var field in document.RootElement.EnumerateObject())
+            {
+                field.WriteTo(writer);
+            }
+
+            append(writer);
+        }));
 
     private string TriggerText()
     {

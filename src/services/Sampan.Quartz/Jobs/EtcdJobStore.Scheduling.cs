@@ -17,6 +17,7 @@ internal sealed partial class EtcdJobStore
             {
                 SchedulePlans.AddJob(jobs, job, replace: false);
                 SchedulePlans.AddTrigger(jobs, trigger, replace: false);
+                RecordDeclaration(jobs, trigger.Key, DeclarationOf(trigger));
                 return true;
             },
             cancellationToken).ConfigureAwait(false);
@@ -53,6 +54,7 @@ internal sealed partial class EtcdJobStore
             {
                 var pause = options.Paused ? PauseOf(options.PauseReason, options.PauseRequestedBy) : null;
                 SchedulePlans.AddTrigger(jobs, trigger, options.Replace, pause);
+                RecordDeclaration(jobs, trigger.Key, DeclarationOf(trigger));
                 return true;
             },
             cancellationToken).ConfigureAwait(false);
@@ -67,13 +69,8 @@ internal sealed partial class EtcdJobStore
     /// stay paused.
     /// </summary>
     public ValueTask<bool> ReplaceTrigger(
-        TriggerKey triggerKey, IOperableTrigger trigger, CancellationToken cancellationToken = default) => ChangeAsync(
-            jobs => SchedulePlans.ReplaceTrigger(
-                jobs,
-                triggerKey,
-                WithProgress(jobs, triggerKey, trigger),
-                keepsPause: !_scheduler.Start.IsComplete),
-            cancellationToken);
+        TriggerKey triggerKey, IOperableTrigger trigger, CancellationToken cancellationToken = default) =>
+        ChangeAsync(jobs => Replace(jobs, triggerKey, trigger), cancellationToken);
 
     /// <summary>
     /// Changes details of a trigger. Only Quartz can read the update, so its own store in memory applies it to a copy.
@@ -235,18 +232,41 @@ internal sealed partial class EtcdJobStore
     private bool KeepsProgress(DefaultCase defaultCase) =>
         _connection.Options.ReleaseDefaults.Has(defaultCase) && _scheduler.Start.IsDeclaring;
 
-    // Returns the trigger to store in place of the one with this key.
-    private IOperableTrigger WithProgress(JobTransaction jobs, TriggerKey key, IOperableTrigger trigger)
+    private bool Replace(JobTransaction jobs, TriggerKey key, IOperableTrigger trigger)
     {
-        if (KeepsProgress(DefaultCase.RedeclaredJob) && jobs.Find(key) is { } stored
-            && FiredTimes.Continue(trigger, stored.Show(jobs.Json), _time.GetUtcNow()) is { } continued)
+        if (jobs.Find(key) is not { } stored)
         {
-            return continued;
+            return false;
         }
 
-        return KeepsProgress(DefaultCase.MissedJob)
-            ? FiredTimes.WithMissed(trigger, jobs.Find(key), _time.GetUtcNow())
-            : trigger;
+        var declaration = DeclarationOf(trigger);
+        var again = new Redeclaration(jobs, stored, _time.GetUtcNow());
+        if (declaration is not null && KeepsProgress(DefaultCase.RedeclaredJob)
+            && again.Continue(trigger, declaration) is { } continued)
+        {
+            trigger = continued;
+            declaration = stored.Declaration ?? declaration;
+        }
+        else if (KeepsProgress(DefaultCase.MissedJob))
+        {
+            trigger = again.Change(trigger);
+        }
+
+        SchedulePlans.ReplaceTrigger(jobs, stored, trigger, keepsPause: !_scheduler.Start.IsComplete);
+        RecordDeclaration(jobs, trigger.Key, declaration);
+        return true;
+    }
+
+    // Returns null unless the trigger comes from AddQuartz.
+    private TriggerDeclaration? DeclarationOf(ITrigger trigger) =>
+        _scheduler.Start.IsDeclaring ? TriggerDeclaration.Of(trigger, _createdAt, _jobs.Json) : null;
+
+    private static void RecordDeclaration(JobTransaction jobs, TriggerKey key, TriggerDeclaration? declaration)
+    {
+        if (declaration is not null && jobs.Find(key) is { } stored)
+        {
+            jobs.Put(stored.DeclaredAs(declaration));
+        }
     }
 
     private PauseInfo PauseOf(string? reason, string? requestedBy) => new(reason, requestedBy, _time.GetUtcNow());

@@ -33,6 +33,9 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly BackgroundLoops _loops;
 
+    // The application builds its triggers at about this time. It may wait long for the cluster before it stores them.
+    private readonly DateTimeOffset _createdAt;
+
     /// <summary>Creates a store that is not connected.</summary>
     public EtcdJobStore(
         EtcdConnection connection,
@@ -41,6 +44,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         SchedulerServices scheduler)
     {
         (_connection, _scheduler, _time) = (connection, scheduler, new CheckedTime(scheduler.Time));
+        _createdAt = scheduler.Time.GetUtcNow();
         var logger = scheduler.Logger;
         _jobs = new JobDatabase(connection, new JobPaths(connection.Root, scheduler.Name), scheduler.Json);
         _node = new JobNode(_jobs, session, _running, _time, scheduler);

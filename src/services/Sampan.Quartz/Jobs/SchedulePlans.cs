@@ -50,7 +50,7 @@ internal static class SchedulePlans
         }
 
         pause ??= PausePlans.PauseOf(jobs, trigger.Key, trigger.JobKey);
-        jobs.Put(StoredTrigger.Create(
+        jobs.PutNew(StoredTrigger.Create(
             jobs.Paths.Of(trigger.Key),
             trigger,
             trigger is { NextFireTimeUtc: null, PreviousFireTimeUtc: not null } ? TriggerStatus.Complete
@@ -79,28 +79,22 @@ internal static class SchedulePlans
 
     /// <summary>Deletes a trigger and stores another one for the same job.</summary>
     /// <param name="jobs">The transaction.</param>
-    /// <param name="key">The name of the trigger that is deleted.</param>
+    /// <param name="existing">The trigger that is deleted.</param>
     /// <param name="trigger">The new one.</param>
     /// <param name="keepsPause">Whether it is paused if the deleted one was.</param>
-    public static bool ReplaceTrigger(
-        JobTransaction jobs, TriggerKey key, IOperableTrigger trigger, bool keepsPause)
+    public static void ReplaceTrigger(
+        JobTransaction jobs, StoredTrigger existing, IOperableTrigger trigger, bool keepsPause)
     {
-        if (jobs.Find(key) is not { } existing)
-        {
-            return false;
-        }
-
         if (!existing.JobKey.Equals(trigger.JobKey))
         {
             throw new JobPersistenceException(
-                $"The new trigger is for the job {trigger.JobKey}, but {key} is for {existing.JobKey}.");
+                $"The new trigger is for the job {trigger.JobKey}, but {existing.Key} is for {existing.JobKey}.");
         }
 
         FiredTimes.Skip(jobs, trigger, existing);
         jobs.Delete(existing);
         var pause = keepsPause && existing.Status == TriggerStatus.Paused ? existing.Pause : null;
         AddTrigger(jobs, trigger, replace: false, pause);
-        return true;
     }
 
     /// <summary>Deletes a trigger, and its job if this was its last one and the job is not durable.</summary>
