@@ -48,12 +48,19 @@ public sealed class EtcdLockProvider : IDistributedLockProvider
 
     /// <summary>Creates a key for a lock, with the session of the process.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    internal async Task<LockKey> CreateKeyAsync(string prefix, CancellationToken cancellation)
+    internal Task<LockKey> CreateKeyAsync(string prefix, CancellationToken cancellation) =>
+        CreateKeyAsync(prefix, _owner, cancellation);
+
+    /// <summary>The same for a key that also states the number of shards of a leader service.</summary>
+    internal Task<LockKey> CreateKeyAsync(string prefix, int shards, CancellationToken cancellation) =>
+        CreateKeyAsync(prefix, $$"""{{_owner[..^1]}},"shards":{{shards}}}""", cancellation);
+
+    private async Task<LockKey> CreateKeyAsync(string prefix, string value, CancellationToken cancellation)
     {
         while (true)
         {
             var session = await Session.GetAsync(cancellation).ConfigureAwait(false);
-            var key = new LockKey(Connection, session, prefix, session.NextNumber(), _owner);
+            var key = new LockKey(Connection, session, prefix, session.NextNumber(), value);
             try
             {
                 await key.CreateAsync(cancellation).ConfigureAwait(false);

@@ -74,7 +74,8 @@ public static class SampanLockExtensions
     /// <param name="shards">
     /// With more than one shard, there is an object for each, and the instances run about the same number of them.
     /// <see cref="Leadership.Shard"/> is the number of an object's shard. When an instance joins or leaves, some shards
-    /// move: one object is stopped, and another instance creates a new one. At most 1,024.
+    /// move: one object is stopped, and another instance creates a new one. At most 1,024. If you change the number,
+    /// the new shards start when all instances with the old number have stopped.
     /// </param>
     /// <exception cref="ArgumentException">
     /// The name is empty, or another leader service has it, or the number of shards is wrong.
@@ -106,17 +107,22 @@ public static class SampanLockExtensions
             var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Locks");
             var handOverTime = (provider.GetService<SampanLockOptions>() ?? new SampanLockOptions()).HandOverTime;
             locks.Metrics.Add(name, 0);
-            return new LeaderRunner(
-                shards == 1
-                    ? new LeaderLoop<T>(name, locks.Find(name), shard: 0, handOverTime, scopes, logger).RunAsync
-                    : new ShardRunner<T>(
-                        locks.Find($"{name}:instances"),
-                        [
-                            .. Enumerable.Range(0, shards).Select(shard => new LeaderLoop<T>(
-                                name, locks.Find($"{name}:{shard}"), shard, handOverTime, scopes, logger)),
-                        ],
-                        logger).RunAsync,
-                provider.GetService<InstanceLifetime>());
+            var gate = new DivisionGate(locks, name, shards, typeof(T).Name, logger);
+            return new LeaderRunner(stop => gate.RunAsync(RunAsync, stop), provider.GetService<InstanceLifetime>());
+
+            Task RunAsync(CancellationToken stop)
+            {
+                if (shards == 1)
+                {
+                    return LoopOf(name, shard: 0).RunAsync(stop);
+                }
+
+                LeaderLoop<T>[] loops = [.. Enumerable.Range(0, shards).Select(one => LoopOf($"{name}:{one}", one))];
+                return new ShardRunner<T>(locks.Find($"{name}:instances"), loops, logger).RunAsync(stop);
+            }
+
+            LeaderLoop<T> LoopOf(string @lock, int shard) =>
+                new(name, locks.Find(@lock), shard, handOverTime, scopes, logger);
         });
     }
 

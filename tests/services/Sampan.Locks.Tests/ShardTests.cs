@@ -88,6 +88,49 @@ public sealed class ShardTests(SharedClusters clusters) : IClassFixture<SharedCl
     }
 
     [Theory]
+    [InlineData(1, 4)]
+    [InlineData(4, 8)]
+    [InlineData(4, 1)]
+    public async Task Another_number_of_shards_starts_when_the_old_work_has_stopped(int before, int after)
+    {
+        var (address, name) = ((await clusters.GetAsync(ServerKind.Sampan)).Addresses[0], $"from-{before}-to-{after}");
+        await using var observer = new LockProgram($"{address}");
+        await using var old = await LeaderProgram.StartAsync(address, name, before, TimeSpan.FromHours(1));
+        var tokens = await old.LeadsShardsAsync(before);
+        await using var next = await LeaderProgram.StartAsync(address, name, after);
+        await next.Lines.WhenAsync($"into {after} shards, and starts when all instances with {before} have stopped");
+
+        // The old work ignores the request to stop.
+        var stopping = old.StopAsync();
+        await observer.UntilAsync($"{name}:instances", keys: 0);
+        await using (var marker = await observer.Locks.Find($"{name}-marker").AcquireAsync())
+        {
+            tokens[-1] = marker.GetFencingToken();
+        }
+
+        await observer.UntilAsync($"{name}:shards", keys: 2);
+        old.Work.SetResult();
+        await stopping;
+        Assert.All(await next.LeadsShardsAsync(after), shard => Assert.True(shard.Value > tokens.Values.Max()));
+    }
+
+    [Fact]
+    public async Task Shards_wait_for_an_earlier_release_without_shards_and_ignore_wrong_keys()
+    {
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        await using var old = new LockProgram($"{cluster.Addresses[0]}");
+        await cluster.PutAsync("/sampan/locks/upgraded:shards/left", """{"shards":7}""");
+        await old.Locks.CreateKeyAsync("/sampan/locks/upgraded:shards/", default);
+        var held = await old.Locks.Find("upgraded").AcquireAsync();
+        await using var next = await LeaderProgram.StartAsync(cluster.Addresses[0], "upgraded", shards: 2);
+        await old.UntilAsync("upgraded", keys: 2);
+        Assert.False(next.HasStartedAgain);
+
+        await held.DisposeAsync();
+        await next.LeadsShardsAsync(2);
+    }
+
+    [Theory]
     [InlineData("-00:00:01")]
     [InlineData("1.00:00:01")]
     public void A_wrong_hand_over_time_is_named(string time)

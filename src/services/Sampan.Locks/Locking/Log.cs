@@ -29,4 +29,11 @@ internal static partial class Log
         "{Service} has not stopped within {Time}; the lock {Lock} is released, so another instance can run it at the "
         + "same time")]
     public static partial void StillRuns(ILogger logger, string service, string @lock, TimeSpan time);
+
+    [LoggerMessage(
+        14007,
+        LogLevel.Warning,
+        "{Service} waits: this instance divides {Lock} into {Shards} shards, and starts when all instances with "
+        + "{Running} have stopped")]
+    public static partial void OtherDivision(ILogger logger, string service, string @lock, int shards, int running);
 }
