@@ -77,6 +77,42 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
             (run.Code, run.Error));
     }
 
+    [Theory]
+    [InlineData("changed", "Payouts=off", "Payouts")]
+    [InlineData("added", "Limit=5", "Limit")]
+    [InlineData("removed", "--unset=Payouts", "Payouts")]
+    [InlineData("both", "Bank=third", "Bank")]
+    [InlineData("agreed", "Bank=second", null)]
+    public async Task An_import_undoes_no_change_after_its_export(string name, string change, string? undone)
+    {
+        _endpoint = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].Authority;
+        await RunAsync("set", name, "Payouts=on", "Bank=first");
+        Assert.DoesNotContain("$release", await RunAsync("get", name, "-w", "json"), StringComparison.Ordinal);
+        var export = await RunAsync("get", name, "-w", "json", "--defaults", "0.4");
+        Assert.Contains($"\"$release\": \"{name}/1/46bfd4a0\"", export, StringComparison.Ordinal);
+        var path = Path.Combine(_folder, "export.json");
+        await File.WriteAllTextAsync(path, export.Replace("first", "second", StringComparison.Ordinal));
+        await RunAsync("set", name, change);
+        var before = await RunAsync("get", name);
+
+        var run = await CommandRun.OfAsync("config", "import", name, path, "--endpoints", _endpoint);
+
+        Assert.Equal(undone is null ? 0 : 1, run.Code);
+        Assert.Equal(undone is not null, run.Error.Contains($"the export: {undone}. ", StringComparison.Ordinal));
+        Assert.Equal(before, await RunAsync("get", name));
+
+        // Another document, the same name in another environment, and the override.
+        await RunAsync("set", name, "Other=1", "--root", "/other");
+        foreach (var target in new string[][] { [$"{name}-copy"], [name, "--root", "/other"], [name, "--force"] })
+        {
+            await RunAsync(["import", target[0], path, .. target[1..]]);
+        }
+
+        Assert.Equal(
+            """{"Bank":"second","Payouts":"on"}""",
+            string.Concat((await RunAsync("get", name, "-w", "json")).Where(one => !char.IsWhiteSpace(one))));
+    }
+
     [Fact]
     public async Task A_file_is_imported_as_programs_read_it()
     {

@@ -12,11 +12,13 @@ internal sealed class DefaultsOption : Option<string?>
     private string? _fileProblem;
 
     /// <summary>Creates it for a command.</summary>
-    /// <param name="effect">What the command does with the defaults of 0.3.</param>
-    public DefaultsOption(string effect)
+    /// <param name="effect">What the command does with the defaults of that release.</param>
+    /// <param name="release">The release that changed the command; by default 0.3.</param>
+    public DefaultsOption(string effect, ReleaseDefaults? release = null)
         : base("--defaults")
     {
-        Description = $"The release whose defaults apply; also {Variable}. 0.3 {effect}.";
+        var since = release ?? ReleaseDefaults.Release03;
+        Description = $"The release whose defaults apply; also {Variable}. {since} {effect}.";
         HelpName = "release";
         DefaultValueFactory = _ => Environment.GetEnvironmentVariable(Variable)?.Trim().Trim('"', '\'')
             is { Length: > 0 } text ? text : ReadFile();

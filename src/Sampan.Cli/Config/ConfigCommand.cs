@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Documents;
@@ -106,6 +107,7 @@ internal static class ConfigCommand
         };
         format.AcceptOnlyFromAmong(Table, Json);
         var key = PrivateKey("Decrypts the secrets with this private key of a reader.");
+        var defaults = new DefaultsOption("adds $release to JSON that goes to a pipe too", ReleaseDefaults.Release04);
         var command = new ExplainedCommand(
             "get",
             "Shows the values of a document.",
@@ -115,7 +117,7 @@ internal static class ConfigCommand
               sampan config import orders orders.json
             """)
         {
-            document, name, release, format, key,
+            document, name, release, format, key, defaults,
         };
         command.Aliases.Add("show");
         command.SetAction((parsed, cancellation) => connection.RunAsync(
@@ -126,6 +128,7 @@ internal static class ConfigCommand
                 parsed.GetValue(name),
                 parsed.GetValue(release),
                 string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal),
+                hasOrigin: defaults.Has(DefaultCase.ReleaseInExport, parsed) || ExportOrigin.IsFile(found.Output),
                 parsed.GetValue(key)),
             cancellation));
         return command;

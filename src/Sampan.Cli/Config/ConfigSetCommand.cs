@@ -92,40 +92,30 @@ internal sealed class ConfigSetCommand
     {
         var document = ConfigCommand.Document();
         var file = new Argument<string>("FILE") { Description = "A JSON file like appsettings.json." };
+        var isForced = new Option<bool>("--force")
+        {
+            Description = "Also replaces values that have changed since the file was exported.",
+        };
         var command = new ExplainedCommand(
             "import",
             "Replaces all values with the values of a JSON file.",
             """
             The file can contain comments and trailing commas. Values that are not in the
             file are removed, except secrets. Run `sampan config diff` to see what changed.
+            A file from `sampan config get` is refused if it would undo a later change.
 
             Example:
               sampan config import orders appsettings.json
             """)
         {
-            document, file,
+            document, file, isForced,
         };
         var publishing = new ConfigSetCommand();
         publishing.AddTo(command);
         command.SetAction((parsed, cancellation) => connection.RunAsync(
             parsed,
             document,
-            async found =>
-            {
-                var values = ConfigFile.Read(parsed.GetValue(file) ?? string.Empty);
-                await publishing.PublishAsync(
-                    found,
-                    parsed,
-                    secret: null,
-                    draft =>
-                    {
-                        // A settings file usually lacks the secrets, and the service would lose its passwords.
-                        var secrets = draft.Secrets;
-                        draft.Values.Clear();
-                        secrets.ForEach(secret => draft.Values[secret.Name] = secret.Identity.Stored);
-                        values.ForEach(value => draft.Values[value.Key] = value.Value);
-                    });
-            },
+            found => publishing.ImportAsync(found, parsed, parsed.GetRequiredValue(file), parsed.GetValue(isForced)),
             cancellation));
         return command;
     }
@@ -183,6 +173,30 @@ internal sealed class ConfigSetCommand
         command.Add(_percent);
         command.Add(_labels);
         command.Add(_note);
+    }
+
+    private async Task ImportAsync(ConfigDocument document, ParseResult parsed, string path, bool isForced)
+    {
+        var values = SettingNames.Sort(ConfigFile.Read(path));
+        values.Remove(ExportOrigin.Member, out var origin);
+        var exported = isForced || origin is null ? null : await ExportOrigin.FindAsync(document, origin);
+        await PublishAsync(document, parsed, secret: null, draft =>
+        {
+            // A settings file usually lacks the secrets, and the service would lose its passwords.
+            var current = SettingNames.Sort(draft.Values);
+            var secrets = draft.Secrets;
+            draft.Values.Clear();
+            secrets.ForEach(secret => draft.Values[secret.Name] = secret.Identity.Stored);
+            foreach (var (name, value) in values)
+            {
+                draft.Values[name] = value;
+            }
+
+            if (exported is not null)
+            {
+                ExportOrigin.Check(document.Name, exported.Values, current, draft.Values);
+            }
+        });
     }
 
     private async Task SetAsync(

@@ -20,7 +20,7 @@ internal static class ConfigTables
 
     /// <summary>Shows all values of a release, or prints one of them.</summary>
     public static async Task ShowValuesAsync(
-        ConfigDocument document, string? name, int? number, bool isJson, string? keyPath)
+        ConfigDocument document, string? name, int? number, bool isJson, bool hasOrigin, string? keyPath)
     {
         using var key = await document.LoadKeyAsync(keyPath);
         var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation);
@@ -43,6 +43,13 @@ internal static class ConfigTables
 
         if (isJson)
         {
+            if (hasOrigin && name is null)
+            {
+                // An earlier release is exported to return to it, so only changes after the main one count.
+                var main = await document.Reader.ReadReleaseAsync(state.Release, document.Cancellation);
+                values[ExportOrigin.Member] = ExportOrigin.Of(document.Name, state.Release, main);
+            }
+
             await Running.WriteJsonAsync(document.Output, ToJson(values));
             return;
         }

@@ -199,6 +199,9 @@ internal enum DefaultCase
     /// <summary>A move that can expose a password or break custom types is refused.</summary>
     RiskyShardMove,
 
+    /// <summary><c>config get</c> adds the release to JSON, even if the output is not a file.</summary>
+    ReleaseInExport,
+
     /// <summary><c>kv export</c> fails if it cannot read the keys at one point in time.</summary>
     InconsistentExport,
 

@@ -75,6 +75,7 @@ internal static class DefaultCaseTable
             { DefaultCase.RestoreWithOtherMembers, ReleaseDefaults.Release03 },
             { DefaultCase.ReservedDatabaseName, ReleaseDefaults.Release03 },
             { DefaultCase.RiskyShardMove, ReleaseDefaults.Release03 },
+            { DefaultCase.ReleaseInExport, ReleaseDefaults.Release04 },
             { DefaultCase.InconsistentExport, ReleaseDefaults.Release03 },
             { DefaultCase.DoubtfulImportFile, ReleaseDefaults.Release03 },
             { DefaultCase.UnusedKmsPrefix, ReleaseDefaults.Release03 },

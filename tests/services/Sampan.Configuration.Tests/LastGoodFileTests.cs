@@ -53,6 +53,32 @@ public sealed class LastGoodFileTests : IDisposable, IClassFixture<SharedCluster
         Assert.Equal("Hello", program.Configuration["Greeting"]);
     }
 
+    [Theory]
+    [InlineData("orders-host-50111", "/sampan", "127.0.0.1:1", null)]
+    [InlineData("orders-host-50112", "/sampan", "127.0.0.1:1", null)]
+    [InlineData("orders-host-50111", "/staging", "127.0.0.1:1", "there is no last-good file")]
+    [InlineData("orders-host-50111", "/sampan", "127.0.0.1:2", "there is no last-good file")]
+    [InlineData("orders-host-50112", "/staging", "127.0.0.1:1", "is from the root /staging at old:2379, 127.0.0.1:1.")]
+    [InlineData("orders-host-50112", "/sampan", "127.0.0.1:2", "is from the root /sampan at old:2379, 127.0.0.1:2.")]
+    public async Task Only_values_of_the_same_cluster_and_root_are_used(
+        string name, string root, string endpoint, string? refusal)
+    {
+        var origin = $$"""
+            "origin":{"root":"{{root}}","endpoints":["old:2379","{{endpoint}}"]},
+            """;
+        Write(name, ageDays: 1, Values("orders", "Hello", origin));
+        var start = StartWithoutClusterAsync(folder: null);
+        if (refusal is null)
+        {
+            using var program = await start;
+            Assert.Equal("Hello", program.Configuration["Greeting"]);
+            return;
+        }
+
+        var error = await Assert.ThrowsAsync<EtcdException>(() => start);
+        Assert.Contains(refusal, error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Only_the_file_that_the_user_has_set_is_used()
     {
@@ -93,6 +119,10 @@ public sealed class LastGoodFileTests : IDisposable, IClassFixture<SharedCluster
         var address = cluster.Addresses[0].ToString();
         TestProgram.Start(address, _folder, ["orders"], SetInstance).Dispose();
         Assert.True(File.Exists(old));
+        Assert.Contains(
+            $$"""{"root":"/sampan","endpoints":["{{cluster.Addresses[0].Authority}}"]}""",
+            await File.ReadAllTextAsync(Path.Combine(_folder, "host-50112.json")),
+            StringComparison.Ordinal);
         File.Delete(Path.Combine(_folder, "host-50112.json"));
 
         TestProgram.Start(address, folder: null, ["orders"], SetInstance).Dispose();
@@ -109,7 +139,7 @@ public sealed class LastGoodFileTests : IDisposable, IClassFixture<SharedCluster
         var elapsing = ElapseAsync();
         try
         {
-            return TestProgram.Start($"127.0.0.1:{Ports.Take(1)[0]}", folder, ["orders"], Configure, time, lines);
+            return TestProgram.Start("127.0.0.1:1", folder, ["orders"], Configure, time, lines);
         }
         finally
         {

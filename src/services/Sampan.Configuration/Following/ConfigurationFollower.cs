@@ -62,10 +62,11 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
         ];
         _rejected = new Rejection?[_layers.Length];
         _selection = new Selection(_layers.Length, values => FindMistake(_merger.Merge(values)));
+        var origin = FileOrigin.Of(connection);
         _file = options.LastGoodFile is { } path
-            ? new LastGoodFile(path, service: null, _logger)
+            ? new LastGoodFile(path, service: null, origin, _logger)
             : new LastGoodFile(
-                LastGoodFile.DefaultPath(options.ServiceName, instance.Name), options.ServiceName, _logger);
+                LastGoodFile.DefaultPath(options.ServiceName, instance.Name), options.ServiceName, origin, _logger);
 
         // A program that only reads existing keys needs no right to write.
         var key = new ConfigurationKeys(connection.Root).Applied(options.ServiceName, instance.Name);

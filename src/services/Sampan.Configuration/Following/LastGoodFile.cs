@@ -12,8 +12,9 @@ namespace Sampan.Following;
 /// <param name="service">
 /// The service, whose other instances have files in the same folder; null if the user has set the path.
 /// </param>
+/// <param name="origin">The cluster and the root of this instance. Values from elsewhere are not used.</param>
 /// <param name="logger">The log.</param>
-internal sealed class LastGoodFile(string path, string? service, ILogger logger)
+internal sealed class LastGoodFile(string path, string? service, FileOrigin origin, ILogger logger)
 {
     private const string StateVariable = "STATE_DIRECTORY";
 
@@ -85,7 +86,8 @@ internal sealed class LastGoodFile(string path, string? service, ILogger logger)
         var sentence = problem.TrimEnd('.');
         if (own is not null)
         {
-            throw new EtcdException($"{sentence}, and the last-good file {path} contains other documents.");
+            var difference = origin.Accepts(own.Origin) ? "contains other documents" : $"is from {own.Origin}";
+            throw new EtcdException($"{sentence}, and the last-good file {path} {difference}.");
         }
 
         var reason = failure switch
@@ -117,7 +119,7 @@ internal sealed class LastGoodFile(string path, string? service, ILogger logger)
             File.Delete(next);
             using (var file = new FileStream(next, Options()))
             {
-                JsonSerializer.Serialize(file, values, DocumentJson.Readable.LastGoodValues);
+                JsonSerializer.Serialize(file, values with { Origin = origin }, DocumentJson.Readable.LastGoodValues);
             }
 
             File.Move(next, path, overwrite: true);
@@ -183,7 +185,7 @@ internal sealed class LastGoodFile(string path, string? service, ILogger logger)
     // The file of this instance, or else the newest one of another instance.
     private (string File, IReadOnlyList<LayerValues> Values)? Find(IReadOnlyCollection<string> layers)
     {
-        if (Read(path, out _) is { } own && own.TryGet(layers, out var values))
+        if (Read(path, out _) is { } own && origin.Accepts(own.Origin) && own.TryGet(layers, out var values))
         {
             return (path, values);
         }
@@ -224,8 +226,15 @@ internal sealed class LastGoodFile(string path, string? service, ILogger logger)
     }
 
     // The name is not enough: configuration-orders-*.json is also the file of the service orders-eu.
-    private LastGoodValues? ReadOther(string file, IReadOnlyCollection<string> layers) =>
-        service is not null && Read(file, out _) is { } values && values.IsOf(service, layers) ? values : null;
+    private LastGoodValues? ReadOther(string file, IReadOnlyCollection<string> layers)
+    {
+        if (service is null || Read(file, out _) is not { } values)
+        {
+            return null;
+        }
+
+        return values.IsOf(service, layers) && origin.Accepts(values.Origin) ? values : null;
+    }
 
     private string[] FilesOfService()
     {

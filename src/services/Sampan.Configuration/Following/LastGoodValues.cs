@@ -8,6 +8,9 @@ internal sealed record LastGoodValues
     /// <summary>The service that used them; null in files of earlier releases.</summary>
     public string? Service { get; init; }
 
+    /// <summary>The cluster and the root that had them; null in files of earlier releases.</summary>
+    public FileOrigin? Origin { get; init; }
+
     /// <summary>The values of each document and prefix.</summary>
     public SortedDictionary<string, LastGoodLayer> Layers { get; init; } = new(StringComparer.Ordinal);
 

@@ -1,0 +1,92 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+using Sampan.Documents;
+
+namespace Sampan.Cli.Config;
+
+/// <summary>The release that was in use when a document was exported, so that an import undoes no later change.</summary>
+internal static class ExportOrigin
+{
+    /// <summary>The member of an export that has its origin, such as <c>orders/3/9f86d081</c>.</summary>
+    public const string Member = "$release";
+
+    private const int NamesMax = 10, HashBytes = 4;
+
+    /// <summary>Whether the output is redirected to a file. On Windows, that is unknown.</summary>
+    public static bool IsFile(TextWriter output)
+    {
+        if (output != Console.Out || OperatingSystem.IsWindows())
+        {
+            return false;
+        }
+
+        using var handle = new SafeFileHandle(preexistingHandle: 1, ownsHandle: false);
+        using var stream = new FileStream(handle, FileAccess.Write, bufferSize: 0);
+        return stream.CanSeek;
+    }
+
+    /// <summary>Returns the origin of an export. The hash tells it from the same number in another cluster.</summary>
+    public static string Of(string document, int number, Release release)
+    {
+        var text = string.Concat(release.Values.Select(value => $"{value.Key}\0{value.Value}\0"));
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, HashBytes);
+        return string.Create(CultureInfo.InvariantCulture, $"{document}/{number}/{hash}");
+    }
+
+    /// <summary>Returns the release that a file was exported from; null if it is from elsewhere.</summary>
+    /// <exception cref="PublishException">The origin is malformed, or its release is no longer stored.</exception>
+    public static async Task<Release?> FindAsync(ConfigDocument document, string origin)
+    {
+        if (origin.Split('/') is not [var name, var digits, _]
+            || !int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+        {
+            throw new PublishException(
+                $"{Member} is '{PlainText.Name(origin)}'; it must be as `sampan config get` wrote it, or be removed.");
+        }
+
+        var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation);
+        if (!string.Equals(name, document.Name, StringComparison.Ordinal) || number > state.Last)
+        {
+            return null;
+        }
+
+        var release = number == 0 ? new() : await document.Reader.Releases.FindAsync(number, document.Cancellation);
+        if (release is null)
+        {
+            throw new PublishException(
+                $"The file is from release {number} of {name}, which is no longer stored. {Advice(name)}");
+        }
+
+        return string.Equals(Of(name, number, release), origin, StringComparison.Ordinal) ? release : null;
+    }
+
+    /// <summary>Throws if an import replaces a value that has changed since the export.</summary>
+    /// <param name="document">The name of the document.</param>
+    /// <param name="exported">The values at the time of the export.</param>
+    /// <param name="current">The values before the import.</param>
+    /// <param name="imported">The values after the import.</param>
+    public static void Check(
+        string document,
+        IReadOnlyDictionary<string, string?> exported,
+        IReadOnlyDictionary<string, string?> current,
+        IReadOnlyDictionary<string, string?> imported)
+    {
+        var undone = exported.Keys.Union(current.Keys, StringComparer.OrdinalIgnoreCase)
+            .Where(name => Differs(exported, name) && Differs(imported, name)).Select(PlainText.Name).ToList();
+        if (undone.Count > 0)
+        {
+            var more = undone.Count > NamesMax ? $" and {undone.Count - NamesMax} more" : string.Empty;
+            throw new PublishException(
+                "The import would undo changes that were made after the export: "
+                + $"{string.Join(", ", undone.Take(NamesMax))}{more}. {Advice(document)}");
+        }
+
+        bool Differs(IReadOnlyDictionary<string, string?> values, string name) =>
+            !string.Equals(values.GetValueOrDefault(name), current.GetValueOrDefault(name), StringComparison.Ordinal);
+    }
+
+    private static string Advice(string document) =>
+        $"See `sampan config history {document}`. Export the document again, or use --force to replace all values.";
+}
