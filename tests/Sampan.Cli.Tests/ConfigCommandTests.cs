@@ -89,7 +89,7 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
         await RunAsync("set", name, "Payouts=on", "Bank=first");
         Assert.DoesNotContain("$release", await RunAsync("get", name, "-w", "json"), StringComparison.Ordinal);
         var export = await RunAsync("get", name, "-w", "json", "--defaults", "0.4");
-        Assert.Contains($"\"$release\": \"{name}/1/46bfd4a0\"", export, StringComparison.Ordinal);
+        Assert.Contains($"\"$release\": \"{name}/1/46bfd4a0/", export, StringComparison.Ordinal);
         var path = Path.Combine(_folder, "export.json");
         await File.WriteAllTextAsync(path, export.Replace("first", "second", StringComparison.Ordinal));
         await RunAsync("set", name, change);
@@ -111,6 +111,24 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
         Assert.Equal(
             """{"Bank":"second","Payouts":"on"}""",
             string.Concat((await RunAsync("get", name, "-w", "json")).Where(one => !char.IsWhiteSpace(one))));
+    }
+
+    [Fact]
+    public async Task An_export_is_imported_again_and_again_but_that_of_a_colleague_is_refused()
+    {
+        _endpoint = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].Authority;
+        await RunAsync("set", "edited", "Bank=first");
+        var (own, other) = (Path.Combine(_folder, "own.json"), Path.Combine(_folder, "other.json"));
+        var export = await RunAsync("get", "edited", "-w", "json", "--defaults", "0.4");
+        await File.WriteAllTextAsync(other, await RunAsync("get", "edited", "-w", "json", "--defaults", "0.4"));
+        foreach (var bank in new[] { "second", "third" })
+        {
+            await File.WriteAllTextAsync(own, export.Replace("first", bank, StringComparison.Ordinal));
+            await RunAsync("import", "edited", own);
+        }
+
+        Assert.Equal(1, (await CommandRun.OfAsync("config", "import", "edited", other, "--endpoints", _endpoint)).Code);
+        Assert.Equal("third\n", await RunAsync("get", "edited", "Bank"));
     }
 
     [Fact]

@@ -192,6 +192,7 @@ internal sealed class ConfigSetCommand
                 draft.Values[name] = value;
             }
 
+            draft.Import = origin;
             if (exported is not null)
             {
                 ExportOrigin.Check(document.Name, exported.Values, current, draft.Values);

@@ -9,7 +9,7 @@ namespace Sampan.Cli.Config;
 /// <summary>The release that was in use when a document was exported, so that an import undoes no later change.</summary>
 internal static class ExportOrigin
 {
-    /// <summary>The member of an export that has its origin, such as <c>orders/3/9f86d081</c>.</summary>
+    /// <summary>The member of an export that has its origin, such as <c>orders/3/9f86d081/5c1e07aa</c>.</summary>
     public const string Member = "$release";
 
     private const int NamesMax = 10, HashBytes = 4;
@@ -27,23 +27,32 @@ internal static class ExportOrigin
         return stream.CanSeek;
     }
 
-    /// <summary>Returns the origin of an export. The hash tells it from the same number in another cluster.</summary>
+    /// <summary>Returns the origin of a new export. Its ID tells it from a colleague's export of the release.</summary>
     public static string Of(string document, int number, Release release)
     {
-        var text = string.Concat(release.Values.Select(value => $"{value.Key}\0{value.Value}\0"));
-        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, HashBytes);
-        return string.Create(CultureInfo.InvariantCulture, $"{document}/{number}/{hash}");
+        var id = RandomNumberGenerator.GetHexString(2 * HashBytes, lowercase: true);
+        return string.Create(CultureInfo.InvariantCulture, $"{document}/{number}/{HashOf(release)}/{id}");
     }
 
-    /// <summary>Returns the release that a file was exported from; null if it is from elsewhere.</summary>
+    /// <summary>
+    /// Returns the newest release that a file has seen: that of its last import, or else that of its export. Returns
+    /// null if the file is from elsewhere.
+    /// </summary>
     /// <exception cref="PublishException">The origin is malformed, or its release is no longer stored.</exception>
     public static async Task<Release?> FindAsync(ConfigDocument document, string origin)
     {
-        if (origin.Split('/') is not [var name, var digits, _]
+        if (origin.Split('/') is not [var name, var digits, var hash, _]
             || !int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
         {
             throw new PublishException(
                 $"{Member} is '{PlainText.Name(origin)}'; it must be as `sampan config get` wrote it, or be removed.");
+        }
+
+        var history = await document.Reader.ReadHistoryAsync(document.Cancellation);
+        if (history.FirstOrDefault(one => string.Equals(one.Release.Import, origin, StringComparison.Ordinal))
+            is { Number: > 0 and var imported })
+        {
+            return await document.Reader.ReadReleaseAsync(imported, document.Cancellation);
         }
 
         var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation);
@@ -59,7 +68,7 @@ internal static class ExportOrigin
                 $"The file is from release {number} of {name}, which is no longer stored. {Advice(name)}");
         }
 
-        return string.Equals(Of(name, number, release), origin, StringComparison.Ordinal) ? release : null;
+        return string.Equals(HashOf(release), hash, StringComparison.Ordinal) ? release : null;
     }
 
     /// <summary>Throws if an import replaces a value that has changed since the export.</summary>
@@ -85,6 +94,13 @@ internal static class ExportOrigin
 
         bool Differs(IReadOnlyDictionary<string, string?> values, string name) =>
             !string.Equals(values.GetValueOrDefault(name), current.GetValueOrDefault(name), StringComparison.Ordinal);
+    }
+
+    // It tells a release from the one with the same number in another cluster.
+    private static string HashOf(Release release)
+    {
+        var text = string.Concat(release.Values.Select(value => $"{value.Key}\0{value.Value}\0"));
+        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, HashBytes);
     }
 
     private static string Advice(string document) =>

@@ -67,6 +67,7 @@ public sealed class LastGoodFileTests : IDisposable, IClassFixture<SharedCluster
             "origin":{"root":"{{root}}","endpoints":["old:2379","{{endpoint}}"]},
             """;
         Write(name, ageDays: 1, Values("orders", "Hello", origin));
+        Write("orders-host-50110", ageDays: 2, Values("orders", "Of an earlier release"));
         var start = StartWithoutClusterAsync(folder: null);
         if (refusal is null)
         {

@@ -115,14 +115,17 @@ public sealed class ShardTests(SharedClusters clusters) : IClassFixture<SharedCl
     }
 
     [Fact]
-    public async Task Shards_wait_for_an_earlier_release_without_shards_and_ignore_wrong_keys()
+    public async Task Shards_wait_for_instances_of_an_earlier_release_and_ignore_wrong_keys()
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         await using var old = new LockProgram($"{cluster.Addresses[0]}");
         await cluster.PutAsync("/sampan/locks/upgraded:shards/left", """{"shards":7}""");
         await old.Locks.CreateKeyAsync("/sampan/locks/upgraded:shards/", default);
         var held = await old.Locks.Find("upgraded").AcquireAsync();
+        var sharded = await old.Locks.CreateKeyAsync("/sampan/locks/upgraded:instances/", default);
         await using var next = await LeaderProgram.StartAsync(cluster.Addresses[0], "upgraded", shards: 2);
+        await next.Lines.WhenAsync("instances of Sampan 0.3 still run shards of upgraded");
+        await sharded.DeleteAsync();
         await old.UntilAsync("upgraded", keys: 2);
         Assert.False(next.HasStartedAgain);
 

@@ -12,13 +12,15 @@ namespace Sampan.Quartz.Tests;
 public sealed class RedeclarationTests(SharedStores stores)
 {
     private static readonly TriggerKey _key = new("charge");
-    private static readonly DateTimeOffset _yesterday = TimeProvider.System.GetUtcNow().AddDays(-1);
+    private static readonly DateTimeOffset _yesterday =
+        DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().AddDays(-1).ToUnixTimeSeconds());
 
     /// <summary>Times are minutes. The earlier declaration was at 0, and the new one is at 1000.</summary>
     [Theory]
     [InlineData(500, 500, true, true)]
     [InlineData(500, 500, false, true)]
     [InlineData(0, 1000, true, true)]
+    [InlineData(0, 995, true, true)]
     [InlineData(-5000, 1000, true, true)]
     [InlineData(60, 1060.5, true, true)]
     // A run at each start.
@@ -27,7 +29,7 @@ public sealed class RedeclarationTests(SharedStores stores)
     [InlineData(2000, 2005, true, false)]
     [InlineData(2000, 1000, true, false)]
     [InlineData(0, 1060, true, false)]
-    [InlineData(-5000, -4000, true, false)]
+    [InlineData(-5000, -4500, true, false)]
     public void A_start_is_the_same_time_or_the_same_distance(double earlier, double start, bool isEndless, bool isSame)
     {
         var before = new TriggerDeclaration("{}", At(earlier), End: null, At(0));
@@ -80,6 +82,19 @@ public sealed class RedeclarationTests(SharedStores stores)
             .WithCalendarIntervalSchedule(every => every.WithInterval(3, IntervalUnit.Day)));
 
         Assert.Equal(_yesterday.AddDays(3), (await next.Scheduler.GetTrigger(_key))?.NextFireTimeUtc);
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task Another_start_in_the_past_adds_no_run()
+    {
+        var before = _yesterday.AddDays(-9);
+        var due = await FireOnceAsync("shifted", trigger => Declare(trigger, "monthly").StartAt(before));
+
+        await using var next = await CreateAsync("shifted", trigger => Declare(trigger, "monthly").StartAt(_yesterday));
+
+        var shifted = await next.Scheduler.GetTrigger(_key);
+        Assert.Equal((due, _yesterday), (shifted?.NextFireTimeUtc, shifted?.StartTimeUtc));
     }
 
     [Fact]
@@ -139,7 +154,8 @@ public sealed class RedeclarationTests(SharedStores stores)
                 .WithCalendarIntervalSchedule(every => every.WithInterval(1, IntervalUnit.Week)),
             "daily after a moment" => trigger.StartAt(TimeProvider.System.GetUtcNow().AddSeconds(1))
                 .WithSimpleSchedule(TimeSpan.FromDays(1)),
-            _ => trigger.StartAt(_yesterday).WithRecurrenceSchedule("FREQ=YEARLY"),
+            _ => trigger.StartAt(_yesterday).WithRecurrenceSchedule(
+                "FREQ=YEARLY", rule => rule.WithMisfireInstruction(RecurrenceTriggerMisfireInstruction.FireAndProceed)),
         };
 
     // Returns the next time after the first run.

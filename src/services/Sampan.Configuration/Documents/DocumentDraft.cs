@@ -12,6 +12,9 @@ internal sealed class DocumentDraft(string document, Release main, IReadOnlyList
     /// <summary>The readers for which secrets are encrypted.</summary>
     public IReadOnlyList<SecretReader> Readers { get; private set; } = readers;
 
+    /// <summary>The origin of the exported file that has these values; null if there is none.</summary>
+    public string? Import { get; set; }
+
     /// <summary>The secrets among the values.</summary>
     public List<SecretValue> Secrets => SecretValue.AllOf(document, Values);
 

@@ -57,7 +57,7 @@ internal sealed class DocumentPublisher(
         int? published = null;
         if (!draft.Values.SequenceEqual(main.Values))
         {
-            var release = new Release { Base = state.Release, Values = draft.Values };
+            var release = new Release { Base = state.Release, Values = draft.Values, Import = draft.Import };
             (var number, revision) = await AddReleaseAsync(
                 transaction, (state, revision, main), release, note, cancellation).ConfigureAwait(false);
             published = number;
@@ -215,6 +215,7 @@ internal sealed class DocumentPublisher(
             Author = author,
             Time = time.GetUtcNow(),
             Note = note,
+            Import = release.Import,
             Values = release.Values,
         };
         var isMap = ReleaseFormats.IsTenantMap(document, release.Values);

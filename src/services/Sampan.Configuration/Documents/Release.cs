@@ -6,6 +6,9 @@ internal sealed record Release
     /// <summary>The main release from which it was made; 0 for the first one.</summary>
     public int Base { get; init; }
 
+    /// <summary>For a new release, what becomes its <see cref="StoredRelease.Import"/>.</summary>
+    public string? Import { get; init; }
+
     /// <summary>What is stored of it; null if it is stored with all its values.</summary>
     public ReleaseChanges? Changes { get; init; }
 

@@ -26,6 +26,9 @@ internal sealed record StoredRelease
     /// <summary>Why it was published.</summary>
     public string? Note { get; init; }
 
+    /// <summary>The origin of the exported file whose import has made it; null if there is none.</summary>
+    public string? Import { get; init; }
+
     /// <summary>Format 1: all values.</summary>
     [MayContainNull]
     public IDictionary<string, string?>? Values { get; init; }

@@ -190,7 +190,10 @@ internal sealed class LastGoodFile(string path, string? service, FileOrigin orig
             return (path, values);
         }
 
-        foreach (var file in FilesOfService().OrderByDescending(File.GetLastWriteTimeUtc))
+        // Once the service records origins, a file without one is likely an old file of another environment.
+        var files = FilesOfService();
+        var marked = Array.FindAll(files, file => Read(file, out _) is { Origin: not null } one && IsOwn(one, layers));
+        foreach (var file in (marked.Length > 0 ? marked : files).OrderByDescending(File.GetLastWriteTimeUtc))
         {
             if (ReadOther(file, layers) is { } other && other.TryGet(layers, out values))
             {
@@ -225,16 +228,12 @@ internal sealed class LastGoodFile(string path, string? service, FileOrigin orig
         }
     }
 
-    // The name is not enough: configuration-orders-*.json is also the file of the service orders-eu.
-    private LastGoodValues? ReadOther(string file, IReadOnlyCollection<string> layers)
-    {
-        if (service is null || Read(file, out _) is not { } values)
-        {
-            return null;
-        }
+    private LastGoodValues? ReadOther(string file, IReadOnlyCollection<string> layers) =>
+        Read(file, out _) is { } values && IsOwn(values, layers) && origin.Accepts(values.Origin) ? values : null;
 
-        return values.IsOf(service, layers) && origin.Accepts(values.Origin) ? values : null;
-    }
+    // The name is not enough: configuration-orders-*.json is also the file of the service orders-eu.
+    private bool IsOwn(LastGoodValues values, IReadOnlyCollection<string> layers) =>
+        service is not null && values.IsOf(service, layers);
 
     private string[] FilesOfService()
     {

@@ -49,7 +49,7 @@ internal sealed class DivisionGate(EtcdLockProvider locks, string name, int shar
     }
 
     // Returns null for a key that no instance has written. Without a lease, it would block the service forever.
-    private static int? ShardsOf(EtcdKeyValue key)
+    private static Division? DivisionOf(EtcdKeyValue key)
     {
         if (key.Lease == 0)
         {
@@ -60,13 +60,24 @@ internal sealed class DivisionGate(EtcdLockProvider locks, string name, int shar
         return RecordReader.ReadDocument(key, () =>
         {
             using var owner = JsonDocument.Parse(key.Value);
-            return new Division(owner.RootElement.GetProperty("shards").GetInt32());
-        })?.Shards;
+            return new Division(owner.RootElement.TryGetProperty("shards", out var count) ? count.GetInt32() : null);
+        });
     }
 
-    // An instance of version 0.3 queues no key. Without shards, it holds or awaits the lock with the service's name.
+    // An instance of version 0.3 records no number. With shards, it has a key among the instances. Without shards, it
+    // holds or awaits the lock with the service's name.
     private async Task WaitForEarlierReleaseAsync(CancellationToken stop)
     {
+        var cache = new KeyRangeCache(locks.Connection, EtcdRange.Prefix(locks.Find($"{name}:instances").Prefix));
+        await using (cache.ConfigureAwait(false))
+        {
+            while ((await cache.ReadNextAsync(stop).ConfigureAwait(false)).Keys.All.Values
+                .Any(key => DivisionOf(key) is { Shards: null }))
+            {
+                Log.EarlierRelease(logger, service, name);
+            }
+        }
+
         if (shards > 1 && await RetryAsync(() => locks.Find(name).TakeAsync(Timeout.InfiniteTimeSpan, stop), stop)
             .ConfigureAwait(false) is { } handle)
         {
@@ -112,8 +123,8 @@ internal sealed class DivisionGate(EtcdLockProvider locks, string name, int shar
                     continue;
                 }
 
-                var other = keys.All.Values.Where(key => key.CreateRevision < own.Revision).Select(ShardsOf)
-                    .FirstOrDefault(count => count is not null && count != shards);
+                var other = keys.All.Values.Where(key => key.CreateRevision < own.Revision)
+                    .Select(key => DivisionOf(key)?.Shards).FirstOrDefault(count => count is not null && count != shards);
                 if (other is not { } running)
                 {
                     return;
@@ -128,5 +139,5 @@ internal sealed class DivisionGate(EtcdLockProvider locks, string name, int shar
         }
     }
 
-    private sealed record Division(int Shards);
+    private sealed record Division(int? Shards);
 }

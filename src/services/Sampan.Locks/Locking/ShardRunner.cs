@@ -77,7 +77,8 @@ internal sealed class ShardRunner<T>(EtcdLock instances, LeaderLoop<T>[] loops, 
         {
             try
             {
-                return await instances.Provider.CreateKeyAsync(instances.Prefix, cancellation).ConfigureAwait(false);
+                return await instances.Provider.CreateKeyAsync(instances.Prefix, loops.Length, cancellation)
+                    .ConfigureAwait(false);
             }
             catch (EtcdException exception)
             {

@@ -21,6 +21,9 @@ internal sealed record TriggerDeclaration(
     /// </summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
 
+    // An application can read the clock when it starts, and migrate its database before it creates the scheduler.
+    private static readonly TimeSpan _startTime = TimeSpan.FromMinutes(10);
+
     /// <summary>The fields of Quartz's JSON that say how far a trigger has come.</summary>
     public static IReadOnlyList<string> Progress { get; } =
         ["StartTimeUtc", "EndTimeUtc", "NextFireTimeUtc", "PreviousFireTimeUtc", "TimesTriggered", "RetryAttempt"];
@@ -64,6 +67,10 @@ internal sealed record TriggerDeclaration(
         writer.WriteEndObject();
     }
 
+    /// <summary>Whether the declarations differ at most in their start and end.</summary>
+    public bool HasScheduleOf(TriggerDeclaration other) =>
+        JsonNode.DeepEquals(JsonNode.Parse(Schedule), JsonNode.Parse(other.Schedule));
+
     /// <summary>Whether this declaration asks for the same times as an earlier one.</summary>
     /// <param name="earlier">The declaration of the stored trigger.</param>
     /// <param name="isEndless">
@@ -72,7 +79,7 @@ internal sealed record TriggerDeclaration(
     /// <param name="now">The time.</param>
     public bool Repeats(TriggerDeclaration earlier, bool isEndless, DateTimeOffset now)
     {
-        if (!JsonNode.DeepEquals(JsonNode.Parse(Schedule), JsonNode.Parse(earlier.Schedule)))
+        if (!HasScheduleOf(earlier))
         {
             return false;
         }
@@ -83,7 +90,7 @@ internal sealed record TriggerDeclaration(
         }
 
         // Quartz moves the past start of a simple trigger to the present, so such a start matches any past one.
-        var startsNow = Start >= At - Tolerance && Start <= now + Tolerance;
+        var startsNow = Start >= At - _startTime && Start <= now + Tolerance;
         var isUnderWay = startsNow && earlier.Start <= now + Tolerance;
         var hasSameStart = isUnderWay || IsSame(Start, earlier.Start, earlier.At);
         return hasSameStart && IsSame(End, earlier.End, earlier.At);

@@ -245,7 +245,6 @@ internal sealed partial class EtcdJobStore
             && again.Continue(trigger, declaration) is { } continued)
         {
             trigger = continued;
-            declaration = stored.Declaration ?? declaration;
         }
         else if (KeepsProgress(DefaultCase.MissedJob))
         {

@@ -22,7 +22,9 @@ internal sealed class Redeclaration(JobTransaction jobs, StoredTrigger stored, D
         var isEndless = stored.Next is not null && declared is not ISimpleTrigger { RepeatCount: >= 0 };
         if (!declaration.Repeats(earlier, isEndless, now))
         {
-            return null;
+            // A start such as "today at 3:00" differs each day, and must not add a run.
+            var isShifted = declaration.Start <= now && declaration.End == earlier.End && stored.Previous is not null;
+            return isEndless && isShifted && declaration.HasScheduleOf(earlier) ? AfterNextRun(declared) : null;
         }
 
         // A simple trigger reduces its count when it misfires.
@@ -64,6 +66,13 @@ internal sealed class Redeclaration(JobTransaction jobs, StoredTrigger stored, D
             copy.NextFireTimeUtc = missed;
         }
 
+        return copy;
+    }
+
+    private IOperableTrigger AfterNextRun(IOperableTrigger declared)
+    {
+        var copy = (IOperableTrigger)declared.Clone();
+        copy.NextFireTimeUtc = stored.Next;
         return copy;
     }
 
