@@ -117,18 +117,18 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
     public async Task An_export_is_imported_again_and_again_but_that_of_a_colleague_is_refused()
     {
         _endpoint = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].Authority;
-        await RunAsync("set", "edited", "Bank=first");
+        await RunAsync("set", "twice", "Bank=first");
         var (own, other) = (Path.Combine(_folder, "own.json"), Path.Combine(_folder, "other.json"));
-        var export = await RunAsync("get", "edited", "-w", "json", "--defaults", "0.4");
-        await File.WriteAllTextAsync(other, await RunAsync("get", "edited", "-w", "json", "--defaults", "0.4"));
+        var export = await RunAsync("get", "twice", "-w", "json", "--defaults", "0.4");
+        await File.WriteAllTextAsync(other, await RunAsync("get", "twice", "-w", "json", "--defaults", "0.4"));
         foreach (var bank in new[] { "second", "third" })
         {
             await File.WriteAllTextAsync(own, export.Replace("first", bank, StringComparison.Ordinal));
-            await RunAsync("import", "edited", own);
+            await RunAsync("import", "twice", own);
         }
 
-        Assert.Equal(1, (await CommandRun.OfAsync("config", "import", "edited", other, "--endpoints", _endpoint)).Code);
-        Assert.Equal("third\n", await RunAsync("get", "edited", "Bank"));
+        Assert.Equal(1, (await CommandRun.OfAsync("config", "import", "twice", other, "--endpoints", _endpoint)).Code);
+        Assert.Equal("third\n", await RunAsync("get", "twice", "Bank"));
     }
 
     [Fact]

@@ -81,6 +81,23 @@ public sealed class LastGoodFileTests : IDisposable, IClassFixture<SharedCluster
     }
 
     [Fact]
+    public async Task A_file_that_the_user_has_set_outlasts_the_endpoints_but_not_the_root()
+    {
+        const string Origin = "\"origin\":{\"root\":\"/sampan\",\"endpoints\":[\"old:2379\"]},";
+        var path = Path.Combine(_folder, "host-50112.json");
+        await File.WriteAllTextAsync(path, Values("orders", "Hello", Origin));
+        var lines = new LogLines();
+        using (await StartWithoutClusterAsync(_folder, lines))
+        {
+            await lines.WhenAsync($"{path}, which is from the root /sampan at old:2379: ");
+        }
+
+        var other = Origin.Replace("/sampan", "/staging", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(path, Values("orders", "Hello", other));
+        await Assert.ThrowsAsync<EtcdException>(() => StartWithoutClusterAsync(_folder));
+    }
+
+    [Fact]
     public async Task Only_the_file_that_the_user_has_set_is_used()
     {
         Write("orders-host-50111", ageDays: 1, Values("orders", "Hello"));

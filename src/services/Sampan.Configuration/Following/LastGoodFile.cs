@@ -79,14 +79,15 @@ internal sealed class LastGoodFile(string path, string? service, FileOrigin orig
 
         if (Find(layers) is var (file, values))
         {
-            Log.StartedFromFile(logger, file, problem);
+            var isForeign = !origin.Accepts(own?.Origin) && string.Equals(file, path, StringComparison.Ordinal);
+            Log.StartedFromFile(logger, isForeign ? $"{file}, which is from {own?.Origin}" : file, problem);
             return values;
         }
 
         var sentence = problem.TrimEnd('.');
         if (own is not null)
         {
-            var difference = origin.Accepts(own.Origin) ? "contains other documents" : $"is from {own.Origin}";
+            var difference = MayUse(own) ? "contains other documents" : $"is from {own.Origin}";
             throw new EtcdException($"{sentence}, and the last-good file {path} {difference}.");
         }
 
@@ -182,10 +183,14 @@ internal sealed class LastGoodFile(string path, string? service, FileOrigin orig
         return null;
     }
 
+    // A file that the user has named stays valid when the endpoints change, for example to a second site.
+    private bool MayUse(LastGoodValues own) =>
+        service is null ? origin.HasRootOf(own.Origin) : origin.Accepts(own.Origin);
+
     // The file of this instance, or else the newest one of another instance.
     private (string File, IReadOnlyList<LayerValues> Values)? Find(IReadOnlyCollection<string> layers)
     {
-        if (Read(path, out _) is { } own && origin.Accepts(own.Origin) && own.TryGet(layers, out var values))
+        if (Read(path, out _) is { } own && MayUse(own) && own.TryGet(layers, out var values))
         {
             return (path, values);
         }
