@@ -6,7 +6,7 @@ using Sampan.Documents;
 
 namespace Sampan.Cli.Config;
 
-/// <summary>The release that was in use when a document was exported, so that an import undoes no later change.</summary>
+/// <summary>The main release at the time of an export, so that an import undoes no later change.</summary>
 internal static class ExportOrigin
 {
     /// <summary>The member of an export that has its origin, such as <c>orders/3/9f86d081/5c1e07aa</c>.</summary>

@@ -124,7 +124,8 @@ internal sealed class DivisionGate(EtcdLockProvider locks, string name, int shar
                 }
 
                 var other = keys.All.Values.Where(key => key.CreateRevision < own.Revision)
-                    .Select(key => DivisionOf(key)?.Shards).FirstOrDefault(count => count is not null && count != shards);
+                    .Select(key => DivisionOf(key)?.Shards)
+                    .FirstOrDefault(count => count is not null && count != shards);
                 if (other is not { } running)
                 {
                     return;
