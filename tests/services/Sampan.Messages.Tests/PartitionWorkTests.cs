@@ -23,7 +23,7 @@ public sealed class PartitionWorkTests
             begun[received.Offset.Value] = true;
             return ends[received.Offset.Value].Task;
         });
-        Assert.Null(work.DoneOffset);
+        Assert.Null(work.Done);
         for (var offset = 0; offset < Count; offset++)
         {
             work.Add(new() { Offset = offset, Message = new() { Key = [(byte)(offset % Keys)] } });
@@ -32,13 +32,28 @@ public sealed class PartitionWorkTests
         Assert.Equal(Keys, begun.Count(isBegun => isBegun));
         foreach (var offset in Enumerable.Range(0, Count).Except([givenUp]).OrderBy(_ => random.Next()))
         {
-            Assert.InRange(work.DoneOffset ?? -1, 0, Math.Min(offset, givenUp));
+            Assert.InRange(work.Done?.Offset ?? -1, 0, Math.Min(offset, givenUp));
             ends[offset].SetResult();
         }
 
         ends[givenUp].SetCanceled();
         work.Drain();
-        Assert.Equal(givenUp, work.DoneOffset);
+        Assert.Equal(givenUp, work.Done?.Offset);
         Assert.Equal(Enumerable.Range(0, Count).Select(one => one <= givenUp || (one - givenUp) % Keys != 0), begun);
+    }
+
+    [Fact]
+    public void A_new_life_of_the_partition_follows_the_earlier_one_despite_its_lower_offsets()
+    {
+        using var work = new PartitionWork((_, _) => Task.CompletedTask);
+        var handedOver = new Position(500, Epoch: 7);
+
+        work.Add(new() { Offset = 480, LeaderEpoch = 7, Message = new() });
+        Assert.True(work.Done?.IsBefore(handedOver));
+        work.Add(new() { Offset = 100, LeaderEpoch = 9, Message = new() });
+
+        Assert.False(work.Done?.IsBefore(handedOver));
+        var committed = work.Done?.In(new TopicPartition("t", 0));
+        Assert.Equal((101, 9), (committed?.Offset.Value, committed?.LeaderEpoch));
     }
 }

@@ -14,8 +14,8 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
     private readonly HashSet<TopicPartition> _paused = [];
 
     // Partitions whose previous owner had a running call. The result is the offset at which that owner stopped.
-    private readonly Dictionary<TopicPartition, TaskCompletionSource<long>> _held = [];
-    private readonly Dictionary<TopicPartition, long> _firstOffsets = [];
+    private readonly Dictionary<TopicPartition, TaskCompletionSource<Position>> _held = [];
+    private readonly Dictionary<TopicPartition, Position> _firstOffsets = [];
 
     // Partitions that this consumer no longer owns, but has locked.
     private readonly Dictionary<TopicPartition, (PartitionWork Work, long? EndedAt)> _locked = [];
@@ -31,7 +31,7 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
         foreach (var partition in partitions.Where(one => locked?.Contains(one) == true || _locked.ContainsKey(one)))
         {
             _held[partition] = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            _firstOffsets[partition] = long.MaxValue;
+            _firstOffsets[partition] = new(long.MaxValue, Epoch: null);
         }
     }
 
@@ -43,7 +43,7 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
         {
             if (!_works.TryGetValue(partition, out var work))
             {
-                var first = _held.GetValueOrDefault(partition)?.Task ?? Task.FromResult(0L);
+                var first = _held.GetValueOrDefault(partition)?.Task ?? Task.FromResult<Position>(default);
                 _works[partition] = work = new PartitionWork((message, stop) => DeliverAsync(first, message, stop));
             }
 
@@ -67,7 +67,7 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
             // Without the commit, the next owner handles the last messages again.
             _locked[partition] = (work, endedAt ?? client.Time.GetTimestamp());
             var isLate = endedAt is { } since && client.Time.GetElapsedTime(since) >= _commitLimit;
-            if ((TryCommit(consumer, partition, work.DoneOffset) || isLate)
+            if ((TryCommit(consumer, partition, work.Done) || isLate)
                 && (handovers.TryUnlock(partition) || _isClosing))
             {
                 work.Dispose();
@@ -119,11 +119,11 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
         Resume(consumer, [.. _paused]);
     }
 
-    private static bool TryCommit(Consumer consumer, TopicPartition partition, long? offset)
+    private static bool TryCommit(Consumer consumer, TopicPartition partition, Position? done)
     {
         try
         {
-            consumer.Commit([new TopicPartitionOffset(partition, offset ?? Offset.Unset)]);
+            consumer.Commit([done?.In(partition) ?? new TopicPartitionOffset(partition, Offset.Unset)]);
             return true;
         }
         catch (KafkaException)
@@ -135,9 +135,10 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
 
     private bool IsDrained(PartitionWork work) => work.Drain(TimeSpan.Zero, client.Time);
 
-    private async Task DeliverAsync(Task<long> first, ConsumeResult<byte[]?, byte[]?> received, CancellationToken stop)
+    private async Task DeliverAsync(
+        Task<Position> first, ConsumeResult<byte[]?, byte[]?> received, CancellationToken stop)
     {
-        if (received.Offset.Value >= await first.WaitAsync(stop).ConfigureAwait(false))
+        if (!Position.Of(received.TopicPartitionOffset).IsBefore(await first.WaitAsync(stop).ConfigureAwait(false)))
         {
             await delivery.DeliverAsync(received, stop).ConfigureAwait(false);
         }
@@ -149,7 +150,8 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
         {
             foreach (var committed in partitions.Count == 0 ? [] : consumer.Committed(partitions, 10 * _grace))
             {
-                _held[committed.TopicPartition].SetResult(_firstOffsets[committed.TopicPartition] = committed.Offset);
+                _firstOffsets[committed.TopicPartition] = Position.Of(committed);
+                _held[committed.TopicPartition].SetResult(Position.Of(committed));
             }
         }
         catch (KafkaException failure)
@@ -166,9 +168,9 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
             try
             {
                 // The offset of the previous owner must not be replaced by an earlier one.
-                if (work.DoneOffset is { } offset && offset >= _firstOffsets.GetValueOrDefault(partition))
+                if (work.Done is { } done && !done.IsBefore(_firstOffsets.GetValueOrDefault(partition)))
                 {
-                    consumer.StoreOffset(new TopicPartitionOffset(partition, offset));
+                    consumer.StoreOffset(done.In(partition));
                 }
             }
             catch (KafkaException failure) when (failure.Error.Code is ErrorCode.Local_State

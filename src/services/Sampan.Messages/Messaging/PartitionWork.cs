@@ -19,20 +19,20 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
     // Guards all other fields, and signals the end of each delivery.
     private readonly object _gate = new();
     private readonly CancellationTokenSource _leaving = new();
-    private readonly LinkedList<long> _open = [];
+    private readonly LinkedList<Position> _open = [];
     private readonly Dictionary<string, Task<bool>> _lastOfKey = new(StringComparer.Ordinal);
     private long _bytes;
-    private long? _endOffset;
+    private Position? _end;
     private int _running;
 
-    /// <summary>The offset below which all messages are done; null before the first message.</summary>
-    public long? DoneOffset
+    /// <summary>The position before which all messages are done; null before the first message.</summary>
+    public Position? Done
     {
         get
         {
             lock (_gate)
             {
-                return _open.First?.Value ?? _endOffset;
+                return _open.First?.Value ?? _end;
             }
         }
     }
@@ -54,12 +54,12 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
     {
         var key = received.Message.Key is { } bytes ? Convert.ToBase64String(bytes) : null;
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        LinkedListNode<long> entry;
+        LinkedListNode<Position> entry;
         Task<bool>? previous = null;
         lock (_gate)
         {
-            entry = _open.AddLast(received.Offset.Value);
-            _endOffset = entry.Value + 1;
+            entry = _open.AddLast(Position.Of(received.TopicPartitionOffset));
+            _end = entry.Value with { Offset = entry.Value.Offset + 1 };
             _bytes += SizeOf(received);
             _running++;
             if (key is not null)
