@@ -46,10 +46,10 @@ internal static class RecoverCommand
             Turns a stopped member into the only member of its cluster. The member keeps all
             its data. Acknowledged writes that only other members have are lost. Afterward,
             the member rejects the other members, even if their data directories are empty.
-            Revisions, fencing tokens and offsets continue at the current time, and open
-            sagas wait for an operator. The member can be a learner at a second site. If
-            clients write across regions, its keys then return to its recovery point, at
-            which all these writes are whole.
+            Revisions and fencing tokens continue at the current time, the setting
+            kafka-skip-offsets decides the offsets, and open sagas wait for an operator. The
+            member can be a learner at a second site. If clients write across regions, its
+            keys then return to its recovery point, at which all these writes are whole.
 
             Without {Confirmation}, the command only shows what it would do. Before you add
             that flag:

@@ -3,6 +3,7 @@ using Sampan.Cli.Output;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Hosting;
+using Sampan.Server.Options;
 using Sampan.Storage.Recovery;
 using Spectre.Console;
 
@@ -120,8 +121,8 @@ internal static class RecoveryView
         {
             console.WriteLine(
                 "If a queue region has no replica on this member, its messages are lost. After the start, the alarm "
-                + "cluster.loss names their partitions. The offsets of new messages begin at the time in microseconds, "
-                + "so that none gets the offset of a lost message.");
+                + "cluster.loss names their partitions.");
+            console.WriteLine(KafkaSettings.SkipAdvice);
         }
 
         if (plan.Groups.Any(one => one.Outcome == RecoveryOutcome.LeftOut && RegionNumber.Of(one.Found.Group) == 0))

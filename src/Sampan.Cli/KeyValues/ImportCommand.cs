@@ -39,6 +39,10 @@ internal static class ImportCommand
             are higher than in the exported store. An empty store also gets the placement
             rules of the file. If the import is interrupted, you can safely run it again.
 
+            If the store has never been written and the file has numbers, the import counts
+            as a restore, and sequences continue at the time. Otherwise, a sequence in the
+            file continues at its exported value, and all other sequences are unchanged.
+
             Example:
               sampan kv import keys.txt
             """)
@@ -83,7 +87,10 @@ internal static class ImportCommand
         const string NotRaised = "Revisions are not raised, so fencing tokens can be lower than in the exported store";
         try
         {
-            await PlacementAccess.GroupOf(client).ProposeAsync(new BeginImport(), cancellation);
+            // An unused store that gets sequences replaces their store, which can have continued after the export.
+            var highest = await client.KeyValues().Revisions.ReadHighestAsync(cancellation);
+            var begin = new BeginImport { Revision = highest == 0 && file.HasNumbers ? null : highest };
+            await PlacementAccess.GroupOf(client).ProposeAsync(begin, cancellation);
 
             // As after a recovery, the time in microseconds is also above the revisions that followed the export.
             var now = (ulong)Math.Max(0, (_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / 10);

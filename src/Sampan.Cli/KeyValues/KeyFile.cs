@@ -73,6 +73,9 @@ internal sealed class KeyFile : IDisposable
     /// <summary>Whether the file has an expiry time, after <see cref="Check"/>.</summary>
     public bool HasExpiry { get; private set; }
 
+    /// <summary>Whether a value is a number, and so can be a sequence, after <see cref="Check"/>.</summary>
+    public bool HasNumbers { get; private set; }
+
     /// <summary>Names the first line that probably has unwanted characters, after <see cref="Check"/>.</summary>
     public string? Doubt { get; private set; }
 
@@ -105,6 +108,7 @@ internal sealed class KeyFile : IDisposable
             {
                 var (key, value) = ParseKey(line, lines.HasLineBreak);
                 Doubt ??= FindDoubt(line) is { } doubt ? Describe(doubt) : null;
+                HasNumbers |= long.TryParse(value.Span, CultureInfo.InvariantCulture, out _);
                 (Keys, IsComplete) = (Keys + 1, false);
                 yield return new KeyValue(key, value, Revision: 0) { ExpiresAt = _expiry };
                 _expiry = null;

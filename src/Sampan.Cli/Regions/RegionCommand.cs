@@ -263,7 +263,7 @@ internal static class RegionCommand
 
             A region of the message queue continues from its most recent remaining replica,
             so the last messages can be missing. The other messages keep their offsets, and
-            the offsets of new messages continue at the time. The files of its other
+            the setting kafka-skip-offsets decides those of new ones. The files of its other
             replicas are moved to folders such as queue/q1-damaged-1.
 
             The command first prints what can be lost. In a terminal, it then asks you to

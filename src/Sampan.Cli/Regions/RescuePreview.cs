@@ -2,6 +2,7 @@ using Sampan.Cli.Output;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.State;
+using Sampan.Server.Options;
 
 namespace Sampan.Cli.Regions;
 
@@ -20,7 +21,10 @@ internal static class RescuePreview
             && regions.Count(region => !region.IsQueue) > 1
                 ? ["If clients write across regions, some writes can be incomplete afterward, and totals can be wrong."]
                 : [];
-        return [.. lines.OfType<string>(), .. totals];
+        string[] offsets = regions.Where((region, i) => lines[i] is not null && region.IsQueue).Any()
+            ? [KafkaSettings.SkipAdvice]
+            : [];
+        return [.. lines.OfType<string>(), .. totals, .. offsets];
 
         async Task<string?> DescribeAsync(ReportedRegion region)
         {

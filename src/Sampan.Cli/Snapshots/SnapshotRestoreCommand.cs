@@ -50,7 +50,8 @@ internal static class SnapshotRestoreCommand
                 + "is existing. For a command that runs before each start.",
         };
         Option[] ofSnapshots = [groups, isTrusted];
-        var flags = _names.ToDictionary(name => name, FlagOf, StringComparer.Ordinal);
+        var flags = _names.Concat(isBackup ? [KafkaSettings.SkipOffsets] : [])
+            .ToDictionary(name => name, FlagOf, StringComparer.Ordinal);
         var command = isBackup ? Describe("backup", "cluster.backup") : Describe("snapshot", "backup.db");
         command.Add(file);
         foreach (var option in (Option[])[config, .. flags.Values, bump, .. isBackup ? [once] : ofSnapshots])
@@ -166,6 +167,7 @@ internal static class SnapshotRestoreCommand
             {
                 RequiresSavedMembers = !from.IsOnce && DefaultsOf(settings).Has(DefaultCase.RestoreWithOtherMembers)
                     && !IsFlag(settings, "initial-cluster"),
+                SkippedOffsets = KafkaSettings.ReadSkippedOffsets(settings),
             };
             var (done, failure) = (string.Empty, DirectoryFailures.Of(from.Path, restore.Check));
 

@@ -193,6 +193,9 @@ internal enum DefaultCase
     /// <summary><c>backup restore</c> refuses settings that list other members than the backup.</summary>
     RestoreWithOtherMembers,
 
+    /// <summary>A restored, recovered or rescued partition continues at its end, and not at the time.</summary>
+    OffsetsAfterLoss,
+
     /// <summary>A move of a shard reserves the name of the old database.</summary>
     ReservedDatabaseName,
 

@@ -73,6 +73,7 @@ internal static class DefaultCaseTable
             { DefaultCase.MessagesInBackup, ReleaseDefaults.Release03 },
             { DefaultCase.RestoreWithoutToken, ReleaseDefaults.Release03 },
             { DefaultCase.RestoreWithOtherMembers, ReleaseDefaults.Release03 },
+            { DefaultCase.OffsetsAfterLoss, ReleaseDefaults.Release04 },
             { DefaultCase.ReservedDatabaseName, ReleaseDefaults.Release03 },
             { DefaultCase.RiskyShardMove, ReleaseDefaults.Release03 },
             { DefaultCase.ReleaseInExport, ReleaseDefaults.Release04 },

@@ -15,9 +15,14 @@ public static class ClockNumbers
     /// <summary>A term from this one on was derived from a clock: it is a time in the year 2001.</summary>
     public const ulong TermMin = 1_000_000_000_000;
 
+    /// <summary>The same for a revision. Writes alone never reach it.</summary>
+    public const long RevisionMin = 1_000_000_000_000_000;
+
+    /// <summary>More terms than a lost group can have had without the knowledge of a surviving replica.</summary>
+    public const ulong SkippedTerms = 1 << 16;
+
     // Only for a clock that is behind the data: more than a cluster counts between a backup and its loss.
     private const long SkippedNumbers = 1_000_000_000;
-    private const ulong SkippedTerms = 1 << 16;
 
     /// <summary>Returns a revision or an offset: the Unix time in microseconds, below 2^53 until 2255.</summary>
     public static long Above(long known, long timeTicks)

@@ -17,6 +17,8 @@ internal static class CatalogCommands
         .Command<CreateExtendedTopic>("create-extended-topic")
         .Command<ChangeExtendedSettings>("change-extended-settings")
         .Command<DeleteTopic>("delete-topic")
+        .Command<EndTopic>("end-topic")
+        .Command<CutPartitions>("cut-partitions")
         .Command<SaveMembership>("save-membership")
         .Command<CommitOffsets>("commit-offsets")
         .Command<SaveShares>("save-shares")

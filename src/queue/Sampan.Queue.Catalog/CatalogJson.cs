@@ -16,6 +16,8 @@ namespace Sampan.Queue.Catalog;
 [JsonSerializable(typeof(ChangeSettings))]
 [JsonSerializable(typeof(ChangeExtendedSettings))]
 [JsonSerializable(typeof(DeleteTopic))]
+[JsonSerializable(typeof(EndTopic))]
+[JsonSerializable(typeof(CutPartitions))]
 [JsonSerializable(typeof(TopicResult))]
 [JsonSerializable(typeof(ListTopics))]
 [JsonSerializable(typeof(CopyView))]

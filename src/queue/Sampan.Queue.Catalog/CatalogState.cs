@@ -12,7 +12,10 @@ internal sealed class CatalogState
     /// <summary>The largest number of partitions of all topics together.</summary>
     public const int PartitionsMax = 10_000;
 
-    private const int KnownFormat = 2;
+    /// <summary>The format with the lives of partitions.</summary>
+    public const int LivesFormat = 3;
+
+    private const int ExtendedFormat = 2, KnownFormat = LivesFormat;
 
     /// <summary>
     /// The version of the stored state. A later one throws an <see cref="InvalidDataException"/>, because this release
@@ -57,8 +60,8 @@ internal sealed class CatalogState
     public List<string> DeletedTopics { get; } = [];
 
     /// <summary>
-    /// Those of <see cref="DeletedTopics"/> that running consumers had subscribed to; null if there are none. No result
-    /// of a command depends on it, so a release that drops this field can still be a replica.
+    /// Those of <see cref="DeletedTopics"/> that running consumers had subscribed to, and whose ends are not stored;
+    /// null if there are none. No result of a command depends on it, so a release that drops it can still be a replica.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string[]? DeletedInUse { get; set; }
@@ -70,9 +73,40 @@ internal sealed class CatalogState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string[]? RefusedTopics { get; set; }
 
+    /// <summary>The ends of <see cref="DeletedTopics"/>, until a new topic has the name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SortedDictionary<string, TopicEnd>? TopicEnds
+    {
+        get;
+        set => field = value is null ? null : new(value, StringComparer.Ordinal);
+    }
+
+    /// <summary>The last reported term of each queue region; null before <see cref="LivesFormat"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SortedDictionary<ulong, ulong>? RegionTerms { get; set; }
+
+    /// <summary>Rises with each restore, and with each region that continues after a loss.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Losses { get; set; }
+
     /// <summary>Keeps a release that would ignore a setting of this topic from reading the state.</summary>
     public void RaiseFormatFor(Topic topic) => Format = Math.Max(Format, topic.HasExtendedSettings ? 2 : 1);
 
     /// <summary>Precedes a change that format 1 cannot store. The format never goes back.</summary>
-    public void UseLatestFormat() => (Format, Version) = (KnownFormat, Format == KnownFormat ? Version : Version + 1);
+    public void UseExtendedFormat()
+    {
+        if (Format < ExtendedFormat)
+        {
+            Format = ExtendedFormat;
+            Version++;
+        }
+    }
+
+    /// <summary>Precedes a change of lives, and returns <see cref="RegionTerms"/>.</summary>
+    public SortedDictionary<ulong, ulong> UseLives()
+    {
+        Format = LivesFormat;
+        Version++;
+        return RegionTerms ??= [];
+    }
 }

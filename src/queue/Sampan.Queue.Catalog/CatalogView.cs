@@ -15,6 +15,7 @@ internal sealed class CatalogView
     {
         Version = state.Version;
         Format = state.Format;
+        Losses = state.Losses;
         LastTopicId = state.LastTopicId;
         Members = [.. state.Members.Values.OrderBy(member => member.KafkaId)];
         _large = [.. state.Topics.Values.Where(topic => topic.BatchBytesMax > TopicSettings.BasicBatchBytesMax)];
@@ -34,6 +35,9 @@ internal sealed class CatalogView
 
     /// <inheritdoc cref="CatalogState.Format"/>
     public int Format { get; }
+
+    /// <inheritdoc cref="CatalogState.Losses"/>
+    public long Losses { get; }
 
     /// <summary>Is higher in a later view.</summary>
     public long Version { get; }

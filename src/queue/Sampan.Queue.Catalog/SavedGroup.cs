@@ -35,7 +35,7 @@ internal sealed record SavedGroup(string Name, TopicOffsets[] Topics)
     /// <summary>Encodes it.</summary>
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, CatalogJson.Default.SavedGroup);
 
-    /// <summary>Adds the group to a catalog that has its topics.</summary>
+    /// <summary>Adds the group to a catalog that gets its topics.</summary>
     public void Restore(CatalogState state)
     {
         foreach (var (topic, offsets) in Topics)

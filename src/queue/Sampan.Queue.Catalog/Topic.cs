@@ -23,6 +23,17 @@ internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting
     /// <summary>The end of the name of a topic with retries.</summary>
     public const string RetrySuffix = ".retry";
 
+    /// <summary>The end of a deleted partition whose region did not answer.</summary>
+    public const long UnknownOffset = -1;
+
+    /// <summary>The lives of each partition, by ascending epoch and offset; null if none is stored.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public EpochEntry[][]? Lives { get; init; }
+
+    /// <summary>The end of the previous topic with this name; null if none is stored.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TopicEnd? Predecessor { get; init; }
+
     /// <summary>The number of partitions.</summary>
     [JsonIgnore]
     public int Partitions => Regions.Length;
@@ -62,6 +73,23 @@ internal sealed record Topic(string Name, long Id, ulong[] Regions, TopicSetting
             ? null
             : $"the name of a topic has 1 to {NameLengthMax} ASCII letters, digits, '.', '_' and '-', "
                 + "and is not '.' or '..'";
+
+    /// <summary>Returns the stored lives of a partition.</summary>
+    public EpochEntry[] LivesOf(int number) => Lives?.ElementAtOrDefault(number) ?? [];
+
+    /// <summary>Returns the offset at which a partition begins: the end of its predecessor, if that is known.</summary>
+    public long FirstOffsetOf(int number) => Math.Max(0, Predecessor?.Offsets.ElementAtOrDefault(number) ?? 0);
+
+    /// <summary>Returns what this topic leaves to the next one, given the end of each partition; 0 if unused.</summary>
+    public TopicEnd EndAt(long[] ends, int epoch)
+    {
+        // An earlier topic can have had more partitions.
+        var earlier = Predecessor?.Offsets ?? [];
+        return new([.. Enumerable.Range(0, Math.Max(earlier.Length, Partitions)).Select(EndOf)], epoch);
+
+        long EndOf(int number) =>
+            ends.ElementAtOrDefault(number) is not 0 and var end ? end : earlier.ElementAtOrDefault(number);
+    }
 
     /// <summary>Returns the value of a setting if it was set explicitly, otherwise null.</summary>
     public string? FindSetting(string name)

@@ -53,4 +53,10 @@ internal enum QueueCommandKind
 
     /// <summary>Like <see cref="BeginAtClock"/>, without storing a gap. Release 0.2 cannot apply it.</summary>
     BeginWithJump = 18,
+
+    /// <summary>Lets new partitions begin at given offsets. Release 0.3 cannot apply it.</summary>
+    BeginAt = 19,
+
+    /// <summary>Like <see cref="Jump"/>, but partitions can keep their offsets. Release 0.3 cannot apply it.</summary>
+    Continue = 20,
 }

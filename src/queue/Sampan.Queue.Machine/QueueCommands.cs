@@ -19,6 +19,12 @@ internal static class QueueCommands
     /// <summary>The size of each <see cref="PartitionResult"/> in a result.</summary>
     public const int ResultBytes = 17;
 
+    /// <summary>The highest offset that a command can set or skip. Later offsets must not overflow.</summary>
+    public const long OffsetMax = long.MaxValue / 4;
+
+    /// <summary>In place of a first offset in <see cref="Continue"/>: the partition jumps.</summary>
+    public const long ToClock = -1;
+
     /// <summary>The size of the gap that <see cref="Skip"/> leaves.</summary>
     public const int SkippedOffsets = 1_000_000_000;
 
@@ -68,7 +74,7 @@ internal static class QueueCommands
         return command;
     }
 
-    /// <summary>Deletes the partitions of a topic, and refuses its ID from then on. The result is empty.</summary>
+    /// <summary>Deletes the partitions of a topic, and refuses its ID from then on. See <see cref="EndsOf"/>.</summary>
     public static byte[] Drop(long topic)
     {
         var command = new byte[9];
@@ -178,6 +184,43 @@ internal static class QueueCommands
     public static byte[] BeginWithJump(params IReadOnlyList<PartitionId> partitions) =>
         [(byte)QueueCommandKind.BeginWithJump, .. BeginAtClock(partitions).AsSpan(1)];
 
+    /// <summary>Creates those of the partitions that the region lacks, at these offsets. The result is empty.</summary>
+    public static byte[] BeginAt(IEnumerable<(PartitionId Partition, long Offset)> partitions) =>
+        [(byte)QueueCommandKind.BeginAt, .. EncodeOffsets([.. partitions])];
+
+    /// <summary>
+    /// Follows a loss of messages. The named partitions continue at their ends, and all others jump. The result is
+    /// empty.
+    /// </summary>
+    /// <param name="lastProducer">Producers up to this ID may continue with any sequence number.</param>
+    /// <param name="skipped">The number of offsets that the named partitions skip.</param>
+    /// <param name="partitions">Each with its offset for <see cref="BeginAt"/>, or <see cref="ToClock"/>.</param>
+    public static byte[] Continue(
+        long lastProducer, long skipped, IEnumerable<(PartitionId Partition, long Offset)> partitions) =>
+    [
+        (byte)QueueCommandKind.Continue, .. Skip(lastProducer, skipped).AsSpan(1), .. EncodeOffsets([.. partitions]),
+    ];
+
+    /// <summary>Encodes the result of a <see cref="Drop"/> that has deleted partitions with these ends.</summary>
+    public static byte[] EncodeEnds(IEnumerable<(PartitionId Partition, long Offset)> ends) =>
+        [1, .. EncodeOffsets([.. ends])];
+
+    /// <summary>Decodes the result of <see cref="Drop"/>; null if the topic was dropped before.</summary>
+    public static SortedDictionary<PartitionId, long>? EndsOf(ReadOnlySpan<byte> result) =>
+        result.IsEmpty ? null : ReadOffsets(ByteReader.OfSpan(result[1..]));
+
+    /// <summary>Reads partitions with an offset each, up to the end; null if they are not valid.</summary>
+    public static SortedDictionary<PartitionId, long>? ReadOffsets(ByteReader reader)
+    {
+        var offsets = new SortedDictionary<PartitionId, long>();
+        while (reader.HasMore)
+        {
+            offsets[reader.Partition()] = reader.Int64();
+        }
+
+        return reader.IsDamaged || offsets.Values.Any(offset => offset is < ToClock or > OffsetMax) ? null : offsets;
+    }
+
     /// <summary>Forgets a topic's producers whose last batch is older than this time. The result is empty.</summary>
     public static byte[] Forget(long topic, long beforeTicks)
     {
@@ -209,4 +252,17 @@ internal static class QueueCommands
     /// <summary>Returns the kind of a command, which this release may not know.</summary>
     public static QueueCommandKind KindOf(ReadOnlySpan<byte> command) =>
         command.IsEmpty ? QueueCommandKind.None : (QueueCommandKind)command[0];
+
+    private static byte[] EncodeOffsets(List<(PartitionId Partition, long Offset)> offsets)
+    {
+        var bytes = new byte[offsets.Count * 20];
+        var writer = new FieldWriter(bytes);
+        foreach (var (partition, offset) in offsets)
+        {
+            writer.Partition(partition);
+            writer.Int64(offset);
+        }
+
+        return bytes;
+    }
 }

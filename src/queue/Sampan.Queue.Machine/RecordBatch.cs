@@ -84,8 +84,12 @@ internal static class RecordBatch
     public static void Place(Span<byte> batch, long baseOffset)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch, baseOffset);
-        BinaryPrimitives.WriteInt32BigEndian(batch[12..], LeaderEpoch);
+        SetLeaderEpoch(batch, LeaderEpoch);
     }
+
+    /// <summary>Sets the leader epoch, which the CRC does not cover.</summary>
+    public static void SetLeaderEpoch(Span<byte> batch, int epoch) =>
+        BinaryPrimitives.WriteInt32BigEndian(batch[12..], epoch);
 
     /// <summary>
     /// Checks that the bytes are exactly one batch that a producer may send. Compressed messages are not examined.

@@ -37,12 +37,13 @@ internal static class SavedPartitions
             .Select(partition => partition.CopyTo(partition.Id, partition.Files, partition.Sources)));
     }
 
-    /// <summary>Returns a state with these partitions, whose offsets the first command raises.</summary>
+    /// <summary>Returns a state with these partitions, which the first command continues.</summary>
     /// <param name="partitions">The partitions.</param>
     /// <param name="startsRegion">Whether a region starts with it. A backup has the oldest format that fits.</param>
-    public static byte[] Encode(IEnumerable<Partition> partitions, bool startsRegion = false)
+    /// <param name="skipped">For such a region, see <see cref="QueueState.SkippedByRestore"/>.</param>
+    public static byte[] Encode(IEnumerable<Partition> partitions, bool startsRegion = false, long? skipped = null)
     {
-        var state = new QueueState { IsRestored = true, HasFloors = startsRegion };
+        var state = new QueueState { IsRestored = true, HasFloors = startsRegion, SkippedByRestore = skipped };
         foreach (var partition in partitions)
         {
             state.Partitions[partition.Id] = partition;

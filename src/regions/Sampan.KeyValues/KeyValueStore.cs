@@ -30,6 +30,7 @@ public sealed class KeyValueStore
 
     private readonly RegionRouter _router;
     private readonly LockQueues _locks;
+    private readonly Sequences _sequences;
     private readonly IRegionDirectory _directory;
     private readonly WriteCoordinator _writes;
     private readonly TimeSpan _requestTimeout;
@@ -40,6 +41,7 @@ public sealed class KeyValueStore
         _router = new RegionRouter(directory, requestTimeout, time);
         _directory = directory;
         _locks = new LockQueues(time);
+        _sequences = new Sequences(this, directory);
         _writes = new WriteCoordinator(_router, directory, time);
         _requestTimeout = requestTimeout;
     }
@@ -313,13 +315,13 @@ public sealed class KeyValueStore
     /// are never given twice; some are left out if a caller does not use them.
     /// </summary>
     /// <remarks>
-    /// With the defaults of release 0.3, this also holds after a restore, a recovery or an import: from then on, all
+    /// With the defaults of release 0.3, this also holds after a restore, a recovery or a rescue: from then on, all
     /// sequences continue at the time in microseconds, including new ones.
     /// </remarks>
     public async ValueTask<long> NextAsync(Bytes sequence, int count = 1, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
-        return await Sequences.NextAsync(this, sequence, count, cancellation).ConfigureAwait(false);
+        return await _sequences.NextAsync(sequence, count, cancellation).ConfigureAwait(false);
     }
 
     /// <inheritdoc cref="WriteAsync(IReadOnlyList{KeyWrite}, CancellationToken)"/>

@@ -41,7 +41,7 @@ internal sealed class UsageChecks(ReleaseDefaults defaults, Action<string>? warn
         var mayRaise = defaults.Has(DefaultCase.RestoredSequence);
         if (!mayRaise)
         {
-            Warn("the keys were restored, recovered or imported, so a sequence can repeat numbers. Add enough to each "
+            Warn("the keys were restored or recovered, so a sequence can repeat numbers. Add enough to each "
                 + "sequence, or set Defaults to 0.3, which makes sequences continue at the time in microseconds");
         }
 

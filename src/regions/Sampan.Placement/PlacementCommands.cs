@@ -11,7 +11,7 @@ public static class PlacementCommands
     /// <summary>Creates the set, which all stores and clients of the group use.</summary>
     public static CommandSet<PlacementState> CreateSet() =>
         CreateFirstSet().Command<UpgradeRegions>("upgrade-regions").Query<ReadUpgrade>("read-upgrade")
-            .Command<SetInheritingRule>(SetInheritingRule.Name);
+            .Command<SetInheritingRule>(SetInheritingRule.Name).Query<ReadSequenceFloor>("read-sequence-floor");
 
     /// <summary>Creates the set of releases that know only the first set of region commands.</summary>
     internal static CommandSet<PlacementState> CreateFirstSet() => new CommandSet<PlacementState>(PlacementJson.Default)

@@ -31,6 +31,7 @@ internal sealed class PlacementCopy
             PausedUntil = state.PausedUntil,
             Rescue = state.Rescue,
             RecoveryGeneration = state.RecoveryGeneration,
+            SequenceFloor = state.SequenceFloor,
             Warnings = state.Warnings,
         };
         _state.Rules.AddRange(state.Rules);

@@ -35,6 +35,8 @@ namespace Sampan.Placement;
 [JsonSerializable(typeof(ListRegions))]
 [JsonSerializable(typeof(KnownRegion[]))]
 [JsonSerializable(typeof(ListReadyQueueRegions))]
+[JsonSerializable(typeof(ReadSequenceFloor))]
+[JsonSerializable(typeof(ulong?))]
 [JsonSerializable(typeof(ulong[]))]
 [JsonSerializable(typeof(ListDecisions))]
 [JsonSerializable(typeof(Decision[]))]

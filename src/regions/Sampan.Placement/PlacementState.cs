@@ -87,6 +87,13 @@ public sealed class PlacementState
     /// <summary>The recovery generation for which each key has one owner. Regions serve no other one.</summary>
     public ulong RecoveryGeneration { get; set; }
 
+    /// <summary>
+    /// The highest revision before the first import since the last restore, recovery or rescue; null without such an
+    /// import. A release that drops this field only makes sequences skip numbers, so it can still be a replica.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ulong? SequenceFloor { get; set; }
+
     /// <summary>The regions that had lost their majority. Others have their keys, and stores delete them.</summary>
     [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
     public SortedSet<ulong> LostRegions { get; } = [];

@@ -2,7 +2,6 @@ using System.ComponentModel;
 using Sampan.Etcd.Machine.Backup;
 using Sampan.Io;
 using Sampan.Queue.Backups;
-using Sampan.Queue.Catalog;
 using Sampan.Regions.Backups;
 using Sampan.Server.Discovery;
 
@@ -34,10 +33,9 @@ public sealed record BackupContents(
     public static BackupContents Read(IFileSystem files, string path)
     {
         using var backup = new BackupArchive(files, path);
-        var topics = SavedTopics.Decode(backup.Read(RecordKind.Topics));
         var (messages, etcd) = (new SavedMessages(backup), ReadEtcd(backup));
         messages.Check();
-        return new(backup.Time, backup.Count(), backup.ReadRules()?.Length ?? 0, topics.Length, etcd)
+        return new(backup.Time, backup.Count(), backup.ReadRules()?.Length ?? 0, messages.Topics.Length, etcd)
         {
             Queue = (messages.Count, messages.Groups.Count),
             Notes = etcd is null ? [] : messages.Describe(),

@@ -70,6 +70,9 @@ public sealed class MemberRestore
     /// </summary>
     public bool RequiresSavedMembers { get; init; }
 
+    /// <summary>The number of offsets that each partition skips after its saved end; null if it jumps.</summary>
+    public long? SkippedOffsets { get; init; }
+
     /// <summary>After a restore, sentences that say what the new cluster lacks, and what is left to do.</summary>
     public IReadOnlyList<string> Notes { get; private set; } = [];
 
@@ -128,8 +131,9 @@ public sealed class MemberRestore
         var messages = backup is null ? null : new SavedMessages(backup);
         var contents = messages?.Describe()
             ?? ["The key-value store and the message queue begin empty: a snapshot contains neither."];
-        Notes = [.. contents, .. RestoreNotes.Of(state, raisedBy), .. CompareMembers(backup)];
-        var mark = Mark(state, backup, messages);
+        string[] offsets = messages?.Topics.Length > 0 ? [RestoreNotes.OfOffsets(SkippedOffsets)] : [];
+        Notes = [.. contents, .. offsets, .. RestoreNotes.Of(state, raisedBy), .. CompareMembers(backup)];
+        var mark = Mark(state, messages);
         var origin = string.Create(
             CultureInfo.InvariantCulture, $"{Convert.ToHexStringLower(hash)} {raisedBy}{mark}{Describe(groups)}\n");
         var members = Member.WithOrigin(origin);
@@ -199,8 +203,9 @@ public sealed class MemberRestore
             : [$"{difference} Unless all members have the same list, they form several clusters."];
     }
 
-    // Members that an earlier release has restored lack this data, so their IDs must differ.
-    private static string Mark(RestoredState state, BackupArchive? backup, SavedMessages? messages) =>
+    // Members that an earlier release has restored lack this data, so their IDs must differ. So must those of members
+    // that skip different offsets.
+    private string Mark(RestoredState state, SavedMessages? messages) =>
         (HasSagas(state) ? " marked" : string.Empty)
         + (FindOtherRestoredKeys(state).Length > 0 ? " roots" : string.Empty)
         + (DeadLetterChecks.MaybeMarkLost(state, messages) ? " lost" : string.Empty)
@@ -208,7 +213,7 @@ public sealed class MemberRestore
             ? " readers"
             : string.Empty)
         + (messages?.Partitions.Count > 0 ? " messages" : string.Empty)
-        + (backup?.Find(RecordKind.Topics) is null ? string.Empty : " offsets");
+        + (messages?.Topics.Length > 0 ? FormattableString.Invariant($" offsets lives {SkippedOffsets}") : null);
 
     private static bool MaybeMarkReaders(RestoredState state, string cause)
     {
@@ -250,7 +255,12 @@ public sealed class MemberRestore
     private List<FirstGroup> Plan(BackupArchive backup, SavedMessages messages, InitialMember members, ulong raise)
     {
         var layout = new RestoredGroups(backup, members.Members.Select(member => member.Id), raise);
-        var plan = new RestorePlan(backup, layout) { Messages = messages, Target = (_machine.Files, PathOf(Member)) };
+        var plan = new RestorePlan(backup, layout)
+        {
+            Messages = messages,
+            SkippedOffsets = SkippedOffsets,
+            Target = (_machine.Files, PathOf(Member)),
+        };
         var none = new Dictionary<string, string>(StringComparer.Ordinal);
         var defaults = ServerOptions.From(Settings.Gather(none, none, filePath: null));
         var member = new ServerMember(new MemberCore(defaults, _machine, new(), NullLoggerFactory.Instance), []);

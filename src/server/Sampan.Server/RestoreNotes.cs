@@ -1,4 +1,5 @@
 using Sampan.Etcd.Machine.Backup;
+using Sampan.Server.Options;
 
 namespace Sampan.Server;
 
@@ -6,6 +7,17 @@ namespace Sampan.Server;
 internal static class RestoreNotes
 {
     private const string MapPrefix = "/config/shards-";
+
+    /// <summary>Says where offsets continue, and what that costs.</summary>
+    public static string OfOffsets(long? skipped) => skipped switch
+    {
+        null => KafkaSettings.SkipAdvice,
+        0 => "Partitions continue at their ends, so new messages get the offsets of lost ones. Clients with leader "
+            + "epochs notice that. Restart other consumers and reset the offsets that are stored elsewhere, or set "
+            + "kafka-skip-offsets above the number of lost messages.",
+        _ => FormattableString.Invariant(
+            $"Each partition skips {skipped} offsets. Tools that subtract offsets count them as messages."),
+    };
 
     /// <summary>Returns one line for each subject.</summary>
     public static IEnumerable<string> Of(RestoredState state, long raisedBy)

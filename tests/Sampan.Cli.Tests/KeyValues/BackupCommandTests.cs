@@ -272,6 +272,44 @@ public sealed class BackupCommandTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("--defaults=0.3", 0, "offsets jump to the time.*never reach new messages")]
+    [InlineData("--defaults=0.4", 0, "Partitions continue at their ends")]
+    [InlineData("--kafka-skip-offsets=500", 0, "Each partition skips 500 offsets")]
+    [InlineData("--kafka-skip-offsets=-1", 1, "kafka-skip-offsets.*-1.*a number from 0 to 1000000000000, or clock")]
+    [Trait("Level", "Slow")]
+    public async Task A_restore_says_where_offsets_continue(string option, int code, string expected)
+    {
+        var run = await CommandRun.OfAsync(["backup", "restore", _stored, $"--data-dir={DataPath}", option]);
+
+        Assert.Matches(expected, run.Output + run.Error);
+        Assert.Equal((code, code == 0), (run.Code, Directory.Exists(DataPath)));
+    }
+
+    [Theory]
+    [InlineData(true, "7", false)]
+    [InlineData(false, "Germany", false)]
+    [InlineData(false, "7", true)]
+    [Trait("Level", "Slow")]
+    public async Task Only_an_import_that_replaces_a_store_changes_sequences(bool isUsed, string value, bool skips)
+    {
+        await using var store = await RunningStore.StartAsync(DataPath);
+        using var client = new SampanClient(new SampanClientOptions
+        {
+            Addresses = [$"http://{store.Endpoint}"],
+            RequestTimeout = TimeSpan.FromMinutes(3),
+            Defaults = "0.3",
+        });
+        var before = isUsed ? await client.KeyValues().NextAsync("invoice") : 0;
+        await File.WriteAllTextAsync(FilePath, $"country\t{value}\n# 1 key\n");
+
+        await RunAsync("kv", "import", FilePath, "--endpoints", store.Endpoint);
+        await RunAsync("kv", "import", FilePath, "--endpoints", store.Endpoint);
+
+        Assert.True(await client.KeyValues().PutAsync("z", "1") > 1_000_000_000_000_000);
+        Assert.Equal(skips, await client.KeyValues().NextAsync("invoice") != before + 1);
+    }
+
     [Fact]
     [Trait("Level", "Slow")]
     public async Task An_import_of_a_backup_names_the_right_command()

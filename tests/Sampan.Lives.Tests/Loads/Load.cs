@@ -11,6 +11,9 @@ internal abstract class Load
     private int _lastNumber;
     private int _disasters;
 
+    /// <summary>Rises whenever records may have been lost.</summary>
+    protected int Disasters => _disasters;
+
     /// <summary>Writes one record, or throws the answer of the member.</summary>
     public async Task WriteAsync(Clients member)
     {

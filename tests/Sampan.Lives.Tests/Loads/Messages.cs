@@ -4,13 +4,23 @@ using Sampan.Queue.Kafka;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Records;
 using Sampan.Queue.Records;
+using Sampan.Server.Options;
 
 namespace Sampan.Lives.Tests.Loads;
 
-/// <summary>Produces and fetches with Kafka's requests. Offsets rise, also after messages were lost.</summary>
+/// <summary>Produces and fetches with Kafka's requests.</summary>
+/// <remarks>
+/// With the defaults of 0.4, offsets count messages, and rise until messages are lost. With earlier ones, they always
+/// rise.
+/// </remarks>
 internal sealed class Messages(World world, Cluster cluster, string topic, int partitions) : Load
 {
-    private readonly long[] _ends = new long[partitions];
+    private long[] _ends = new long[partitions];
+    private int _disastersOfEnds;
+
+    // Null if offsets jump.
+    private long? Skipped => KafkaSettings.ReadSkippedOffsets(
+        Settings.Gather(cluster.Flags, new Dictionary<string, string>(StringComparer.Ordinal), null));
 
     public static void Require(KafkaReader response, KafkaError tolerated = KafkaError.None)
     {
@@ -44,20 +54,30 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
     protected override async Task<long> WriteAsync(Clients member, int number)
     {
         var partition = number % partitions;
-        var end = _ends[partition];
+        if (Skipped is not null && _disastersOfEnds != Disasters)
+        {
+            _disastersOfEnds = Disasters;
+            _ends = new long[partitions];
+        }
+
+        var disasters = Disasters;
+        var ends = _ends;
+        var end = ends[partition];
         var now = world.Now.ToUnixTimeMilliseconds();
         var batch = BatchWriter.Write([new(0, now, null, BitConverter.GetBytes(number), 0, default)], now);
         var leader = await FindLeaderAsync(member, partition);
         var response = await leader.KafkaAsync($"0 3 null h-1 i5000 #1 '{topic} #1 i{partition} *", batch);
         var offset = EnterPartition(response).ReadInt64();
-        Assert.True(offset >= end, $"{topic}-{partition} has used offset {offset} after its end was {end}.");
-        _ends[partition] = Math.Max(_ends[partition], offset + 1);
+        var mayRepeat = Skipped is not null && disasters != Disasters;
+        Assert.True(offset >= end || mayRepeat, $"{topic}-{partition} has used offset {offset} after its end {end}.");
+        ends[partition] = Math.Max(ends[partition], offset + 1);
         return offset;
     }
 
     protected override async Task<Dictionary<int, long>> ReadAsync(Clients member)
     {
         var found = new Dictionary<int, long>();
+        var isDense = Skipped == 0;
         for (var partition = 0; partition < partitions; partition++)
         {
             var leader = await FindLeaderAsync(member, partition);
@@ -73,6 +93,7 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
                 {
                     foreach (var message in BatchReader.Read(rest[..(int)RecordBatch.SizeBytes(rest.Span)]))
                     {
+                        Assert.False(isDense && message.Offset > offset++, $"{topic}-{partition} has a gap.");
                         found.Add(BitConverter.ToInt32(message.Value!.Value.Span), message.Offset);
                     }
 
@@ -84,7 +105,7 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
         return found;
     }
 
-    private async Task<long> ListOffsetAsync(Clients leader, int partition, int time)
+    public async Task<long> ListOffsetAsync(Clients leader, int partition, int time)
     {
         var response = EnterPartition(await leader.KafkaAsync($"2 1 i-1 #1 '{topic} #1 i{partition} l{time}"));
         _ = response.ReadInt64();
@@ -99,7 +120,7 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
         return response.ReadBytes();
     }
 
-    private async Task<Clients> FindLeaderAsync(Clients member, int partition)
+    public async Task<Clients> FindLeaderAsync(Clients member, int partition)
     {
         var response = await member.KafkaAsync($"3 4 #1 '{topic} b0");
         _ = response.ReadInt32();

@@ -175,14 +175,14 @@ internal sealed class Administrator(World world)
         return output.ToString();
     }
 
-    public byte[] Save()
+    public byte[] Save(bool hasMessages = true)
     {
         using var file = new MemoryStream();
         Cluster.Loads.ForEach(load => load.MarkSafe());
         Cluster.Do("save a backup", member =>
         {
             file.SetLength(0);
-            return member.Member.Backups.SendAsync(hasMessages: true, part => file.WriteAsync(part).AsTask(), default);
+            return member.Member.Backups.SendAsync(hasMessages, part => file.WriteAsync(part).AsTask(), default);
         });
         return file.ToArray();
     }
@@ -203,9 +203,11 @@ internal sealed class Administrator(World world)
                     file.Write(0, backup);
                 }
 
-                var restore = new MemberRestore(
-                    machine, InitialMember.From(node.Settings))
-                { RequiresSavedMembers = true };
+                var restore = new MemberRestore(machine, InitialMember.From(node.Settings))
+                {
+                    RequiresSavedMembers = true,
+                    SkippedOffsets = KafkaSettings.ReadSkippedOffsets(node.Settings),
+                };
                 var failure = Record.Exception(() => restore.Run("/backup", MemberRestore.ToClock));
                 Assert.True(failure?.Message.StartsWith(Node.Peers, StringComparison.Ordinal) != false, $"{failure}");
                 return failure is null;

@@ -19,7 +19,7 @@ internal sealed class Lifetime(World world, Administrator admin)
     public static Administrator Prepare(World world)
     {
         var admin = new Administrator(world);
-        admin.Cluster.Flags["defaults"] = world.Choose(["0.2", "0.3", "0.3"]);
+        admin.Cluster.Flags["defaults"] = world.Choose(["0.2", "0.3", "0.4"]);
         world.Network.Profile.LatencyMicroseconds = world.Choose([100, 100, 1000, 10_000]);
         world.Network.Profile.TailPerMille = world.Network.Profile.LatencyMicroseconds > 100 ? 0U : 5U;
         world.Network.Profile.DropPerMille = world.Choose([0U, 0U, 5U]);
@@ -135,7 +135,7 @@ internal sealed class Lifetime(World world, Administrator admin)
         LoseAll();
 
         // With the new defaults, an administrator first tries the settings that the machines happen to have.
-        if (Cluster.Flags.GetValueOrDefault("defaults") is not "0.3" || !admin.TryRestore(backup))
+        if (Cluster.Flags.GetValueOrDefault("defaults") is null or "0.2" || !admin.TryRestore(backup))
         {
             Administrator.List(Members, world.Choose(["new", "existing"]));
             Assert.True(admin.TryRestore(backup));
@@ -196,7 +196,7 @@ internal sealed class Lifetime(World world, Administrator admin)
             .. always, Shrink, Replace, Move, RestartInTurn, CutOff, Recover, sites.LoseSite,
             disks.SlowOne, disks.HangOne, disks.FillOne, disks.DamageMessages, disks.DamageKeys,
             mistakes.StartWithWrongClock, mistakes.StartCopies, mistakes.StartOldDisk, mistakes.ChangeToken,
-            .. Cluster.Flags["defaults"] is "0.3" ? [mistakes.StartFencedSite, mistakes.StartWiped] : (Action[])[],
+            .. Cluster.Flags["defaults"] is "0.2" ? (Action[])[] : [mistakes.StartFencedSite, mistakes.StartWiped],
         ];
         return Members.Count switch
         {

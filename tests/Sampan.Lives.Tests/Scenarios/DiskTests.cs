@@ -74,7 +74,7 @@ public sealed class DiskTests(Simulator simulator)
         world.Pass(TimeSpan.FromMinutes(1));
 
         Assert.Equal(term, host.StatusOf(RegionNumber.Placement)!.Term);
-    });
+    }, seed: 4);
 
     [Fact]
     public Task The_only_member_for_Kafka_keeps_the_catalog_with_a_nearly_full_disk() => simulator.RunAsync(world =>

@@ -62,12 +62,14 @@ public sealed class QueueTests(Simulator simulator)
     public Task A_jump_stores_a_gap_while_a_rollback_must_stay_possible() => simulator.RunAsync(world =>
     {
         var cluster = new Administrator(world).Found(members: 3).UseAllParts().Cluster;
-        var earlier = string.Join(',', Feature.All.Except([Feature.OffsetJumps]).Select(feature => feature.Name));
+        var names = Feature.All.TakeWhile(feature => feature != Feature.OffsetJumps).Select(feature => feature.Name);
+        var earlier = string.Join(',', names);
         cluster.Do("hold", member => EtcdKeys.PutAsync(member, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(earlier)));
+        var region = new GroupId(cluster.Members[0].Running!.Core.Queue.Catalog.View.FindTopic("orders")!.Regions[0]);
 
         Assert.Null(cluster.Members[0].Call(async member => Assert.Equal(
             QueueCommandKind.SkipToClock,
-            QueueCommands.KindOf(await member.Core.Queue.Skips.PlanAsync(default, isEmpty: false, default)))));
+            QueueCommands.KindOf(await member.Core.Queue.Skips.PlanAsync(region, isEmpty: false, default)))));
     });
 
     [Theory]

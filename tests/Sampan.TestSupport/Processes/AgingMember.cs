@@ -18,15 +18,23 @@ public sealed class AgingMember : IDisposable
     /// <summary>The address for Kafka clients. A restore keeps it.</summary>
     public string KafkaAddress => _addresses[2];
 
+    /// <summary>Further flags of the member and of its restore.</summary>
+    public string[] Flags { get; init; } = [];
+
+    private string BackupPath => Path.Combine(_folder, "backup");
+
     private string PeerUrl => $"http://{_addresses[1]}";
 
     /// <summary>Starts the member, and waits until it is ready.</summary>
     public async Task StartAsync(string dataName = "first")
     {
-        _server = new ChildProcess(
-            TestedProgram.Path, "server", "--data-dir", Path.Combine(_folder, dataName), "--listen-client-urls",
-            $"http://{_addresses[0]}", "--listen-peer-urls", PeerUrl, "--initial-advertise-peer-urls", PeerUrl,
-            "--listen-kafka-address", KafkaAddress);
+        string[] arguments =
+        [
+            "server", "--data-dir", Path.Combine(_folder, dataName), "--listen-client-urls", $"http://{_addresses[0]}",
+            "--listen-peer-urls", PeerUrl, "--initial-advertise-peer-urls", PeerUrl,
+            "--listen-kafka-address", KafkaAddress, .. Flags,
+        ];
+        _server = new ChildProcess(TestedProgram.Path, arguments);
         await _server.WhileRunningAsync(Poll.UntilAsync(async () => (await ChildProcess.RunAsync(
             new ProcessStartInfo(TestedProgram.Path, ["topics", "--endpoints", _addresses[0]]))).Code == 0));
     }
@@ -36,6 +44,7 @@ public sealed class AgingMember : IDisposable
     {
         if (history == TopicHistory.Restored)
         {
+            await SaveAsync();
             await RestoreAsync();
             return;
         }
@@ -45,6 +54,27 @@ public sealed class AgingMember : IDisposable
             await (history == TopicHistory.Recreated ? RecreateAsync(topic) : CompactAsync(topic));
         }
     }
+
+    /// <summary>Saves a backup with all messages.</summary>
+    public Task SaveAsync() => RunAsync("backup", "save", "--messages", BackupPath);
+
+    /// <summary>Kills the member, and starts one that is restored from that backup.</summary>
+    public async Task RestoreAsync()
+    {
+        var name = Path.GetRandomFileName();
+        string[] arguments =
+        [
+            "backup", "restore", BackupPath, "--data-dir", Path.Combine(_folder, name),
+            "--initial-advertise-peer-urls", PeerUrl, .. Flags,
+        ];
+        _server?.Dispose();
+        await ChildProcess.OutputOfAsync(TestedProgram.Path, arguments);
+        await StartAsync(name);
+    }
+
+    /// <summary>Runs a command of <c>sampan</c> against the member, and returns its output.</summary>
+    public Task<string> RunAsync(params string[] arguments) =>
+        ChildProcess.OutputOfAsync(TestedProgram.Path, [.. arguments, "--endpoints", _addresses[0]]);
 
     /// <summary>Returns a line for each message of a topic, in a format of kcat.</summary>
     public async Task<string[]> ReadAsync(string topic, string format) =>
@@ -56,17 +86,6 @@ public sealed class AgingMember : IDisposable
     {
         _server?.Dispose();
         Directory.Delete(_folder, recursive: true);
-    }
-
-    private async Task RestoreAsync()
-    {
-        var backup = Path.Combine(_folder, "backup");
-        await RunAsync("backup", "save", "--messages", backup);
-        _server?.Dispose();
-        await ChildProcess.OutputOfAsync(
-            TestedProgram.Path, "backup", "restore", backup, "--data-dir", Path.Combine(_folder, "restored"),
-            "--initial-advertise-peer-urls", PeerUrl);
-        await StartAsync("restored");
     }
 
     private async Task RecreateAsync(string topic)
@@ -84,7 +103,4 @@ public sealed class AgingMember : IDisposable
             () => ReadAsync(topic, "%p %k"), keys => keys.Distinct(StringComparer.Ordinal).Count() == keys.Length);
         await RunAsync("topics", "set", topic, "max.compaction.lag.ms=");
     }
-
-    private Task<string> RunAsync(params string[] arguments) =>
-        ChildProcess.OutputOfAsync(TestedProgram.Path, [.. arguments, "--endpoints", _addresses[0]]);
 }

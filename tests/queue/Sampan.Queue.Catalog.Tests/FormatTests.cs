@@ -49,6 +49,31 @@ public sealed class FormatTests
          "DeletedTopics":[]}
         """;
 
+    private const string LivesState = """
+        {"Format":3,"Members":{},"Topics":{"a":{"Name":"a","Id":86400002,"Regions":[7],"Settings":[],
+           "FirstProducerId":1,"Lives":[[{"Epoch":6,"Offset":10,"Term":4},{"Epoch":9,"Offset":12,"Term":70}]],
+           "Predecessor":{"Offsets":[10,-1],"Epoch":5}}},
+         "Consumers":{"Groups":{},"OffsetCount":0,"MetadataLength":0},"Version":8,"NextKafkaId":0,
+         "LastTopicId":86400002,"LastProducerId":0,"FirstProducerId":0,"DeletedTopics":["a","b"],
+         "TopicEnds":{"b":{"Offsets":[3],"Epoch":5}},"RegionTerms":{"7":70},"Losses":1}
+        """;
+
+    private static readonly (string Name, string Json)[] _livesLog =
+    [
+        ("create-topic", """{"Name":"a","Partitions":2,"Settings":[],"Regions":[7],"IsDryRun":false}"""),
+        ("create-topic", """{"Name":"b","Partitions":1,"Settings":[],"Regions":[7],"IsDryRun":false}"""),
+        ("end-topic", """
+            {"Name":"a","Id":86400000,"Offsets":[10,-1],"Terms":{"7":{"Term":4,"RecoveryGeneration":0}}}
+            """),
+        ("delete-topic", """{"Name":"a","Id":0}"""),
+        ("end-topic", """{"Name":"b","Id":86400001,"Offsets":[3],"Terms":{"7":{"Term":4,"RecoveryGeneration":0}}}"""),
+        ("delete-topic", """{"Name":"b","Id":0}"""),
+        ("create-topic", """{"Name":"a","Partitions":1,"Settings":[],"Regions":[7],"IsDryRun":false}"""),
+        ("cut-partitions", """
+            {"Region":7,"Lost":{"Term":6,"RecoveryGeneration":0},"Term":70,"Ends":{"86400002":{"0":12}}}
+            """),
+    ];
+
     private static readonly (string Name, string Json)[] _sharesLog =
     [
         ("set-member", """{"Store":9,"Host":"a","Port":1}"""),
@@ -98,15 +123,23 @@ public sealed class FormatTests
     ];
 
     [Theory]
-    [InlineData(1, State)]
-    [InlineData(2, ExtendedState)]
-    [InlineData(2, SharesState)]
-    public void The_commands_of_a_format_lead_to_its_state(int format, string expected)
+    [InlineData(State)]
+    [InlineData(ExtendedState)]
+    [InlineData(SharesState)]
+    [InlineData(LivesState)]
+    public void The_commands_of_a_format_lead_to_its_state(string expected)
     {
+        var log = expected switch
+        {
+            State => _log,
+            ExtendedState => _extendedLog,
+            SharesState => _sharesLog,
+            _ => _livesLog,
+        };
         var commands = CatalogCommands.CreateSet();
         var state = new CatalogState();
         var context = new CommandContext(default, DateTimeOffset.UnixEpoch.AddDays(1));
-        foreach (var (name, json) in format == 1 ? _log : expected is SharesState ? _sharesLog : _extendedLog)
+        foreach (var (name, json) in log)
         {
             var type = commands.Find(System.Text.Encoding.UTF8.GetBytes(name), isCommand: true);
             Assert.NotNull(type);
@@ -117,7 +150,7 @@ public sealed class FormatTests
         }
 
         Assert.Equal(Compact(expected), Compact(JsonSerializer.Serialize(state, TestCatalog.StateJson)));
-        var tested = _log.Concat(_extendedLog).Concat(_sharesLog).Select(entry => entry.Name);
+        var tested = _log.Concat(_extendedLog).Concat(_sharesLog).Concat(_livesLog).Select(entry => entry.Name);
         Assert.Empty(commands.CommandNames.Except(tested, StringComparer.Ordinal));
     }
 
@@ -139,7 +172,7 @@ public sealed class FormatTests
 
     [Fact]
     public void A_later_format_is_refused() => Assert.Throws<InvalidDataException>(
-        () => JsonSerializer.Deserialize("""{"Format":3}""", TestCatalog.StateJson));
+        () => JsonSerializer.Deserialize("""{"Format":4}""", TestCatalog.StateJson));
 
     private static string? Compact(string json) => JsonNode.Parse(json)?.ToJsonString();
 }

@@ -103,11 +103,11 @@ public sealed class FormatTests
     public void Later_format_stops_the_region_and_stays_unchanged()
     {
         var state = Convert.FromHexString(StateFixture);
-        state[4] = 5;
+        state[4] = 6;
         BinaryPrimitives.WriteUInt32LittleEndian(state.AsSpan(^4..), Crc32C.Of(state.AsSpan(..^4)));
         var disk = DiskWith(state);
         var thrown = Assert.Throws<InvalidDataException>(() => new TestReplica(disk));
-        Assert.Contains("format 5", thrown.Message, StringComparison.Ordinal);
+        Assert.Contains("format 6", thrown.Message, StringComparison.Ordinal);
         Assert.Equal(["7-0-0", "7-0-1", "state"], disk.List("/queue/q1"));
     }
 

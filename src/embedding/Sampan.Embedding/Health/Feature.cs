@@ -41,6 +41,9 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The commands and the state with which the offsets of a queue region jump without a gap.</summary>
     public static readonly Feature OffsetJumps = new("offset-jumps", "offsets that jump without an empty batch");
 
+    /// <summary>The lives of partitions in the catalog, and the commands for offsets without a jump.</summary>
+    public static readonly Feature PartitionLives = new("partition-lives", "offsets that continue without a jump");
+
     /// <summary>Enums as names in the states and commands of an application. Members of a cluster have none.</summary>
     public static readonly Feature EnumNames = new("enum-names", "enums as names");
 
@@ -54,6 +57,6 @@ internal sealed record Feature(string Name, string Purpose)
     public static IReadOnlyList<Feature> All =>
     [
         KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,
-        ConsumerProtocol, KafkaListeners, Transactions, IfPresent, SharedKeys, OffsetJumps,
+        ConsumerProtocol, KafkaListeners, Transactions, IfPresent, SharedKeys, OffsetJumps, PartitionLives,
     ];
 }

@@ -30,6 +30,7 @@ internal sealed record AddPartitions(string Name, int Partitions, ulong[] Region
         }
 
         topic = topic with { Regions = [.. topic.Regions, .. PartitionPlacement.Choose(state, Regions, added)] };
+        topic = PartitionLives.Begin(state, topic, Partitions - added, context.Time);
         if (!IsDryRun)
         {
             state.Topics[Name] = topic;

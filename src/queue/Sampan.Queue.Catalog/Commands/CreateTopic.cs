@@ -55,9 +55,14 @@ internal sealed record CreateTopic(
             [.. Settings.OrderBy(setting => setting.Name, StringComparer.Ordinal)],
             state.DeletedTopics.Contains(Name)
                 ? Math.Max(state.FirstProducerId, state.LastProducerId + 1)
-                : state.FirstProducerId);
+                : state.FirstProducerId)
+        {
+            Predecessor = state.TopicEnds?.GetValueOrDefault(Name),
+        };
+        topic = PartitionLives.Begin(state, topic, firstNumber: 0, context.Time);
         if (!IsDryRun)
         {
+            state.TopicEnds?.Remove(Name);
             state.Topics.Add(Name, topic);
             state.LastTopicId = topic.Id;
             state.RefusedTopics = OtherRefused(state) is { Length: > 0 } others ? others : null;

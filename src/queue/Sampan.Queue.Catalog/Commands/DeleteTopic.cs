@@ -25,8 +25,14 @@ internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogS
         state.Topics.Remove(Name);
         state.DeletedTopics.Remove(Name);
         state.DeletedTopics.Add(Name);
-        state.DeletedTopics.RemoveRange(0, Math.Max(0, state.DeletedTopics.Count - RememberedNamesMax));
-        var inUse = (state.DeletedInUse ?? []).Concat(IsInUse(state) ? [Name] : [])
+        if (state.DeletedTopics.Count > RememberedNamesMax)
+        {
+            state.TopicEnds?.Remove(state.DeletedTopics[0]);
+            state.DeletedTopics.RemoveAt(0);
+        }
+
+        var lacksEnd = state.TopicEnds?.ContainsKey(Name) != true;
+        var inUse = (state.DeletedInUse ?? []).Concat(lacksEnd && IsInUse(state) ? [Name] : [])
             .Intersect(state.DeletedTopics, StringComparer.Ordinal).ToArray();
         state.DeletedInUse = inUse.Length > 0 ? inUse : null;
         state.Consumers.RemoveTopic(Name);

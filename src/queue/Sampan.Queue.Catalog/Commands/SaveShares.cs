@@ -10,7 +10,7 @@ internal sealed record SaveShares(string Group, Membership Membership) : IComman
     /// <inheritdoc/>
     public bool Apply(CatalogState state, CommandContext context)
     {
-        state.UseLatestFormat();
+        state.UseExtendedFormat();
         return new SaveMembership(Group, Membership).Apply(state, context);
     }
 }

@@ -21,7 +21,7 @@ internal sealed record SetListeners(ulong Store, KafkaListener[] Listeners) : IC
             return false;
         }
 
-        state.UseLatestFormat();
+        state.UseExtendedFormat();
         state.Members[Store] = member with { Listeners = Listeners };
         state.Version++;
         return true;

@@ -23,7 +23,7 @@ internal sealed record SetMember(ulong Store, string Host, int Port) : ICommand<
             state.FirstProducerId = NextProducerId.LowestAt(context.Time);
             foreach (var topic in state.Topics.Values.Where(IsRestored).ToArray())
             {
-                state.Topics[topic.Name] = topic with { FirstProducerId = state.FirstProducerId };
+                state.Topics[topic.Name] = SavedTopics.Continue(topic, state.FirstProducerId, context.Time);
             }
 
             foreach (var group in state.Consumers.Groups.Values.Where(group => group.UsedAt == SavedGroup.AnyTime))

@@ -17,6 +17,7 @@ internal sealed record CopyView(long Version) : IQuery<CatalogState, CatalogStat
             Format = state.Format,
             Version = state.Version,
             LastTopicId = state.LastTopicId,
+            Losses = state.Losses,
             DeletedInUse = state.DeletedInUse,
         };
         copy.DeletedTopics.AddRange(state.DeletedTopics);

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Model;
+using Sampan.Queue.Machine.Delays;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.State;
 
@@ -53,6 +54,63 @@ internal sealed partial class CommandApplier
         return [];
     }
 
+    private byte[] BeginAt(ByteReader reader)
+    {
+        foreach (var (id, offset) in QueueCommands.ReadOffsets(reader) ?? [])
+        {
+            if (MayExist(id) && offset > 0)
+            {
+                Ensure(id, offset);
+            }
+        }
+
+        return [];
+    }
+
+    private byte[] Continue(ByteReader reader, long timeTicks)
+    {
+        var lastProducer = reader.Int64();
+        var skipped = reader.Int64();
+        if (QueueCommands.ReadOffsets(reader) is not { } listed || skipped is < 0 or > QueueCommands.OffsetMax)
+        {
+            return [];
+        }
+
+        foreach (var id in listed.Keys.Union(_state.Partitions.Keys).Where(MayExist).Order().ToArray())
+        {
+            var first = listed.GetValueOrDefault(id, QueueCommands.ToClock);
+            var partition = Ensure(id, Math.Max(first, 0));
+            if (first == QueueCommands.ToClock)
+            {
+                Raise(partition, timeTicks, setsFloor: true, toClock: true);
+            }
+            else
+            {
+                SkipOffsets(partition, skipped);
+            }
+
+            partition.Producers.AllowGaps(lastProducer);
+        }
+
+        return [];
+    }
+
+    private Partition Ensure(PartitionId id, long firstOffset)
+    {
+        if (!_state.Partitions.TryGetValue(id, out var partition))
+        {
+            partition = Partition.EmptyAt(id, firstOffset);
+            lock (_state.Gate)
+            {
+                _state.Partitions[id] = partition;
+            }
+
+            MarkChanged(partition);
+        }
+
+        return partition;
+    }
+
     private void ContinueAfterRestore(long timeTicks)
     {
         if (!_state.IsRestored)
@@ -71,12 +129,21 @@ internal sealed partial class CommandApplier
                 }
             }
 
-            Raise(partition, timeTicks, setsFloor: _state.HasFloors, toClock: true);
+            // A backup without all messages can have a target that has seen later offsets of a due stage.
+            if (_state.SkippedByRestore is { } skipped && DelayedTopic.Split(partition.Id).Stage == 0)
+            {
+                SkipOffsets(partition, skipped);
+            }
+            else
+            {
+                Raise(partition, timeTicks, setsFloor: _state.HasFloors, toClock: true);
+            }
         }
 
         lock (_state.Gate)
         {
             _state.IsRestored = false;
+            _state.SkippedByRestore = null;
         }
     }
 
@@ -84,21 +151,31 @@ internal sealed partial class CommandApplier
     {
         var next = partition.NextOffset;
         var size = toClock ? ClockNumbers.Above(next, timeTicks) - next : QueueCommands.SkippedOffsets;
-        CloseOpenFile(partition);
-        if (!setsFloor)
+        if (setsFloor)
         {
-            // Replicas of earlier releases store this batch, and all replicas must have the same files. A batch counts
-            // its offsets in 32 bits, so it covers only the end of a larger gap.
-            var covered = (int)Math.Min(size, QueueCommands.SkippedOffsets);
-            Store(partition, RecordBatch.CreateGap(covered), timeTicks, skipped: size - covered);
-            CloseOpenFile(partition);
+            SkipOffsets(partition, size);
             return;
         }
 
-        lock (_state.Gate)
+        // Replicas of earlier releases store this batch, and all replicas must have the same files. A batch counts its
+        // offsets in 32 bits, so it covers only the end of a larger gap.
+        var covered = (int)Math.Min(size, QueueCommands.SkippedOffsets);
+        CloseOpenFile(partition);
+        Store(partition, RecordBatch.CreateGap(covered), timeTicks, skipped: size - covered);
+        CloseOpenFile(partition);
+    }
+
+    private void SkipOffsets(Partition partition, long count)
+    {
+        if (count > 0)
         {
-            (partition.FloorOffset, _state.HasFloors) = (next + size, true);
-            _state.Partitions[partition.Id] = partition;
+            CloseOpenFile(partition);
+            lock (_state.Gate)
+            {
+                partition.FloorOffset = partition.NextOffset + count;
+                _state.HasFloors = true;
+                _state.Partitions[partition.Id] = partition;
+            }
         }
 
         MarkChanged(partition);

@@ -54,6 +54,11 @@ internal sealed partial class CommandApplier
             return kind == QueueCommandKind.Forget ? Forget(reader) : Begin(kind, reader, command.TimeTicks);
         }
 
+        if (kind is QueueCommandKind.BeginAt or QueueCommandKind.Continue)
+        {
+            return kind == QueueCommandKind.BeginAt ? BeginAt(reader) : Continue(reader, command.TimeTicks);
+        }
+
         if (kind is QueueCommandKind.Rewrite or QueueCommandKind.Replace)
         {
             return Compact(kind, reader);
@@ -74,8 +79,7 @@ internal sealed partial class CommandApplier
 
         if (kind == QueueCommandKind.Drop)
         {
-            Drop(reader.Int64());
-            return [];
+            return Drop(reader.Int64());
         }
 
         var results = isResultWanted ? new byte[count * QueueCommands.ResultBytes] : [];
@@ -242,8 +246,13 @@ internal sealed partial class CommandApplier
         return new PartitionResult(QueueOutcome.Done, -1, partition?.StartOffset ?? 0);
     }
 
-    private void Drop(long topic)
+    private byte[] Drop(long topic)
     {
+        if (_state.DroppedTopics.Contains(topic))
+        {
+            return [];
+        }
+
         var dropped = _state.Sorted().Where(partition => partition.Id.Topic == topic).ToList();
         lock (_state.Gate)
         {
@@ -257,6 +266,8 @@ internal sealed partial class CommandApplier
             _checkpoints.AddObsolete([.. partition.AllFiles]);
             Changed.Add(partition.Id);
         }
+
+        return QueueCommands.EncodeEnds(dropped.Select(partition => (partition.Id, partition.NextOffset)));
     }
 
     private void ExpireProducers(long timeTicks)

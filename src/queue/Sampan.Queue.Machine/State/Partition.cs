@@ -70,6 +70,10 @@ internal sealed class Partition
     /// <summary>Whether the partition has changed since the last checkpoint began.</summary>
     public bool IsChanged { get; set; }
 
+    /// <summary>Creates a partition that begins at an offset.</summary>
+    public static Partition EmptyAt(PartitionId id, long offset) =>
+        new(id) { StartOffset = offset, EndOffset = offset };
+
     /// <summary>Reads what <see cref="Encode"/> has returned; null if it is not valid.</summary>
     public static Partition? Read(ref ByteReader reader)
     {

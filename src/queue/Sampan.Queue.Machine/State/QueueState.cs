@@ -24,6 +24,9 @@ internal sealed class QueueState
     // Also allows partitions with a floor, and makes the flag for a restore set floors instead of storing gaps.
     private const int FormatWithFloors = 4;
 
+    // Adds the number of offsets that a restore skips. Only a state that has applied no command has this format.
+    private const int FormatWithSkip = 5;
+
     /// <summary>Creates an empty state.</summary>
     public QueueState() => Producers = new ProducerCounts(this);
 
@@ -42,8 +45,11 @@ internal sealed class QueueState
     /// <summary>The log's time from which the next command expires producers.</summary>
     public long NextExpiryTicks { get; set; }
 
-    /// <summary>Whether the partitions are from a backup, and the next command must raise their offsets.</summary>
+    /// <summary>Whether the partitions are from a backup, and the next command must continue them.</summary>
     public bool IsRestored { get; set; }
+
+    /// <summary>The number of offsets that this command skips; null if the offsets jump, or there is none.</summary>
+    public long? SkippedByRestore { get; set; }
 
     /// <summary>Whether offsets jump without a gap. Invariant: otherwise, no partition has a floor.</summary>
     public bool HasFloors { get; set; }
@@ -91,15 +97,16 @@ internal sealed class QueueState
 
         var reader = ByteReader.OfSpan(bytes[4..^4]);
         var format = reader.Int32();
-        if (format is < Format or > FormatWithFloors)
+        if (format is < Format or > FormatWithSkip)
         {
             throw new InvalidDataException(
-                $"the state of the queue region has format {format}, and this release reads only formats 1 to 4");
+                $"the state of the queue region has format {format}, and this release reads only formats 1 to 5");
         }
 
         var state = new QueueState { AppliedIndex = reader.UInt64(), NextExpiryTicks = reader.Int64() };
         state.IsRestored = format >= FormatAfterLoss && reader.Flag();
         state.HasFloors = format >= FormatWithFloors;
+        state.SkippedByRestore = format == FormatWithSkip ? reader.Int64() : null;
         for (var left = reader.Count(); left > 0; left--)
         {
             state.DroppedTopics.Add(reader.Int64());
@@ -156,11 +163,9 @@ internal sealed class QueueState
     /// <summary>Encodes the state in parts that later commands do not change.</summary>
     public FrozenState Freeze()
     {
-        var format = HasFloors ? FormatWithFloors
-            : HasCompactions || Uploads.LastId > 0 ? FormatWithNewFiles
-            : IsRestored || Partitions.Values.Any(partition => partition.HasDistantFiles()) ? FormatAfterLoss
-            : Format;
-        var head = new byte[(format >= FormatAfterLoss ? 33 : 32) + (DroppedTopics.Count * 8)];
+        var format = ChooseFormat();
+        var numbers = DroppedTopics.Count + (format == FormatWithSkip ? 1 : 0);
+        var head = new byte[(format >= FormatAfterLoss ? 33 : 32) + (numbers * 8)];
         var writer = new FieldWriter(head);
         writer.Raw(Magic);
         writer.Int32(format);
@@ -169,6 +174,11 @@ internal sealed class QueueState
         if (format >= FormatAfterLoss)
         {
             writer.Flag(IsRestored);
+        }
+
+        if (SkippedByRestore is { } skipped)
+        {
+            writer.Int64(skipped);
         }
 
         writer.Int32(DroppedTopics.Count);
@@ -205,7 +215,17 @@ internal sealed class QueueState
             (AppliedIndex, NextExpiryTicks, Uploads) = (other.AppliedIndex, other.NextExpiryTicks, other.Uploads);
             (Partitions, DroppedTopics, IsRestored) = (other.Partitions, other.DroppedTopics, other.IsRestored);
             HasFloors = other.HasFloors;
+            SkippedByRestore = other.SkippedByRestore;
             Producers.Recount();
+        }
+    }
+
+    /// <summary>Whether a topic is one of <see cref="DroppedTopics"/>. Any thread.</summary>
+    public bool HasDropped(long topic)
+    {
+        lock (Gate)
+        {
+            return DroppedTopics.Contains(topic);
         }
     }
 
@@ -242,6 +262,21 @@ internal sealed class QueueState
                 ? new(name, id, file.BaseOffset, file.EndOffset, file.BatchBytes, file.LengthBytes, file.Crc)
                 : null;
         }
+    }
+
+    private int ChooseFormat()
+    {
+        if (HasFloors)
+        {
+            return SkippedByRestore is null ? FormatWithFloors : FormatWithSkip;
+        }
+
+        if (HasCompactions || Uploads.LastId > 0)
+        {
+            return FormatWithNewFiles;
+        }
+
+        return IsRestored || Partitions.Values.Any(one => one.HasDistantFiles()) ? FormatAfterLoss : Format;
     }
 
     private (PartitionId Partition, PartitionFile File)? Find(string name) =>

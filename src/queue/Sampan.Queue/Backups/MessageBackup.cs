@@ -48,8 +48,7 @@ internal sealed class MessageBackup(
             return false;
         }
 
-        Topic[] waiting =
-            [.. queue.Catalog.View.Topics.Where(one => DelayedTopic.Is(one.Name) || DeadLetters.IsTopic(one.Name))];
+        Topic[] waiting = [.. queue.Catalog.View.Topics.Where(DeadLetters.HasWaitingMessages)];
         if (!hasAll && waiting.Length > 0)
         {
             await KeepFilesAsync().ConfigureAwait(false);
@@ -74,6 +73,13 @@ internal sealed class MessageBackup(
         }
 
         await EndAsync().ConfigureAwait(false);
+        var others = hasAll ? [] : queue.Catalog.View.Topics.Where(topic => !DeadLetters.HasWaitingMessages(topic));
+        var reads = others.SelectMany(topic => topic.Regions).Distinct().Select(ReadEndsAsync);
+        foreach (var end in (await Task.WhenAll(reads).ConfigureAwait(false)).SelectMany(ends => ends))
+        {
+            await add(FrozenPart.Of(RecordKind.Partition, SavedPartitions.Encode([end]))).ConfigureAwait(false);
+        }
+
         foreach (var group in _frozen.Groups)
         {
             await add(FrozenPart.Of(RecordKind.Offsets, group.Encode())).ConfigureAwait(false);
@@ -183,6 +189,26 @@ internal sealed class MessageBackup(
         var answer = await queue.QueryAsync(region, SavedPartitions.Query(topics), cancellation).ConfigureAwait(false);
         return SavedPartitions.Decode(answer.Span)
             ?? throw new RaftException(RaftErrorCode.ReadFailed, RequestOutcome.NotApplied, "its format is unknown");
+    }
+
+    // Returns a partition without messages for each one whose messages are not saved, so that its offsets continue.
+    private async Task<Partition[]> ReadEndsAsync(ulong region)
+    {
+        try
+        {
+            return
+            [
+                .. from status in await queue.ReadStatusesAsync(new GroupId(region), cancellation).ConfigureAwait(false)
+                   let topic = queue.Catalog.View.FindTopic(status.Partition.Topic)
+                   where topic is not null && !DeadLetters.HasWaitingMessages(topic)
+                   select Partition.EmptyAt(status.Partition, status.EndOffset),
+            ];
+        }
+        catch (RaftException)
+        {
+            // These partitions begin again at their first offsets.
+            return [];
+        }
     }
 
     private void Omit(Topic topic, string reason) => _omitted[topic.Name] = !hasAll ? reason : throw new RaftException(

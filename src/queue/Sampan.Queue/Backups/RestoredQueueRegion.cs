@@ -27,6 +27,9 @@ internal sealed class RestoredQueueRegion(
     // The files of large batches have numbers, which the partitions of different former regions would repeat.
     private long _lastUpload;
 
+    /// <summary>The number of offsets that each partition skips; null if the offsets jump.</summary>
+    public required long? SkippedOffsets { get; init; }
+
     /// <inheritdoc/>
     public bool WriteNext(ISnapshotSink sink)
     {
@@ -36,10 +39,10 @@ internal sealed class RestoredQueueRegion(
         var folder = factory.FolderOf(region);
         Partition[] partitions =
         [
-            .. topics.Values.SelectMany(one => OffsetSkip.PartitionsOf(one, region)).Select(id => new Partition(id)),
+            .. topics.Values.SelectMany(one => OffsetSkip.PartitionsOf(one, region), CreateEmpty),
             .. saved.Partitions.Values.Where(IsHere).Select(partition => Restore(partition, folder)),
         ];
-        var state = SavedPartitions.Encode(partitions, startsRegion: true);
+        var state = SavedPartitions.Encode(partitions, startsRegion: true, SkippedOffsets);
         folder.SyncNames();
         sink.BeginFile(QueueState.FileName);
         sink.Write(state);
@@ -51,6 +54,9 @@ internal sealed class RestoredQueueRegion(
     {
         // No file stays open.
     }
+
+    private static Partition CreateEmpty(Topic topic, PartitionId id) =>
+        Partition.EmptyAt(id, topic.FirstOffsetOf(id.Number));
 
     private bool IsHere(Partition partition) => topics.GetValueOrDefault(partition.Id.Topic)?.Regions
         .ElementAtOrDefault(DelayedTopic.Split(partition.Id).Number) == region.Value;

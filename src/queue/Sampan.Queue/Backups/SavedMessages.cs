@@ -2,6 +2,7 @@ using System.Text;
 using Sampan.Base;
 using Sampan.Health;
 using Sampan.Queue.Catalog;
+using Sampan.Queue.Delays;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.State;
@@ -20,17 +21,31 @@ internal sealed class SavedMessages
     // For each partition, the record after which the parts of its files begin.
     private readonly Dictionary<PartitionId, BackupArchive.Place?> _starts = [];
 
+    // The ends of the partitions whose messages the backup was not meant to save.
+    private readonly Dictionary<PartitionId, long> _ends = [];
+
     /// <summary>Reads everything except the files.</summary>
     public SavedMessages(BackupArchive backup)
     {
         (_backup, HasAll) = (backup, backup.HasAllMessages);
+        Topics = SavedTopics.Decode(backup.Read(RecordKind.Topics)) ?? throw backup.Damaged();
+        var unsaved = Topics.Where(topic => !HasAll && !DeadLetters.HasWaitingMessages(topic))
+            .Select(topic => topic.Id).ToHashSet();
         BackupArchive.Place? previous = null;
         foreach (var record in backup.List().Where(record => record.Kind != RecordKind.Messages))
         {
             if (record.Kind == RecordKind.Partition)
             {
                 var partition = SavedPartitions.Decode(backup.Read(record)) is [var one] ? one : throw backup.Damaged();
-                (Partitions[partition.Id], _starts[partition.Id]) = (partition, previous);
+                if (unsaved.Contains(partition.Id.Topic))
+                {
+                    _ends[partition.Id] = partition.EndOffset;
+                }
+                else
+                {
+                    Partitions[partition.Id] = partition;
+                    _starts[partition.Id] = previous;
+                }
             }
             else if (record.Kind == RecordKind.Offsets)
             {
@@ -48,6 +63,9 @@ internal sealed class SavedMessages
 
     /// <summary>Whether the backup has all topics and the committed offsets.</summary>
     public bool HasAll { get; }
+
+    /// <summary>The topics, with their IDs in the former cluster.</summary>
+    public Topic[] Topics { get; }
 
     /// <summary>The partitions, with the topic IDs of the former cluster.</summary>
     public SortedDictionary<PartitionId, Partition> Partitions { get; } = [];
@@ -83,6 +101,18 @@ internal sealed class SavedMessages
             + "`save --messages`.",
         .. (Omissions ?? []).Select(line => $"Warning: the backup lacks messages of {line}."),
     ];
+
+    /// <summary>Lets a topic without saved messages begin at its saved ends, as if it had been recreated.</summary>
+    public Topic BeginAtEnds(Topic topic)
+    {
+        long[] ends = [.. topic.Regions.Select((_, number) => _ends.GetValueOrDefault(new(topic.Id, number)))];
+        return Array.Exists(ends, end => end > 0) ? topic with { Predecessor = topic.EndAt(ends, epoch: 0) } : topic;
+    }
+
+    /// <summary>Returns the offset after the saved messages of a partition.</summary>
+    public long EndOf(Topic topic, int number) =>
+        Partitions.GetValueOrDefault(new PartitionId(topic.Id, number))?.MessagesEndOffset
+            ?? topic.FirstOffsetOf(number);
 
     /// <summary>Whether the backup lacks messages of a topic with dead letters.</summary>
     public bool Lacks(string topic) =>

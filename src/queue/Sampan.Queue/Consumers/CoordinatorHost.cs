@@ -67,16 +67,25 @@ internal sealed class CoordinatorHost(CatalogAccess catalog, QueueStoreOptions o
     /// <summary>Coordinates for one term. It can be called again after a <see cref="RaftException"/>.</summary>
     public async Task LeadAsync(LeaderTerm term)
     {
+        while (true)
+        {
+            await CoordinateAsync(term).ConfigureAwait(false);
+        }
+    }
+
+    private async Task CoordinateAsync(LeaderTerm term)
+    {
         // If the job fails while this member still leads, the waiting consumers must be released all the same.
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(term.Ended);
         try
         {
-            var stored = await catalog
-                .ReadAsync(ConsumerCoordinator.CopyMemberships, ReadConsistency.Linearizable, term.Ended)
-                .ConfigureAwait(false);
+            var (stored, losses) = await catalog.ReadAsync(
+                state => (ConsumerCoordinator.CopyMemberships(state), state.Losses),
+                ReadConsistency.Linearizable,
+                term.Ended).ConfigureAwait(false);
             var coordinator = new CoordinatorTerm(catalog, term with { Ended = ended.Token }, stored, options, time);
             SetCurrent(coordinator);
-            await coordinator.RunAsync().ConfigureAwait(false);
+            await coordinator.RunAsync(losses).ConfigureAwait(false);
         }
         finally
         {

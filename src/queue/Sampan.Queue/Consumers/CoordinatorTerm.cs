@@ -55,8 +55,9 @@ internal sealed class CoordinatorTerm
     public bool HasEnded => _term.Ended.IsCancellationRequested;
 
     /// <summary>Lets sessions and consumer groups expire, until the term ends.</summary>
-    public Task RunAsync() =>
-        TickAsync(Task.WhenAny(ExpireGroupsAsync(), Capacity.RunAsync(_time, _term.Ended)).Unwrap());
+    /// <remarks>It returns when the catalog has had more losses than these, which can end memberships.</remarks>
+    public Task RunAsync(long losses) =>
+        TickAsync(Task.WhenAny(ExpireGroupsAsync(), Capacity.RunAsync(_time, _term.Ended)).Unwrap(), losses);
 
     /// <summary>Calls the coordinator for a request that does not wait.</summary>
     public TResult Call<TResult>(Func<ConsumerCoordinator, Instant, TResult> call)
@@ -138,11 +139,16 @@ internal sealed class CoordinatorTerm
     });
 
     // Awaits the other tasks when they have ended, so that an unexpected exception ends the job and is logged.
-    private async Task TickAsync(Task expiring)
+    private async Task TickAsync(Task expiring, long losses)
     {
         while (!expiring.IsCompleted)
         {
             await Task.Delay(_tickInterval, _time, _term.Ended).ConfigureAwait(false);
+            if (_catalog.View.Losses > losses)
+            {
+                return;
+            }
+
             var ended = Call((coordinator, now) =>
             {
                 coordinator.Tick(now);

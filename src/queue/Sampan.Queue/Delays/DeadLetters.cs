@@ -1,6 +1,7 @@
 using System.Globalization;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Delays;
 
 namespace Sampan.Queue.Delays;
 
@@ -24,6 +25,9 @@ internal static class DeadLetters
 
     /// <summary>Whether a topic is one for dead letters.</summary>
     public static bool IsTopic(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);
+
+    /// <summary>Whether a topic has dead letters or delayed messages, which move to other topics.</summary>
+    public static bool HasWaitingMessages(Topic topic) => IsTopic(topic.Name) || DelayedTopic.Is(topic.Name);
 
     /// <summary>Returns the topic for the dead letters of a consumer group.</summary>
     public static string TopicOf(string topic, string group) => $"{topic}.{group}{Suffix}";

@@ -160,13 +160,13 @@ internal sealed class CatalogAccess
         return await _client.Value.ProposeAsync(command, term, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Returns why the catalog cannot begin to use format 2 for a feature; null if it can, or has.</summary>
+    /// <summary>Returns why the catalog cannot begin to use the format of a feature; null if it can, or has.</summary>
     public async Task<RaftException?> FindFormatObstacleAsync(Feature feature, CancellationToken cancellation)
     {
         try
         {
             var members = new LocalChannel(Id, _host).Group.Status.Configuration;
-            return View.Format > 1
+            return View.Format >= (feature == Feature.PartitionLives ? CatalogState.LivesFormat : 2)
                 ? null
                 : await _host.Features.FindObstacleAsync(feature, members, NameOf, cancellation)
                     .ConfigureAwait(false);

@@ -32,6 +32,7 @@ internal sealed class QueueJobs(
         return
         [
             queue.Catalog.DeclareJob(),
+            queue.Deletion.Declare(),
             StoreJob.AsLeader(host, CatalogAccess.Id, "coordinate consumer groups", queue.Consumers.LeadAsync),
             StoreJob.Every(_interval, "watch the disk for messages", WatchDiskAsync),
             StoreJob.Every(_interval, "delete messages", DeleteAsync),
@@ -51,7 +52,7 @@ internal sealed class QueueJobs(
     {
         if (machine.State.IsRestored)
         {
-            // Consumers wait until a command has raised the offsets.
+            // Consumers wait until a command has continued the partitions.
             return [QueueCommands.Trim()];
         }
 

@@ -113,7 +113,7 @@ internal sealed class QueueStore : IPlacedQueue
     /// <summary>What running backups need from this member.</summary>
     public BackupHolds Holds { get; }
 
-    /// <summary>The jumps of offsets.</summary>
+    /// <summary>Where offsets continue after a loss or a deletion.</summary>
     public OffsetSkip Skips { get; }
 
     /// <summary>Deletes topics.</summary>
@@ -193,6 +193,9 @@ internal sealed class QueueStore : IPlacedQueue
     public bool Leads(GroupId region) => _host.StatusOf(region) is { IsLeader: true, Failure: null }
         && ObjectionTo(region) is null;
 
+    /// <summary>Returns the term of this member's replica of a region; 0 if it has none.</summary>
+    public ulong TermOf(GroupId region) => _host.StatusOf(region)?.Term ?? 0;
+
     /// <summary>Returns a number that changes when clients write to another part on this member.</summary>
     public ulong CountOtherWrites() => _host.Groups.List()
         .Where(group => group.Id != CatalogAccess.Id && group.Id != RegionNumber.Placement
@@ -220,7 +223,10 @@ internal sealed class QueueStore : IPlacedQueue
         }
 
         var isUsable = Catalog.View.FindMember(leader) is not null && IsConnected(leader);
-        return new RegionLeadership(isUsable ? leader : 0, voters, term, generation);
+
+        // The epochs of a running recovery would be far ahead of those of the lives that it is about to store.
+        generation = Math.Min(generation, Regions.Replicas.State.RecoveryGeneration);
+        return new RegionLeadership(isUsable ? leader : 0, voters, new RegionTerm(term, generation));
 
         static ulong StoreOf(Member member) => member.Store.Value;
     }
@@ -289,6 +295,11 @@ internal sealed class QueueStore : IPlacedQueue
             cancellation).ConfigureAwait(false);
         return read.Answer;
     }
+
+    /// <summary>Reads the partitions of a region that have been used, also from other members.</summary>
+    public async Task<PartitionStatus[]> ReadStatusesAsync(GroupId region, CancellationToken cancellation) =>
+        QueueQueries.ParsePartitions(
+            (await QueryAsync(region, QueueQueries.Partitions(topic: -1), cancellation).ConfigureAwait(false)).Span);
 
     /// <summary>
     /// Returns this member's replica after a linearizable read, so that it has all batches that were acknowledged

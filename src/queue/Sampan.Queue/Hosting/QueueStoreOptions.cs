@@ -27,6 +27,9 @@ internal sealed record QueueStoreOptions
     /// <summary>Whether a topic that asks for more replicas than the cluster has is refused.</summary>
     public bool RequiresReplicas { get; init; }
 
+    /// <summary>The offsets that a partition skips after a recovery or a rescue; null if it jumps.</summary>
+    public long? SkippedOffsets { get; init; }
+
     /// <summary>The most producers that all partitions of this member remember together.</summary>
     public required long ProducersMax { get; init; }
 

@@ -150,6 +150,12 @@ internal enum KafkaError : short
     /// <summary>The request continues a fetch session, and the server has none.</summary>
     FetchSessionIdNotFound = 70,
 
+    /// <summary>The client knows the leader from an earlier life of the partition.</summary>
+    FencedLeaderEpoch = 74,
+
+    /// <summary>The client knows a later leader than this member.</summary>
+    UnknownLeaderEpoch = 75,
+
     /// <summary>The compression of a batch is unknown.</summary>
     UnsupportedCompressionType = 76,
 

@@ -27,6 +27,12 @@ internal interface IRegionDirectory
     Task<bool> AreKeptTogetherAsync(
         ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last, CancellationToken cancellation);
 
+    /// <summary>
+    /// Asks for the highest revision before imports raised all revisions; null if there was none since the last loss.
+    /// Throws a <see cref="RaftException"/> if no store answers.
+    /// </summary>
+    Task<ulong?> ReadSequenceFloorAsync(CancellationToken cancellation) => Task.FromResult<ulong?>(null);
+
     /// <summary>Asks whether all stores accept batches. Returns false if no store answers.</summary>
     Task<bool> IsUpgradedAsync();
 

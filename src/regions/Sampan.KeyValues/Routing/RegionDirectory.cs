@@ -77,21 +77,16 @@ internal sealed class RegionDirectory : IRegionDirectory
     }
 
     /// <inheritdoc/>
-    public async Task<bool> AreKeptTogetherAsync(
+    public Task<bool> AreKeptTogetherAsync(
         ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last, CancellationToken cancellation)
     {
-        try
-        {
-            var query = new AreKeptTogether { First = first.ToArray(), Last = last.ToArray() };
-            return await _placement.ReadAsync(query, ReadConsistency.Local, cancellation).ConfigureAwait(false);
-        }
-        catch (RaftException exception)
-            when (exception.Code is RaftErrorCode.InvalidRequest or RaftErrorCode.AccessDenied)
-        {
-            // A store of an earlier release does not know the query.
-            return false;
-        }
+        var query = new AreKeptTogether { First = first.ToArray(), Last = last.ToArray() };
+        return ReadOrDefaultAsync(query, ReadConsistency.Local, cancellation);
     }
+
+    /// <inheritdoc/>
+    public Task<ulong?> ReadSequenceFloorAsync(CancellationToken cancellation) =>
+        ReadOrDefaultAsync(new ReadSequenceFloor(), ReadConsistency.Linearizable, cancellation);
 
     /// <inheritdoc/>
     public async Task<bool> IsUpgradedAsync()
@@ -116,4 +111,19 @@ internal sealed class RegionDirectory : IRegionDirectory
         rule,
         command => _placement.ProposeAsync(command, term: null, cancellation),
         () => _placement.ReadAsync(new ListRules(), ReadConsistency.Linearizable, cancellation));
+
+    private async Task<TResult?> ReadOrDefaultAsync<TResult>(
+        IQuery<PlacementState, TResult> query, ReadConsistency consistency, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _placement.ReadAsync(query, consistency, cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException exception)
+            when (exception.Code is RaftErrorCode.InvalidRequest or RaftErrorCode.AccessDenied)
+        {
+            // A store of an earlier release does not know the query.
+            return default;
+        }
+    }
 }

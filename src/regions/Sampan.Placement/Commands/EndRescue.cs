@@ -16,6 +16,12 @@ public sealed record EndRescue(ulong[] Lost, ulong Generation, ulong RoutingVers
     {
         GoalChanges.Close(state, state.Rescue, Failure, context.Time);
         state.Rescue = 0;
+        if (Failure is not null || Lost.Length > 0 || Generation != state.RecoveryGeneration)
+        {
+            // Keys may have lost writes.
+            state.SequenceFloor = null;
+        }
+
         if (Failure is not null)
         {
             return false;

@@ -178,5 +178,10 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
             await host.EnsureGroupAsync(RegionNumber.ToGroup(RegionNumber.First), cancellation).ConfigureAwait(false);
             await host.EnsureGroupAsync(RegionNumber.Placement, cancellation).ConfigureAwait(false);
         }
+
+        if (needsMajority && _store is not null)
+        {
+            await _store.FirstRevisions.EnsureAsync(group, _channel, host.Time, cancellation).ConfigureAwait(false);
+        }
     }
 }

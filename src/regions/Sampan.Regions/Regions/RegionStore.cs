@@ -82,6 +82,9 @@ internal sealed class RegionStore : IDisposable
     /// <summary>Where the regions are.</summary>
     public RegionReplicas Replicas { get; } = new();
 
+    /// <summary>The first revisions of regions that a restored cluster creates.</summary>
+    public FirstRevisions FirstRevisions { get; } = new();
+
     /// <summary>Knows whether all stores can apply the commands of this release.</summary>
     public RegionUpgrade Upgrade { get; }
 

@@ -35,7 +35,7 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
             var named = part.Span;
             var areRoutes = !isCommand && RequestFormat.TryReadName(ref named, out var name)
                 && (name.SequenceEqual("read-routes"u8) || name.SequenceEqual("are-kept-together"u8)
-                    || name.SequenceEqual("read-upgrade"u8));
+                    || name.SequenceEqual("read-upgrade"u8) || name.SequenceEqual("read-sequence-floor"u8));
             return areRoutes ? [] : null;
         }
 

@@ -6,6 +6,7 @@ using Sampan.Etcd.Machine;
 using Sampan.GroupAccess;
 using Sampan.Health;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
 using Sampan.Queue.Hosting;
 using Sampan.Server.Alarms;
 using Sampan.Server.Parts;
@@ -74,6 +75,7 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
             || (feature == Feature.TopicSettings && member.Queue.Settings.AreExtended)
             || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(member.Queue))
             || (feature == Feature.OffsetJumps && member.Queue.Skips.HasJumped)
+            || (feature == Feature.PartitionLives && member.Queue.Catalog.View.Format >= CatalogState.LivesFormat)
             || ((feature == Feature.ConsumerProtocol || feature == Feature.KafkaListeners)
                 && member.Queue.Catalog.View.Format > 1)
             ? null

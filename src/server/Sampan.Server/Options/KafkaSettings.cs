@@ -24,6 +24,14 @@ public static class KafkaSettings
     /// <summary>The setting with the number of idempotent producers that a member remembers.</summary>
     public const string Producers = "kafka-max-producers";
 
+    /// <summary>The setting with the number of offsets that a partition skips after a loss of messages.</summary>
+    public const string SkipOffsets = "kafka-skip-offsets";
+
+    /// <summary>Says what a jump costs, and how to avoid it.</summary>
+    public const string SkipAdvice = $"Without defaults 0.4 or a number for {SkipOffsets}, offsets jump to "
+        + "the time in microseconds. Applications that divide offsets into ranges, such as Spark and Trino, then never "
+        + "reach new messages, and tools show a huge lag.";
+
     /// <summary>The port at which Kafka clients look for a server.</summary>
     public const int DefaultPort = 9092;
 
@@ -77,6 +85,26 @@ public static class KafkaSettings
             : listeners.Count > 0 && Quantities.ParseBytes(settings[RequestLimit]) < RequestBytesMin
             ? throw settings.Wrong(RequestLimit, $"at least {RequestBytesMin} on a member with --{Listen}")
             : listeners;
+    }
+
+    /// <summary>Returns the number of <see cref="SkipOffsets"/>; null if the offsets jump to the time.</summary>
+    public static long? ReadSkippedOffsets(Settings settings)
+    {
+        const long CountMax = 1_000_000_000_000;
+        var text = settings[SkipOffsets];
+        if (text.Length == 0)
+        {
+            return settings.Defaults.Has(DefaultCase.OffsetsAfterLoss) ? 0 : null;
+        }
+
+        if (text is "clock")
+        {
+            return null;
+        }
+
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count <= CountMax
+            ? count
+            : throw settings.Wrong(SkipOffsets, $"a number from 0 to {CountMax}, or clock");
     }
 
     /// <summary>Returns the session timeout, which must allow several heartbeats.</summary>

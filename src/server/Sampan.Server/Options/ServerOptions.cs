@@ -86,6 +86,9 @@ public sealed record ServerOptions
     /// <summary>Whether a topic that asks for more replicas than the cluster has is refused.</summary>
     internal bool KafkaRequiresReplicas { get; init; }
 
+    /// <summary>The offsets that a partition skips after a recovery or a rescue; null if it jumps.</summary>
+    internal long? KafkaSkippedOffsets { get; init; }
+
     /// <summary>The most producers that all partitions remember together; 0: it depends on the memory.</summary>
     internal long KafkaProducersMax { get; init; }
 
@@ -495,6 +498,7 @@ public sealed record ServerOptions
         KafkaListeners = [.. kafka.Skip(1)],
         KafkaSessionTimeout = KafkaSettings.ReadSessionTimeout(settings),
         KafkaGroupRetention = KafkaSettings.ReadGroupRetention(settings),
+        KafkaSkippedOffsets = KafkaSettings.ReadSkippedOffsets(settings),
         KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
         KafkaRequiresReplicas = settings.IsGiven(KafkaSettings.RequireReplicas)
             ? reader.Switch(KafkaSettings.RequireReplicas)

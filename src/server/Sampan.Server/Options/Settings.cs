@@ -104,6 +104,11 @@ public sealed class Settings
         },
         new()
         {
+            Name = KafkaSettings.SkipOffsets, Default = "",
+            Help = "Offsets to skip after a restore, recovery or rescue: 0 with defaults 0.4, otherwise clock.",
+        },
+        new()
+        {
             Name = KafkaSettings.GroupRetention, Default = "7d",
             Help = "Time after which a consumer group without members and commits is deleted, with its offsets.",
         },

@@ -14,6 +14,9 @@ internal sealed class RestorePlan(BackupArchive backup, RestoredGroups layout)
     /// <summary>Its messages and offsets.</summary>
     public required SavedMessages Messages { get; init; }
 
+    /// <inheritdoc cref="MemberRestore.SkippedOffsets"/>
+    public required long? SkippedOffsets { get; init; }
+
     /// <summary>The data directory, which exists when the states of the groups are written.</summary>
     public required (IFileSystem Files, string Path) Target { get; init; }
 

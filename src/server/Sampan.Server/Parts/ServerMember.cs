@@ -5,6 +5,7 @@ using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Grpc;
 using Sampan.Health;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Server.Alarms;
 using Sampan.Server.Damage;
@@ -40,6 +41,7 @@ internal sealed class ServerMember : IAsyncDisposable
         var registry = new StoreRegistry(core.Host, core.Time);
         var alarms = new AlarmPart(core);
         var observers = new RevisionObservers(registry, alarms.Changes, new RestoreTime(core.Queue.Skips));
+        core.Regions.FirstRevisions.FollowsLoss = () => core.Queue.Skips.RestoredMs >= ClockNumbers.RevisionMin / 1000;
         Etcd = new EtcdPart(core, others, observers);
         var queue = new QueuePart(core, Etcd, alarms.Keys) { Groups = ofQueue };
         ServerPart[] consul = core.Options.ConsulEndpoint is { } endpoint

@@ -101,7 +101,9 @@ internal sealed class QueuePart : ServerPart, IDisposable
     /// <inheritdoc/>
     public override void Restore(RestorePlan plan)
     {
-        if (SavedTopics.Decode(plan.Backup.Read(RecordKind.Topics)) is not { Length: > 0 } topics)
+        var saved = plan.Messages;
+        var topics = plan.SkippedOffsets is null ? saved.Topics : Array.ConvertAll(saved.Topics, saved.BeginAtEnds);
+        if (topics.Length == 0)
         {
             return;
         }
@@ -110,15 +112,22 @@ internal sealed class QueuePart : ServerPart, IDisposable
         Dictionary<long, Topic> restored = [];
         plan.Groups.Add(plan.Layout.Typed(CatalogAccess.Id, CatalogCommands.CreateSet(), state =>
         {
-            SavedTopics.Restore(state, topics, [.. regions.Select(region => region.Key.Value)]);
-            plan.Messages.Groups.ForEach(group => group.Restore(state));
+            SavedTopics.Restore(
+                state,
+                topics,
+                saved.Groups,
+                [.. regions.Select(region => region.Key.Value)],
+                (topic, number) => plan.SkippedOffsets is null ? EpochEntry.AfterJump : saved.EndOf(topic, number));
             restored = topics.ToDictionary(topic => topic.Id, topic => state.Topics[topic.Name]);
         }));
         plan.Groups.AddRange(regions.Select(region => new FirstGroup
         {
             Group = region.Key,
             Members = region.Value,
-            State = new RestoredQueueRegion(region.Key, plan.Messages, restored, plan.Target.Files, plan.Target.Path),
+            State = new RestoredQueueRegion(region.Key, saved, restored, plan.Target.Files, plan.Target.Path)
+            {
+                SkippedOffsets = plan.SkippedOffsets,
+            },
         }));
     }
 
@@ -173,6 +182,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
         MemoryBytes = MemoryBudget.OfProcess().TotalBytes,
         InitialRebalanceDelay = options.KafkaRebalanceDelay,
         GroupRetention = options.KafkaGroupRetention,
+        SkippedOffsets = options.KafkaSkippedOffsets,
         RequiresReplicas = options.KafkaRequiresReplicas,
         RequestTimeout = services.RequestTimeout,
         IsConnected = services.IsConnected,

@@ -43,7 +43,7 @@ public sealed class KafkaReportsTests : IAsyncLifetime
 
         await admin.DeleteTopicsAsync([Orders]);
         await admin.CreateTopicsAsync([new() { Name = Orders, NumPartitions = 1 }]);
-        Assert.Equal((0, 1), (await SendAsync(), await SendAsync()));
+        Assert.Equal((2, 3), (await SendAsync(), await SendAsync()));
 
         async Task<long> SendAsync() => (await producer.ProduceAsync(partition, new() { Value = "a" })).Offset.Value;
     }

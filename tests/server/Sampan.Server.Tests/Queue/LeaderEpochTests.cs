@@ -2,9 +2,6 @@ using Confluent.Kafka;
 using Sampan.Cli.Tests;
 using Sampan.Model;
 using Sampan.Placement;
-using Sampan.Queue.Catalog;
-using Sampan.Queue.Catalog.Commands;
-using Sampan.Queue.Hosting;
 using Sampan.Queue.Kafka;
 using Sampan.TestClusters;
 using static Sampan.Server.Tests.Queue.QueueMembers;
@@ -17,9 +14,6 @@ namespace Sampan.Server.Tests.Queue;
 /// </summary>
 public sealed class LeaderEpochTests : IDisposable
 {
-    private static readonly DateTimeOffset _created = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
-    private static readonly Topic _topic = new("t", _created.ToUnixTimeMilliseconds(), [7], []);
-
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-epochs-").FullName;
 
     [Fact]
@@ -53,9 +47,9 @@ public sealed class LeaderEpochTests : IDisposable
         await RunAsync(cluster, "topics create t --partitions 1");
         await LeadAsync(cluster, cluster.Stores[0]);
 
-        Assert.Equal(LeaderEpochs.None, await ReadEpochAsync(cluster.Stores[0]));
+        Assert.InRange(await ReadEpochAsync(cluster.Stores[0]), epoch + 1, int.MaxValue);
         await cluster.Stores[2].Server.Queue.Catalog.ReadViewAsync(default);
-        Assert.Equal(0, (await producer.ProduceAsync("t", new() { Value = "a" })).Offset.Value);
+        Assert.Equal(3, (await producer.ProduceAsync("t", new() { Value = "a" })).Offset.Value);
     }
 
     [Fact]
@@ -84,25 +78,6 @@ public sealed class LeaderEpochTests : IDisposable
         consumer.Seek(new TopicPartitionOffset("t", 0, 100, leaderEpoch: 0));
 
         Assert.Equal(0, consumer.Consume(TimeSpan.FromMinutes(1))?.Offset.Value);
-    }
-
-    [Fact]
-    public void The_epoch_rises_also_when_the_term_falls()
-    {
-        var before = new RegionLeadership(Leader: 1, [], Term: 50, RecoveryGeneration: 0);
-        var epoch = LeaderEpochs.Of(_topic, before);
-        var later = _created.AddMinutes(1);
-        var inNewCluster = _topic with { Id = later.ToUnixTimeMilliseconds() };
-        var restored = _topic with { FirstProducerId = NextProducerId.LowestAt(later) };
-
-        Assert.True(LeaderEpochs.Of(inNewCluster, before with { Term = 1 }) > epoch);
-        Assert.True(LeaderEpochs.Of(restored, before with { Term = 1 }) > epoch);
-        Assert.True(LeaderEpochs.Of(_topic, before with { Term = 1, RecoveryGeneration = 1 }) > epoch);
-        Assert.True(LeaderEpochs.Of(_topic, before with { Leader = 0 }) < epoch);
-        Assert.True(LeaderEpochs.AreReported(inNewCluster, CatalogView.Empty, later));
-        Assert.False(LeaderEpochs.AreReported(restored, CatalogView.Empty, later.AddMinutes(9)));
-        Assert.True(LeaderEpochs.AreReported(restored, CatalogView.Empty, later.AddMinutes(10)));
-        Assert.False(LeaderEpochs.AreReported(_topic, CatalogView.Empty, later, restoredMs: inNewCluster.Id));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

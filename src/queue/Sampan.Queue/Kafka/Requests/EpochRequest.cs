@@ -1,10 +1,11 @@
+using Sampan.Queue.Catalog;
 using Sampan.Queue.Hosting;
 
 namespace Sampan.Queue.Kafka.Requests;
 
 /// <summary>
 /// Answers OffsetForLeaderEpoch, with which a consumer asks a new leader whether it has truncated messages that the
-/// consumer has read. That never happens, because consumers read only what Raft has committed.
+/// consumer has read. An election never does that, but a new life of the partition can.
 /// </summary>
 internal sealed class EpochRequest(QueueStore store)
 {
@@ -54,12 +55,12 @@ internal sealed class EpochRequest(QueueStore store)
             return;
         }
 
-        // A position with a lower epoch, such as that of stored batches, can belong to an earlier topic with this name.
-        // Given the real end, its consumer would continue there, and skip all messages of the new topic. This way, the
-        // next Fetch is out of range, and the consumer follows its setting auto.offset.reset.
-        position.Offset = position.Epoch < LeaderEpochs.FirstOf(topic)
-            ? long.MaxValue
-            : machine.GetStatus(position.Id).NextOffset;
+        // An earlier epoch that no life has cut can belong to an earlier topic with this name. Given the real end, its
+        // consumer would continue there, and skip all messages of the new topic. This way, the next Fetch is out of
+        // range, and the consumer follows its setting auto.offset.reset.
+        position.Offset = position.Epoch < LeaderEpochs.FirstOf(topic, position.Number)
+            ? LeaderEpochs.EndOf(topic, position.Number, position.Epoch)
+            : Math.Max(machine.GetStatus(position.Id).NextOffset, topic.FirstOffsetOf(position.Number));
     }
 
     private sealed class Position(int number, int epoch) : RequestedPartition(number)

@@ -1,5 +1,7 @@
+using System.Runtime.InteropServices;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Kafka.Connections;
 using Sampan.Queue.Machine;
@@ -45,6 +47,8 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
         topics = epoch > 0 ? [] : topics;
         var led = await Partitions.FindLedAsync(store, topics, call.Rights.MayReceive, cancellation)
             .ConfigureAwait(false);
+        led.ForEach(partition => partition.Error = CheckEpoch(partition));
+        led.RemoveAll(partition => partition.Error != KafkaError.None);
 
         // librdkafka begins with the first partition whose offset it knows. A wait would delay all the others.
         wait = led.TrueForAll(partition => call.Cursors.ContainsKey(partition.Id)) ? wait : TimeSpan.Zero;
@@ -76,13 +80,13 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
 
     private static Fetched Read(KafkaReader request, short version)
     {
-        // The skipped fields are leader epochs, and the start offset of a follower in Kafka.
+        // The skipped fields are the last epoch and the start offset of a follower in Kafka.
         var number = request.ReadInt32();
-        _ = version >= 9 ? request.ReadInt32() : 0;
+        var epoch = version >= 9 ? request.ReadInt32() : LeaderEpochs.None;
         var offset = request.ReadInt64();
         _ = version >= 12 ? request.ReadInt32() : 0;
         _ = version >= 5 ? request.ReadInt64() : 0;
-        return new Fetched(number, Math.Max(0, request.ReadInt32())) { Offset = offset };
+        return new Fetched(number, Math.Max(0, request.ReadInt32())) { Offset = offset, Epoch = epoch };
     }
 
     private static void Write(KafkaCall call, Fetched partition)
@@ -108,17 +112,33 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
         response.WriteBytes(partition.Batches);
     }
 
+    // The response owns these bytes. A compacted batch can begin in an earlier life than its messages.
+    private static void SetEpochs(Fetched partition)
+    {
+        if (partition.Topic is not { Lives: not null } topic)
+        {
+            return;
+        }
+
+        var rest = MemoryMarshal.AsMemory(partition.Batches).Span;
+        for (; !rest.IsEmpty; rest = rest[(int)RecordBatch.SizeBytes(rest)..])
+        {
+            var last = RecordBatch.BaseOffset(rest) + RecordBatch.OffsetCount(rest) - 1;
+            RecordBatch.SetLeaderEpoch(rest, LeaderEpochs.OfOffset(topic, partition.Number, last));
+        }
+    }
+
     // After OFFSET_OUT_OF_RANGE, a client skips or repeats messages. So a leader that may not have applied everything
     // must catch up before it gives this answer.
     private async ValueTask<int> ReadAllAsync(
         KafkaCall call, List<Fetched> led, int bytesMax, BatchBuffer buffer, CancellationToken cancellation)
     {
-        var ahead = led.FindAll(partition =>
-            partition.Offset > store.Machines.Find(partition.Region)?.GetStatus(partition.Id).NextOffset);
+        var ahead = led.FindAll(partition => Math.Max(partition.Offset, partition.FirstOffset)
+            > store.Machines.Find(partition.Region)?.GetStatus(partition.Id).NextOffset);
         if (ahead.Count > 0)
         {
             await Partitions.CatchUpAsync(store, ahead, cancellation).ConfigureAwait(false);
-            await BeginAsync(ahead, cancellation).ConfigureAwait(false);
+            await Partitions.BeginAsync(store, ahead, cancellation).ConfigureAwait(false);
         }
 
         if (call.Cursors.Count > CursorsMax + led.Count)
@@ -151,23 +171,21 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
         return bytes;
     }
 
-    // A consumer of an earlier topic with this name keeps its position. A reset would skip the first messages.
-    private async Task BeginAsync(List<Fetched> ahead, CancellationToken cancellation)
+    // A consumer of an earlier life must first ask where that life has ended, or it could skip new messages.
+    private KafkaError CheckEpoch(Fetched partition)
     {
-        foreach (var partition in ahead)
+        if (partition is not { Epoch: >= 0, Topic: { } topic } || topic.LivesOf(partition.Number) is not [.., var life])
         {
-            try
-            {
-                if (partition is { Error: KafkaError.None, Topic: { } topic })
-                {
-                    await store.Skips.BeginAsync(topic, partition.Number, cancellation).ConfigureAwait(false);
-                }
-            }
-            catch (RaftException)
-            {
-                partition.Error = KafkaError.NotLeaderOrFollower;
-            }
+            return KafkaError.None;
         }
+
+        if (partition.Epoch < life.Epoch)
+        {
+            return KafkaError.FencedLeaderEpoch;
+        }
+
+        var own = LeaderEpochs.OfLeader(topic, partition.Number, new(store.TermOf(partition.Region)));
+        return partition.Epoch > own ? KafkaError.UnknownLeaderEpoch : KafkaError.None;
     }
 
     // Returns the size of the first batch if it does not fit; otherwise 0.
@@ -185,6 +203,12 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
         {
             // The status is read first, so a batch that the read misses ends the wait.
             partition.Seen = machine.GetStatus(partition.Id);
+            if (partition.Offset >= 0 && partition.Seen.StartOffset == partition.FirstOffset)
+            {
+                // A consumer that has not read all of an earlier topic with this name continues with the new one.
+                partition.Offset = Math.Max(partition.Offset, partition.FirstOffset);
+            }
+
             var cursor = call.Cursors.GetValueOrDefault(partition.Id);
             read = machine.ReadBatches(partition.Id, partition.Offset, bytesMax, false, ref cursor, buffer);
             call.Cursors[partition.Id] = cursor;
@@ -199,6 +223,7 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
 
         var written = buffer.TakeWritten();
         partition.Batches = partition.Error == KafkaError.None ? written : default;
+        SetEpochs(partition);
         return read.OmittedBytes;
     }
 
@@ -236,6 +261,8 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
     private sealed class Fetched(int number, int bytesMax) : RequestedPartition(number)
     {
         public int BytesMax => bytesMax;
+
+        public required int Epoch { get; init; }
 
         public long EndOffset { get; set; } = -1;
 

@@ -239,11 +239,10 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
             response.WriteLength(entry.Topic?.Partitions ?? 0);
             if (entry.Topic is { } topic)
             {
-                var hasEpochs = LeaderEpochs.AreReported(
-                    topic, store.Catalog.View, store.Time.GetUtcNow(), store.Skips.RestoredMs);
+                var hasEpochs = !MayHaveLowerEpochs(topic);
                 foreach (var (number, region) in topic.Regions.Select(id => regions[id]).Index())
                 {
-                    var epoch = hasEpochs ? LeaderEpochs.Of(topic, region) : LeaderEpochs.None;
+                    var epoch = hasEpochs ? region.EpochOf(topic, number) : LeaderEpochs.None;
                     WritePartition(call, number, region, epoch, members);
                 }
             }
@@ -257,6 +256,15 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         {
             response.WriteInt32(OperationsOmitted);
         }
+    }
+
+    // Clients can know a higher epoch than that of a topic without stored lives: from a topic that was deleted while a
+    // rollback had to stay possible, or from a lost cluster whose backup has no topics. Metadata without an epoch makes
+    // them forget it. By default, even an idle client asks for Metadata every five minutes.
+    private bool MayHaveLowerEpochs(Topic topic)
+    {
+        var sinceMs = Math.Max(store.Skips.RestoredMs, store.Catalog.View.WasDeleted(topic.Name) ? topic.Id : 0);
+        return topic.Lives is null && store.Time.GetUtcNow().AddMinutes(-10).ToUnixTimeMilliseconds() < sinceMs;
     }
 
     private List<KafkaMember> GetMembers(KafkaCall call)

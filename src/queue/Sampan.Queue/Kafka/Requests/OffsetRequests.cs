@@ -1,6 +1,7 @@
 using System.Buffers;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Catalog;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Kafka.Connections;
 using Sampan.Queue.Machine;
@@ -28,6 +29,7 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
         });
         var led = await Partitions.FindLedAsync(store, topics, call.Rights.MaySee, cancellation).ConfigureAwait(false);
         await Partitions.CatchUpAsync(store, led, cancellation).ConfigureAwait(false);
+        await Partitions.BeginAsync(store, led.Where(one => one.FirstOffset > 0), cancellation).ConfigureAwait(false);
 
         // A search by time reads a whole batch.
         using var reserved = new BatchBuffer(large);
@@ -56,7 +58,10 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
             response.WriteInt64(search.Offset);
             if (call.Version >= 4)
             {
-                response.WriteInt32(-1);
+                // With the epoch, a consumer also notices a new life before it has read a message.
+                response.WriteInt32(search is { Offset: >= 0, Topic: { } topic }
+                    ? LeaderEpochs.OfOffset(topic, search.Number, search.Offset)
+                    : LeaderEpochs.None);
             }
         });
     }

@@ -93,6 +93,26 @@ internal static class Partitions
             }
         }));
 
+    /// <summary>Lets unused partitions begin above the offsets of an earlier topic with their name.</summary>
+    public static async Task BeginAsync(
+        QueueStore store, IEnumerable<RequestedPartition> partitions, CancellationToken cancellation)
+    {
+        foreach (var partition in partitions)
+        {
+            try
+            {
+                if (partition is { Error: KafkaError.None, Topic: { } topic })
+                {
+                    await store.Skips.BeginAsync(topic, partition.Number, cancellation).ConfigureAwait(false);
+                }
+            }
+            catch (RaftException)
+            {
+                partition.Error = KafkaError.NotLeaderOrFollower;
+            }
+        }
+    }
+
     /// <summary>Returns the error for a proposal that failed. Clients retry all except one for the size.</summary>
     public static KafkaError ErrorOf(RaftException failure) => failure switch
     {

@@ -19,6 +19,9 @@ internal abstract class RequestedPartition(int number)
     /// <summary>The region of a partition that was found.</summary>
     public GroupId Region => new(Topic?.Regions[number] ?? 0);
 
+    /// <summary>The offset at which a partition that was found begins.</summary>
+    public long FirstOffset => Topic?.FirstOffsetOf(number) ?? 0;
+
     /// <summary>The error of the response.</summary>
     public KafkaError Error { get; set; }
 
