@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Sampan.Cli.Services;
 using Sampan.Grpc;
+using Sampan.Transport;
 
 namespace Sampan.Cli.Kubernetes;
 
@@ -39,7 +40,7 @@ internal sealed class MetricsOption
             try
             {
                 await webs.StartAsync(
-                    address,
+                    ListenSocket.Bind(address),
                     ConnectionsMax,
                     web => web.Run(http => AnswerAsync(http, metrics, problem)),
                     CancellationToken.None);

@@ -10,6 +10,7 @@ using Sampan.Discovery.Server.Consul;
 using Sampan.Discovery.Server.Dns;
 using Sampan.Discovery.Server.Registry;
 using Sampan.Grpc;
+using Sampan.Transport;
 
 namespace Sampan.Cli.Services;
 
@@ -90,14 +91,17 @@ internal static class DiscoveryCommand
                 {
                     (endpoint, flag) = (given, ConsulFlag);
                     await webs.StartAsync(
-                        given, ConsulApi.ConnectionsMax, web => web.Run(consul.AnswerAsync), stopping);
+                        ListenSocket.Bind(given),
+                        ConsulApi.ConnectionsMax,
+                        web => web.Run(consul.AnswerAsync),
+                        stopping);
                     consul.Start();
                     Log.ServesConsul(logger, $"http://{given}");
                 }
 
                 (endpoint, flag) = (addresses.Http, HttpFlag);
                 await webs.StartAsync(
-                    endpoint,
+                    ListenSocket.Bind(endpoint),
                     DnsServer.ConnectionsMax,
                     web => web.Map(PrometheusTargets.Path, branch => branch.Run(targets.AnswerAsync)),
                     stopping);

@@ -15,18 +15,18 @@ public static class ListenSocket
     /// A socket that is bound, but does not listen yet. Throws <see cref="SocketException"/> if the address cannot be
     /// used.
     /// </summary>
-    public static Socket Bind(IPEndPoint endpoint)
+    public static Socket Bind(IPEndPoint endpoint, SocketType type = SocketType.Stream)
     {
         if (!IsWildcard(endpoint.Address))
         {
-            return Bind(endpoint, isDualMode: false);
+            return Bind(endpoint, type, isDualMode: false);
         }
 
         if (Socket.OSSupportsIPv6)
         {
             try
             {
-                return Bind(new IPEndPoint(IPAddress.IPv6Any, endpoint.Port), isDualMode: true);
+                return Bind(new IPEndPoint(IPAddress.IPv6Any, endpoint.Port), type, isDualMode: true);
             }
             catch (SocketException exception) when (exception.SocketErrorCode
                 is SocketError.AddressFamilyNotSupported or SocketError.AddressNotAvailable)
@@ -35,7 +35,7 @@ public static class ListenSocket
             }
         }
 
-        return Bind(new IPEndPoint(IPAddress.Any, endpoint.Port), isDualMode: false);
+        return Bind(new IPEndPoint(IPAddress.Any, endpoint.Port), type, isDualMode: false);
     }
 
     /// <summary>
@@ -64,9 +64,11 @@ public static class ListenSocket
     private static bool IsWildcard(IPAddress address) =>
         address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
-    private static Socket Bind(IPEndPoint endpoint, bool isDualMode)
+    private static Socket Bind(IPEndPoint endpoint, SocketType type, bool isDualMode)
     {
-        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        // Only with a stated protocol does .NET let a restarted process take the port of closing connections.
+        var protocol = type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp;
+        var socket = new Socket(endpoint.AddressFamily, type, protocol);
         try
         {
             if (isDualMode)

@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,21 +15,20 @@ public sealed class WebServers(ILoggerFactory logs) : IAsyncDisposable
     private readonly List<WebApplication> _started = [];
 
     /// <summary>Starts a server.</summary>
-    /// <param name="endpoint">Its address.</param>
+    /// <param name="socket">Its bound socket, which the server closes.</param>
     /// <param name="connectionsMax">Further clients wait.</param>
     /// <param name="configure">Decides what answers the requests.</param>
     /// <param name="cancellation">Ends the start.</param>
-    /// <exception cref="IOException">The address cannot be used.</exception>
     public Task StartAsync(
-        IPEndPoint endpoint,
+        Socket socket,
         int connectionsMax,
         Action<IApplicationBuilder> configure,
         CancellationToken cancellation) => StartAsync(
-        host => host.ConfigureKestrel(kestrel =>
+        host => host.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => socket).ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxConcurrentConnections = connectionsMax;
-            kestrel.Listen(endpoint);
+            kestrel.Listen(socket.LocalEndPoint ?? throw new ArgumentException("It is not bound.", nameof(socket)));
         }),
         configure,
         cancellation);

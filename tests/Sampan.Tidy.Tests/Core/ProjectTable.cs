@@ -305,7 +305,7 @@ internal static class ProjectTable
             MayInject = true,
             Friends = ["Services"],
         },
-        new("Discovery.Server", ProjectKind.Async, ["EtcdClient", "Protocol"], FirstEventId: 17000)
+        new("Discovery.Server", ProjectKind.Async, ["EtcdClient", "Protocol", "Transport"], FirstEventId: 17000)
         {
             IsWeb = true, MayLock = true,
         },
@@ -437,7 +437,7 @@ internal static class ProjectTable
                 "Client", "Commands", "Configuration", "Embedding", "EtcdClient", "Server", "Grpc", "Protocol",
                 "Storage", "Io", "Etcd.Machine", "Mvcc", "Engine", "MultiRaft.Abstractions", "Model", "Base",
                 "Discovery.Server", "Quartz", "Alarms", "Sagas", "KeyValues", "Placement", "Npgsql", "Npgsql.Moves",
-                "Regions", "Regions.Machine",
+                "Regions", "Regions.Machine", "Transport",
                 "Kubernetes", "Queue.Catalog", "Queue.Machine", "Queue",
             ],
             FirstEventId: 9000)

@@ -51,7 +51,7 @@ public sealed class DnsServerTests : IAsyncLifetime
 
     /// <summary>Clients ignore other answers.</summary>
     [Theory]
-    [InlineData("0.0.0.0", "127.0.0.1", "127.0.0.2")]
+    [InlineData("0.0.0.0", "127.0.0.1", "127.0.0.2", "::1")]
     [InlineData("::", "127.0.0.3", "::1")]
     public async Task Answers_come_from_the_address_that_was_asked(string listening, params string[] asked)
     {

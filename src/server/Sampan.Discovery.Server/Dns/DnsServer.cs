@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Sampan.Discovery.Server.Registry;
+using Sampan.Transport;
 
 namespace Sampan.Discovery.Server.Dns;
 
@@ -33,9 +34,9 @@ public sealed class DnsServer : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly DnsDatagrams _datagrams;
     private readonly DnsConnections _connections;
-    private readonly Socket _udp;
-    private readonly Socket _tcp;
     private readonly CancellationTokenSource _stop = new();
+    private Socket? _udp;
+    private Socket? _tcp;
     private Task _serving = Task.CompletedTask;
 
     /// <summary>Creates a server for an address, which does not listen yet.</summary>
@@ -45,8 +46,6 @@ public sealed class DnsServer : IAsyncDisposable
         var responder = new DnsResponder(new DnsZone(registry));
         _datagrams = new DnsDatagrams(responder, time, logger);
         _connections = new DnsConnections(responder, time, logger);
-        _udp = new Socket(endpoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-        _tcp = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
     }
 
     /// <summary>
@@ -54,23 +53,19 @@ public sealed class DnsServer : IAsyncDisposable
     /// </summary>
     public void Listen()
     {
-        foreach (var socket in new[] { _udp, _tcp })
-        {
-            if (_endpoint.Address.Equals(IPAddress.IPv6Any))
-            {
-                // As for the other ports, [::] stands for all addresses.
-                socket.DualMode = true;
-            }
-
-            socket.Bind(_endpoint);
-        }
-
+        _udp = ListenSocket.Bind(_endpoint, SocketType.Dgram);
+        _tcp = ListenSocket.Bind(_endpoint);
         _tcp.Listen(Backlog);
     }
 
     /// <summary>Begins to answer.</summary>
     public void Start()
     {
+        if (_udp is null || _tcp is null)
+        {
+            throw new InvalidOperationException("The server does not listen.");
+        }
+
         _registry.Start();
         _serving = Task.WhenAll(_datagrams.ServeAsync(_udp, _stop.Token), _connections.ServeAsync(_tcp, _stop.Token));
         Log.Listening(_logger, Domain, _endpoint);
@@ -81,8 +76,8 @@ public sealed class DnsServer : IAsyncDisposable
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         await _serving.ConfigureAwait(false);
-        _udp.Dispose();
-        _tcp.Dispose();
+        _udp?.Dispose();
+        _tcp?.Dispose();
         _connections.Dispose();
         _stop.Dispose();
     }

@@ -1,10 +1,8 @@
 using System.Net;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Sampan.Discovery.Server.Consul;
+using Sampan.Grpc;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
@@ -18,16 +16,17 @@ namespace Sampan.Server.Discovery;
 internal sealed class ConsulPart : ServerPart, IDisposable
 {
     private readonly IPEndPoint _endpoint;
-    private readonly ILoggerFactory _logs;
     private readonly ILogger _logger;
     private readonly ConsulApi _api;
     private readonly ClientSockets _sockets = new();
-    private WebApplication? _web;
+    private readonly WebServers _web;
 
     /// <summary>Creates it for a store that has an address for clients of Consul.</summary>
     public ConsulPart(ServerOptions options, IPEndPoint endpoint, TimeProvider time, ILoggerFactory logs)
     {
-        (_endpoint, _logs, _logger) = (endpoint, logs, logs.CreateLogger("sampan"));
+        _endpoint = endpoint;
+        _logger = logs.CreateLogger("sampan");
+        _web = new WebServers(logs);
         var store = options.ClientEndpoints.First(client => !options.TlsClientEndpoints.Contains(client));
         _api = ConsulApi.Of(store, time, _logger);
     }
@@ -38,19 +37,9 @@ internal sealed class ConsulPart : ServerPart, IDisposable
     /// <summary>Begins to answer.</summary>
     public override async Task StartAsync(CancellationToken cancellation)
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton(_logs);
-        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            kestrel.Limits.MaxConcurrentConnections = ConsulApi.ConnectionsMax;
-            kestrel.Listen(_endpoint);
-        });
-        builder.WebHost.UseSockets(transport => transport.CreateBoundListenSocket = _sockets.Take);
-        _web = builder.Build();
-        _web.Run(_api.AnswerAsync);
-        await _web.StartAsync(cancellation).ConfigureAwait(false);
+        await _web.StartAsync(
+            _sockets.Take(_endpoint), ConsulApi.ConnectionsMax, web => web.Run(_api.AnswerAsync), cancellation)
+            .ConfigureAwait(false);
         _api.Start();
         Log.ServesConsul(_logger, $"http://{_endpoint}");
     }
@@ -58,12 +47,8 @@ internal sealed class ConsulPart : ServerPart, IDisposable
     /// <inheritdoc/>
     public override async Task StopAsync()
     {
-        if (_web is not null)
-        {
-            // Queries that wait for a change end now. Their clients repeat them.
-            await _web.DisposeAsync().ConfigureAwait(false);
-        }
-
+        // Queries that wait for a change end now. Their clients repeat them.
+        await _web.DisposeAsync().ConfigureAwait(false);
         await _api.DisposeAsync().ConfigureAwait(false);
     }
 
