@@ -36,7 +36,7 @@ internal sealed class MemoryLimit : IDisposable
     /// <summary>Returns the words that precede the command of the process with this number.</summary>
     public string[] PrefixOf(int number) => IsEnforced
         ? ["sh", "-c", "echo $$ > \"$0/cgroup.procs\" && exec \"$@\"", _groups[number]]
-        : ["env", $"DOTNET_GCHeapHardLimit=0x{_bytes / 4 * 3:X}"];
+        : ["env", $"DOTNET_GCHeapHardLimit={_bytes / 4 * 3:X}"];
 
     /// <summary>Deletes the groups. Their processes must have ended.</summary>
     public void Dispose() => Array.ForEach(_groups, group => Directory.Delete(group));
