@@ -108,6 +108,31 @@ internal sealed class EtcdRequests
         }
     }
 
+    /// <summary>
+    /// Refuses a call without a user or with an invalid token. The state machine checks the user's permissions, because
+    /// this store can be behind.
+    /// </summary>
+    public async ValueTask<object?> RequireCallerAsync(GrpcCall call)
+    {
+        RequireLeader(call);
+        var caller = Callers.Of(call);
+        if (caller is { Name: "" } && HasLeader)
+        {
+            // Authentication may just have been disabled.
+            await ReadAsync(EtcdQueryKind.Status, default, ReadConsistency.Linearizable, call).ConfigureAwait(false);
+            caller = Callers.Of(call);
+        }
+
+        return caller is { Name: "" } ? throw EtcdErrors.Of(EtcdError.UserNameEmpty) : caller;
+    }
+
+    /// <summary>Refuses a caller without the role <c>root</c>, also on a store that has no majority.</summary>
+    public ValueTask<object?> RequireRootAsync(GrpcCall call)
+    {
+        Callers.RequireRoot(call);
+        return default;
+    }
+
     /// <summary>Refuses a command that is too large. Reads are limited only by the transport.</summary>
     public void CheckSize(ReadOnlyMemory<byte> message)
     {

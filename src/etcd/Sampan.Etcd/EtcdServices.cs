@@ -53,7 +53,7 @@ public static class EtcdServices
             new AuthService(requests, observers.Users, tokens, new PasswordChecks(), audit).Build(Find("Auth")),
             new LockService(requests, queues).Build(V3LockReflection.Descriptor.Services[0]),
             new ElectionService(queues, new Elections(observers.Waits), leader)
-                .Build(V3ElectionReflection.Descriptor.Services[0]),
+                .Build(V3ElectionReflection.Descriptor.Services[0], requests),
         ];
     }
 

@@ -50,6 +50,12 @@ public abstract partial class GrpcCall
     /// <summary>Sends what was written.</summary>
     internal abstract ValueTask FlushAsync();
 
+    internal async ValueTask CheckCallerAsync()
+    {
+        Caller = null;
+        Caller = await _handler.Callers(this).ConfigureAwait(false);
+    }
+
     internal CancellationTokenSource BeginReceiving() => new(Options.ReceiveTimeout, _dispatcher.Time);
 
     internal GrpcException ReceiveTimedOut() => new(

@@ -55,6 +55,9 @@ public abstract partial class GrpcCall
     /// <summary>The full name of the method, <c>package.Service/Method</c>.</summary>
     public string Method => _handler.FullName;
 
+    /// <summary>What the <see cref="CallerCheck"/> of the method has returned, such as the user.</summary>
+    public object? Caller { get; private set; }
+
     /// <summary>The deadline of the client, by the wall clock; null if there is none.</summary>
     public DateTimeOffset? Deadline { get; }
 

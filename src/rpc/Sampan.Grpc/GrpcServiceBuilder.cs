@@ -16,13 +16,35 @@ public sealed class GrpcServiceBuilder
 {
     private readonly ServiceDescriptor _descriptor;
     private readonly Dictionary<string, MethodHandler> _handlers = new(StringComparer.Ordinal);
+    private CallerCheck _callers;
 
     /// <summary>Creates a builder without handlers.</summary>
     /// <param name="descriptor">The service, from generated code (<c>XyzReflection.Descriptor.Services</c>).</param>
-    public GrpcServiceBuilder(ServiceDescriptor descriptor)
+    /// <param name="callers">Decides who may call the methods.</param>
+    public GrpcServiceBuilder(ServiceDescriptor descriptor, CallerCheck callers)
     {
         ArgumentNullException.ThrowIfNull(descriptor);
         _descriptor = descriptor;
+        _callers = callers;
+    }
+
+    /// <summary>Accepts every caller.</summary>
+    public static CallerCheck Anyone { get; } = _ => default;
+
+    /// <summary>Decides who may call the methods that are added after this call.</summary>
+    public GrpcServiceBuilder For(CallerCheck callers)
+    {
+        _callers = callers;
+        return this;
+    }
+
+    /// <summary>
+    /// Replaces the limit for the nested messages and list entries in the requests of an added method, and its error.
+    /// </summary>
+    public GrpcServiceBuilder LimitElements(string method, long max, Func<GrpcException> refusal)
+    {
+        _handlers[method].ElementLimit = (max, refusal);
+        return this;
     }
 
     /// <summary>Adds a method with one request message and one response message.</summary>
@@ -93,6 +115,7 @@ public sealed class GrpcServiceBuilder
 
     private GrpcServiceBuilder Add(MethodHandler handler)
     {
+        handler.Callers = _callers;
         if (!_handlers.TryAdd(handler.Name, handler))
         {
             throw new ArgumentException($"method is {handler.Name}, which already has a handler.", nameof(handler));

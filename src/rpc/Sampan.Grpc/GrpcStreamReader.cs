@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
+using Sampan.Grpc.Serving;
 using Sampan.Grpc.Wire;
 
 namespace Sampan.Grpc;
@@ -12,14 +13,14 @@ public sealed class GrpcStreamReader<T>
     where T : class, IMessage
 {
     private readonly MessageReader _reader;
-    private readonly MessageParser _parser;
+    private readonly MethodHandler _method;
     private readonly GrpcCall _call;
     private readonly CancellationToken _cancellation;
 
-    internal GrpcStreamReader(MessageReader reader, MessageParser parser, GrpcCall call)
+    internal GrpcStreamReader(MessageReader reader, MethodHandler method, GrpcCall call)
     {
         _reader = reader;
-        _parser = parser;
+        _method = method;
         _call = call;
         _cancellation = call.Cancellation;
     }
@@ -27,7 +28,7 @@ public sealed class GrpcStreamReader<T>
     /// <summary>Reads the next message. Returns null after the client's last message.</summary>
     /// <exception cref="GrpcException">The message is too large, truncated or cannot be decoded.</exception>
     /// <exception cref="OperationCanceledException">The call was canceled, or its deadline passed.</exception>
-    public ValueTask<T?> ReadAsync() => _reader.ReadAsync<T>(_parser, _call, _cancellation);
+    public ValueTask<T?> ReadAsync() => _reader.ReadAsync<T>(_method, _call, _cancellation);
 
     /// <summary>
     /// Ends the current or the next read, which returns null. Any thread. For a handler that ends while it reads.

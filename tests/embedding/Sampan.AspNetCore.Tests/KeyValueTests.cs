@@ -130,6 +130,15 @@ public sealed class KeyValueTests : IDisposable
         var refusal = await Assert.ThrowsAsync<RpcException>(() => SendAsync(129));
         Assert.Equal("The batch has 129 items; at most 128 are allowed.", refusal.Status.Detail);
 
+        // Such requests are not parsed.
+        refusal = await Assert.ThrowsAsync<RpcException>(() => SendAsync(500_000));
+        Assert.Contains("the BatchRequest has too many elements", refusal.Status.Detail, StringComparison.Ordinal);
+        var write = new Method<byte[], byte[]>(MethodType.Unary, "sampan.v1.Kv", "Write", raw, raw);
+        byte[] operations = [.. Enumerable.Repeat<byte[]>([10, 0], 500_000).SelectMany(one => one)];
+        refusal = await Assert.ThrowsAsync<RpcException>(
+            async () => await channel.CreateCallInvoker().AsyncUnaryCall(write, host: null, default, operations));
+        Assert.Contains("the WriteRequest has too many elements", refusal.Status.Detail, StringComparison.Ordinal);
+
         // The items are field 1, and each has group 99 as its field 1.
         async Task<string> SendAsync(int items)
         {

@@ -117,32 +117,6 @@ public sealed class CommandFuzzTests
     /// An operation has two bytes. A parser would create a hundred megabytes of objects before the operations are
     /// counted.
     /// </summary>
-    [Theory]
-    [InlineData(0x0a)]
-    [InlineData(0x12)]
-    [InlineData(0x1a)]
-    public void Hundreds_of_thousands_of_empty_operations_are_refused_unparsed(byte tag)
-    {
-        var message = new byte[1_500_000];
-        for (var i = 0; i < message.Length; i += 2)
-        {
-            message[i] = tag;
-        }
-
-        // The same input in a nested transaction.
-        var nested = new TxnRequest { Success = { new RequestOp { RequestTxn = new TxnRequest() } } }.ToByteArray();
-        Assert.Equal([0x12, 0x02, 0x22, 0x00], nested);
-        byte[] deep = [0x12, .. Length(message.Length + 4), 0x22, .. Length(message.Length), .. message];
-        foreach (var txn in (byte[][])[message, deep])
-        {
-            Bounded(txn, () => [(byte)RequestChecks.CheckTxn(txn, 128, out _)]);
-            Assert.Equal(EtcdError.TooManyOperations, RequestChecks.CheckTxn(txn, 128, out _));
-        }
-
-        static byte[] Length(int length) =>
-            [(byte)(length | 0x80), (byte)((length >> 7) | 0x80), (byte)(length >> 14)];
-    }
-
     [Fact]
     public void Fields_that_nobody_knows_take_no_memory()
     {

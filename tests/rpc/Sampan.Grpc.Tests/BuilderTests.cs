@@ -11,7 +11,7 @@ public sealed class BuilderTests
     [Fact]
     public void Wrong_bindings_are_refused()
     {
-        var builder = new GrpcServiceBuilder(ParrotServer.Parrot);
+        var builder = new GrpcServiceBuilder(ParrotServer.Parrot, GrpcServiceBuilder.Anyone);
         AssertRefused("Sing", () => builder.RawUnary("Sing", (_, _) => default));
         AssertRefused("streaming method", () => builder.RawUnary("Chat", (_, _) => default));
         AssertRefused("streaming method", () => builder.Unary<Phrase, Phrase>("Repeat", (_, _) => default));

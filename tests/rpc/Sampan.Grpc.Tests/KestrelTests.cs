@@ -237,7 +237,8 @@ public sealed class KestrelTests
                 });
             }));
         var application = builder.Build();
-        var parrot = new GrpcServiceBuilder(ParrotServer.Parrot).RawUnary("Say", (request, call) =>
+        var methods = new GrpcServiceBuilder(ParrotServer.Parrot, GrpcServiceBuilder.Anyone);
+        var parrot = methods.RawUnary("Say", (request, call) =>
         {
             call.AddHeader("client", call.ClientName ?? "none");
             return new(request);

@@ -12,9 +12,6 @@ namespace Sampan.Etcd.Machine.Messages;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RequestChecks
 {
-    // Messages up to this size are parsed without counting their operations first.
-    private const int SmallTxnBytes = 4096;
-
     // The data of a key besides its name and value, as etcd estimates it for its quota.
     private const int KeyCostBytes = 256;
 
@@ -54,23 +51,8 @@ public static class RequestChecks
     public static EtcdError Check(DeleteRangeRequest delete) =>
         delete.Key.IsEmpty ? EtcdError.EmptyKey : EtcdError.None;
 
-    /// <summary>
-    /// Parses a transaction and checks it like <see cref="Check(TxnRequest, int)"/>. A transaction with far too many
-    /// operations is refused before it is parsed.
-    /// </summary>
-    public static EtcdError CheckTxn(ReadOnlySpan<byte> message, int operationsMax, out TxnRequest txn)
-    {
-        var totalMax = TotalMaxOf(operationsMax);
-        if (message.Length > SmallTxnBytes && TxnCount.Of(message, totalMax) > totalMax)
-        {
-            txn = new TxnRequest();
-            return EtcdError.TooManyOperations;
-        }
-
-        return RequestParsers.TryParse(RequestParsers.Txn, message, out txn)
-            ? Check(txn, operationsMax)
-            : EtcdError.Malformed;
-    }
+    /// <summary>Returns how many nested messages a valid transaction can have: two for each operation.</summary>
+    public static long ElementsMaxOf(int operationsMax) => 2 * TotalMaxOf(operationsMax);
 
     /// <summary>
     /// Checks a transaction from a client: its keys, whether it changes a key twice, and the number of operations. As

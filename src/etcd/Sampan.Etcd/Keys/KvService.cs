@@ -26,17 +26,21 @@ internal sealed class KvService
     }
 
     /// <summary>Binds the methods.</summary>
-    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(descriptor)
+    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(
+            descriptor, _requests.RequireCallerAsync)
         .RawUnary("Range", RangeAsync)
         .RawUnary("Put", PutAsync)
         .RawUnary("DeleteRange", DeleteRangeAsync)
         .RawUnary("Txn", TxnAsync)
+        .LimitElements(
+            "Txn",
+            RequestChecks.ElementsMaxOf(_requests.Options.TxnOperationsMax),
+            () => EtcdErrors.Of(EtcdError.TooManyOperations))
         .RawUnary("Compact", CompactAsync)
         .Build();
 
     private ValueTask<ReadOnlyMemory<byte>> RangeAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
-        _requests.RequireLeader(call);
         bytes = EtcdRanges.WithExplicitEnd(bytes);
         Require(RequestChecks.CheckRange(bytes.Span, out var isSerializable));
         return _requests.ReadAsync(EtcdQueryKind.Range, bytes, ConsistencyOf(isSerializable), call);
@@ -44,14 +48,12 @@ internal sealed class KvService
 
     private ValueTask<ReadOnlyMemory<byte>> PutAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
-        _requests.RequireLeader(call);
         Require(RequestChecks.CheckPut(bytes.Span));
         return ProposeAsync(EtcdCommandKind.Put, bytes, RequestChecks.CostOfPut(bytes.Length), call);
     }
 
     private ValueTask<ReadOnlyMemory<byte>> DeleteRangeAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
-        _requests.RequireLeader(call);
         var request = EtcdRequests.Parse(RequestParsers.DeleteRange, bytes);
         Require(RequestChecks.Check(request));
         if (!request.RangeEnd.IsEmpty)
@@ -65,8 +67,8 @@ internal sealed class KvService
 
     private ValueTask<ReadOnlyMemory<byte>> TxnAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
-        _requests.RequireLeader(call);
-        Require(RequestChecks.CheckTxn(bytes.Span, _requests.Options.TxnOperationsMax, out var txn));
+        var txn = EtcdRequests.Parse(RequestParsers.Txn, bytes);
+        Require(RequestChecks.Check(txn, _requests.Options.TxnOperationsMax));
         return RequestChecks.IsReadOnly(txn)
             ? _requests.ReadAsync(
                 EtcdQueryKind.Txn, bytes, ConsistencyOf(RequestChecks.IsSerializable(txn)), call)
@@ -75,7 +77,6 @@ internal sealed class KvService
 
     private async ValueTask<ReadOnlyMemory<byte>> CompactAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
-        _requests.RequireLeader(call);
         var request = EtcdRequests.Parse(RequestParsers.Compaction, bytes);
         var response = await ProposeAsync(EtcdCommandKind.Compaction, bytes, costBytes: 0, call)
             .ConfigureAwait(false);

@@ -37,17 +37,18 @@ internal sealed class LeaseService
     }
 
     /// <summary>Binds the methods.</summary>
-    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(descriptor)
+    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(
+            descriptor, _requests.RequireCallerAsync)
         .RawUnary("LeaseGrant", GrantAsync)
         .RawUnary("LeaseRevoke", RevokeAsync)
-        .Streaming<LeaseKeepAliveRequest, LeaseKeepAliveResponse>("LeaseKeepAlive", KeepAliveAsync)
         .Parsed("LeaseTimeToLive", LeaseTimeToLiveRequest.Parser, TimeToLiveAsync)
         .RawUnary("LeaseLeases", ListAsync)
+        .For(GrpcServiceBuilder.Anyone)
+        .Streaming<LeaseKeepAliveRequest, LeaseKeepAliveResponse>("LeaseKeepAlive", KeepAliveAsync)
         .Build();
 
     private async ValueTask<ReadOnlyMemory<byte>> GrantAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
-        _requests.RequireLeader(call);
         var request = EtcdRequests.Parse(RequestParsers.LeaseGrant, bytes);
         if (request.TTL > LeaseRecord.TtlMax)
         {
@@ -62,14 +63,12 @@ internal sealed class LeaseService
 
     private ValueTask<ReadOnlyMemory<byte>> RevokeAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
-        _requests.RequireLeader(call);
         var request = EtcdRequests.Parse(RequestParsers.LeaseRevoke, bytes);
         return _requests.ProposeAsync(EtcdCommandKind.LeaseRevoke, request.ToByteArray(), call);
     }
 
     private async ValueTask<LeaseTimeToLiveResponse> TimeToLiveAsync(LeaseTimeToLiveRequest request, GrpcCall call)
     {
-        _requests.RequireLeader(call);
         var bytes = await _requests.ReadAsync(
             EtcdQueryKind.LeaseTimeToLive, request.ToByteArray(), ReadConsistency.Linearizable, call)
             .ConfigureAwait(false);
@@ -85,11 +84,8 @@ internal sealed class LeaseService
             : new LeaseTimeToLiveResponse { Header = response.Header, ID = request.ID, TTL = -1 };
     }
 
-    private ValueTask<ReadOnlyMemory<byte>> ListAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
-    {
-        _requests.RequireLeader(call);
-        return _requests.ReadAsync(EtcdQueryKind.LeaseLeases, default, ReadConsistency.Linearizable, call);
-    }
+    private ValueTask<ReadOnlyMemory<byte>> ListAsync(ReadOnlyMemory<byte> bytes, GrpcCall call) =>
+        _requests.ReadAsync(EtcdQueryKind.LeaseLeases, default, ReadConsistency.Linearizable, call);
 
     private Task KeepAliveAsync(
         GrpcStreamReader<LeaseKeepAliveRequest> requests,

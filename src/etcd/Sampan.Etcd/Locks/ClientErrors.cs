@@ -17,16 +17,27 @@ internal static class ClientErrors
         Func<TRequest, GrpcCall, ValueTask<TResponse>> handler)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse> =>
-        builder.Parsed<TRequest, TResponse>(method, parser, async (request, call) =>
+        builder.Parsed<TRequest, TResponse>(method, parser, (request, call) => HideAsync(handler(request, call)));
+
+    /// <summary>
+    /// Checks the caller of such a method. It keeps no user, because the token can expire while the call waits.
+    /// </summary>
+    public static CallerCheck CallersOf(EtcdRequests requests) => async call =>
+    {
+        await HideAsync(requests.RequireCallerAsync(call)).ConfigureAwait(false);
+        return null;
+    };
+
+    private static async ValueTask<T> HideAsync<T>(ValueTask<T> answer)
+    {
+        try
         {
-            try
-            {
-                return await handler(request, call).ConfigureAwait(false);
-            }
-            catch (GrpcException exception) when (
-                exception.Code is GrpcStatusCode.InvalidArgument or GrpcStatusCode.NotFound)
-            {
-                throw new GrpcException(GrpcStatusCode.Unknown, exception.Message, exception);
-            }
-        });
+            return await answer.ConfigureAwait(false);
+        }
+        catch (GrpcException exception) when (
+            exception.Code is GrpcStatusCode.InvalidArgument or GrpcStatusCode.NotFound)
+        {
+            throw new GrpcException(GrpcStatusCode.Unknown, exception.Message, exception);
+        }
+    }
 }

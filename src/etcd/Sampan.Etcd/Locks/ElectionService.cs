@@ -24,12 +24,14 @@ internal sealed class ElectionService
     }
 
     /// <summary>Binds the methods.</summary>
-    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(descriptor)
+    public GrpcServiceDefinition Build(ServiceDescriptor descriptor, EtcdRequests requests) => new GrpcServiceBuilder(
+            descriptor, ClientErrors.CallersOf(requests))
         .WithoutCodes("Campaign", CampaignRequest.Parser, CampaignAsync)
         .WithoutCodes("Proclaim", ProclaimRequest.Parser, ProclaimAsync)
         .WithoutCodes("Leader", LeaderRequest.Parser, LeaderAsync)
-        .Streaming<LeaderRequest, LeaderResponse>("Observe", ObserveAsync)
         .WithoutCodes("Resign", ResignRequest.Parser, ResignAsync)
+        .For(GrpcServiceBuilder.Anyone)
+        .Streaming<LeaderRequest, LeaderResponse>("Observe", ObserveAsync)
         .Build();
 
     private async ValueTask<CampaignResponse> CampaignAsync(CampaignRequest request, GrpcCall call)

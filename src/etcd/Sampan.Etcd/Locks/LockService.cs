@@ -25,7 +25,8 @@ internal sealed class LockService
     }
 
     /// <summary>Binds the methods.</summary>
-    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(descriptor)
+    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(
+            descriptor, ClientErrors.CallersOf(_requests))
         .WithoutCodes("Lock", LockRequest.Parser, LockAsync)
         .WithoutCodes("Unlock", UnlockRequest.Parser, UnlockAsync)
         .Build();
@@ -39,7 +40,6 @@ internal sealed class LockService
 
     private async ValueTask<UnlockResponse> UnlockAsync(UnlockRequest request, GrpcCall call)
     {
-        _requests.RequireLeader(call);
         var deletion = new DeleteRangeRequest { Key = request.Key };
         var error = RequestChecks.Check(deletion);
         if (error != EtcdError.None)

@@ -39,7 +39,6 @@ internal sealed class BackupStream
     {
         await requests.ReadAsync().ConfigureAwait(false);
         _requests.RequireLeader(call);
-        _requests.Callers.RequireRoot(call);
         _requests.Callers.Audit(call, "backup", "of the etcd keys");
         if (!_open.Writer.TryWrite(true))
         {

@@ -26,11 +26,14 @@ internal sealed class MaintenanceService
     }
 
     /// <summary>Binds the methods.</summary>
-    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(descriptor)
+    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(
+            descriptor, GrpcServiceBuilder.Anyone)
+        .Parsed("Alarm", AlarmRequest.Parser, AlarmAsync)
+        .For(call => new(_requests.Callers.FindUser(call)))
         .Parsed("Status", StatusRequest.Parser, StatusAsync)
+        .For(_requests.RequireRootAsync)
         .Parsed("Hash", HashRequest.Parser, HashAsync)
         .RawUnary("HashKV", HashKvAsync)
-        .Parsed("Alarm", AlarmRequest.Parser, AlarmAsync)
         .Parsed("Defragment", DefragmentRequest.Parser, DefragmentAsync)
         .Parsed("MoveLeader", MoveLeaderRequest.Parser, MoveLeaderAsync)
         .Streaming<SnapshotRequest, SnapshotResponse>("Snapshot", _backups.SendAsync)
@@ -39,7 +42,6 @@ internal sealed class MaintenanceService
     private async ValueTask<StatusResponse> StatusAsync(StatusRequest request, GrpcCall call)
     {
         _requests.RequireLeader(call);
-        _requests.Callers.FindUser(call);
         var (own, lack) = await _requests.ReadLocalAsync(EtcdQueryKind.Status, call.Cancellation).ConfigureAwait(false);
         var response = EtcdRequests.Parse(StatusResponse.Parser, own);
         response.Header ??= _requests.BareHeader;
@@ -81,11 +83,8 @@ internal sealed class MaintenanceService
         return response;
     }
 
-    private ValueTask<ReadOnlyMemory<byte>> HashKvAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
-    {
-        _requests.Callers.RequireRoot(call);
-        return LocalAsync(EtcdQueryKind.HashKv, bytes, call);
-    }
+    private ValueTask<ReadOnlyMemory<byte>> HashKvAsync(ReadOnlyMemory<byte> bytes, GrpcCall call) =>
+        LocalAsync(EtcdQueryKind.HashKv, bytes, call);
 
     private async ValueTask<HashResponse> HashAsync(HashRequest request, GrpcCall call)
     {
@@ -153,7 +152,6 @@ internal sealed class MaintenanceService
     private async ValueTask<DefragmentResponse> DefragmentAsync(DefragmentRequest request, GrpcCall call)
     {
         _requests.RequireLeader(call);
-        _requests.Callers.RequireRoot(call);
         await _requests.FinishCompactionAsync(call.Cancellation).ConfigureAwait(false);
         return new DefragmentResponse { Header = (await OwnStatusAsync(call).ConfigureAwait(false)).Header };
     }
@@ -161,7 +159,6 @@ internal sealed class MaintenanceService
     private async ValueTask<MoveLeaderResponse> MoveLeaderAsync(MoveLeaderRequest request, GrpcCall call)
     {
         _requests.RequireLeader(call);
-        _requests.Callers.RequireRoot(call);
         if (_requests.Status is not { IsLeader: true } status)
         {
             throw EtcdErrors.NotLeader;

@@ -29,8 +29,10 @@ internal sealed class ClusterService
     }
 
     /// <summary>Binds the methods.</summary>
-    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(descriptor)
+    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(
+            descriptor, GrpcServiceBuilder.Anyone)
         .Parsed("MemberList", MemberListRequest.Parser, ListAsync)
+        .For(_requests.RequireCallerAsync)
         .Parsed("MemberAdd", MemberAddRequest.Parser, AddAsync)
         .Parsed("MemberRemove", MemberRemoveRequest.Parser, RemoveAsync)
         .Parsed("MemberUpdate", MemberUpdateRequest.Parser, UpdateAsync)

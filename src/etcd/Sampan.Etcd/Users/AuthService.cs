@@ -34,8 +34,10 @@ internal sealed class AuthService
     }
 
     /// <summary>Binds the methods.</summary>
-    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(descriptor)
+    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(
+            descriptor, GrpcServiceBuilder.Anyone)
         .Parsed("Authenticate", AuthenticateRequest.Parser, AuthenticateAsync)
+        .For(_requests.RequireCallerAsync)
         .Parsed("AuthStatus", AuthStatusRequest.Parser, StatusAsync)
         .RawUnary("AuthEnable", (_, call) => ChangeAsync(
             AuthChangeKind.Enable, UserDirectory.NewTokenKey(), "enabled authentication", call))

@@ -40,6 +40,12 @@ internal sealed class Callers
             return null;
         }
 
+        // The layer has verified the token before it read the request.
+        if (call.Caller is Caller known)
+        {
+            return known;
+        }
+
         if (call.TryGetMetadata(Token, out var token) || call.TryGetMetadata(Authorization, out token))
         {
             token = token.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? token[Bearer.Length..] : token;

@@ -40,7 +40,8 @@ internal sealed class WatchService
     }
 
     /// <summary>Binds the method.</summary>
-    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(descriptor)
+    public GrpcServiceDefinition Build(ServiceDescriptor descriptor) => new GrpcServiceBuilder(
+            descriptor, GrpcServiceBuilder.Anyone)
         .Streaming<WatchRequest, WatchResponse>("Watch", WatchAsync)
         .Build();
 

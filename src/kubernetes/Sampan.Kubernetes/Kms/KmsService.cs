@@ -14,7 +14,8 @@ internal sealed class KmsService(KeyFollower keys)
     public const string KeyAnnotation = "key.kms.sampan";
 
     /// <summary>Creates the gRPC service.</summary>
-    public GrpcServiceDefinition Build() => new GrpcServiceBuilder(KmsReflection.Descriptor.Services[0])
+    public GrpcServiceDefinition Build() => new GrpcServiceBuilder(
+            KmsReflection.Descriptor.Services[0], GrpcServiceBuilder.Anyone)
         .Unary<StatusRequest, StatusResponse>("Status", (_, _) => ValueTask.FromResult(Status()))
         .Unary<EncryptRequest, EncryptResponse>("Encrypt", (request, _) => ValueTask.FromResult(Encrypt(request)))
         .Unary<DecryptRequest, DecryptResponse>("Decrypt", DecryptAsync)

@@ -6,6 +6,7 @@ using Sampan.Wire;
 namespace Sampan.Serving;
 
 /// <summary>Passes the requests of clients to the groups of the store.</summary>
+[BindServiceMethod(typeof(GroupService), nameof(Bind))]
 internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
 {
     private readonly GroupRequests _requests = new(
@@ -16,6 +17,10 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
     {
         ReadmitAsync = store.ReadmitAsync,
     };
+
+    /// <summary>Adds the methods. gRPC calls this.</summary>
+    public static void Bind(ServiceBinderBase binder, Groups.GroupsBase service) =>
+        Groups.BindService(new LimitedBinder(binder, Groups.Descriptor), service);
 
     /// <inheritdoc/>
     public override Task<ProposeResponse> Propose(ProposeRequest request, ServerCallContext context) =>

@@ -5,9 +5,14 @@ using Sampan.Wire;
 namespace Sampan.Serving;
 
 /// <summary>Passes the requests of programs in other languages to the key-value store.</summary>
+[BindServiceMethod(typeof(KvService), nameof(Bind))]
 internal sealed class KvService(KeyValueStore store) : Kv.KvBase
 {
     private readonly KeyValueRequests _requests = new(store);
+
+    /// <summary>Adds the methods. gRPC calls this.</summary>
+    public static void Bind(ServiceBinderBase binder, Kv.KvBase service) =>
+        Kv.BindService(new LimitedBinder(binder, Kv.Descriptor), service);
 
     /// <inheritdoc/>
     public override Task<GetResponse> Get(GetRequest request, ServerCallContext context) =>

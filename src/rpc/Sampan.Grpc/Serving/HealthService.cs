@@ -6,7 +6,7 @@ namespace Sampan.Grpc.Serving;
 internal static class HealthService
 {
     public static GrpcServiceDefinition Build(GrpcHealth health) =>
-        new GrpcServiceBuilder(HealthReflection.Descriptor.Services[0])
+        new GrpcServiceBuilder(HealthReflection.Descriptor.Services[0], GrpcServiceBuilder.Anyone)
             .Unary<HealthCheckRequest, HealthCheckResponse>("Check", (request, _) => new(Check(health, request)))
             .Streaming<HealthCheckRequest, HealthCheckResponse>(
                 "Watch",

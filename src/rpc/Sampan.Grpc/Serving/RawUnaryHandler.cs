@@ -16,7 +16,7 @@ internal sealed class RawUnaryHandler : SingleHandler<ReadOnlyMemory<byte>, Read
     // This is the only copy of the body. It is necessary because the pipe reuses its memory, but the handler may keep
     // the message.
     /// <inheritdoc/>
-    protected override ReadOnlyMemory<byte> Decode(in ReadOnlySequence<byte> message) => message.ToArray();
+    protected override ReadOnlyMemory<byte> Decode(in ReadOnlySequence<byte> message) => Limit(message).ToArray();
 
     /// <inheritdoc/>
     protected override bool TryGetLarge(ReadOnlyMemory<byte> response, out ReadOnlyMemory<byte> large)

@@ -31,7 +31,7 @@ internal sealed class ReflectionService
         var reflection = new ReflectionService([.. services.Select(service => service.Descriptor), stable, alpha]);
         return
         [
-            new GrpcServiceBuilder(stable)
+            new GrpcServiceBuilder(stable, GrpcServiceBuilder.Anyone)
                 .Streaming<ServerReflectionRequest, ServerReflectionResponse>(
                     "ServerReflectionInfo",
                     async (requests, responses, _) =>
@@ -42,7 +42,7 @@ internal sealed class ReflectionService
                         }
                     })
                 .Build(),
-            new GrpcServiceBuilder(alpha)
+            new GrpcServiceBuilder(alpha, GrpcServiceBuilder.Anyone)
                 .Streaming<Alpha.ServerReflectionRequest, Alpha.ServerReflectionResponse>(
                     "ServerReflectionInfo",
                     async (requests, responses, _) =>

@@ -22,6 +22,8 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
     {
         try
         {
+            await call.CheckCallerAsync().ConfigureAwait(false);
+
             // A small body has usually arrived completely with its headers. Then nothing is awaited here.
             var request = TryRead(call, out var result) && result.IsCompleted
                 ? TakeOnly(call, result.Buffer)
@@ -104,7 +106,9 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
                 var result = await body.ReadAsync(limit.Token).ConfigureAwait(false);
                 if (result.IsCompleted)
                 {
-                    return TakeOnly(call, result.Buffer);
+                    var request = TakeOnly(call, result.Buffer);
+                    await call.CheckCallerAsync().ConfigureAwait(false);
+                    return request;
                 }
 
                 Check(call, result.Buffer);

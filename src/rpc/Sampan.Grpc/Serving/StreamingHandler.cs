@@ -12,16 +12,11 @@ internal sealed class StreamingHandler<TRequest, TResponse> : MethodHandler
     private static readonly Action<object?> _stop = state => (state as MessageReader)?.Stop();
 
     private readonly Func<GrpcStreamReader<TRequest>, GrpcStreamWriter<TResponse>, GrpcCall, Task> _handler;
-    private readonly MessageParser _parser;
 
     public StreamingHandler(
         MethodDescriptor method,
         Func<GrpcStreamReader<TRequest>, GrpcStreamWriter<TResponse>, GrpcCall, Task> handler)
-        : base(method)
-    {
-        _handler = handler;
-        _parser = method.InputType.Parser;
-    }
+        : base(method) => _handler = handler;
 
     /// <inheritdoc/>
     public override bool IsStreaming => true;
@@ -31,11 +26,12 @@ internal sealed class StreamingHandler<TRequest, TResponse> : MethodHandler
     {
         try
         {
+            await call.CheckCallerAsync().ConfigureAwait(false);
             var messages = call.OpenReader();
 
             // One registration for the whole call costs less than a token for each read.
             using var ending = call.Cancellation.UnsafeRegister(_stop, messages);
-            var reader = new GrpcStreamReader<TRequest>(messages, _parser, call);
+            var reader = new GrpcStreamReader<TRequest>(messages, this, call);
             await _handler(reader, new GrpcStreamWriter<TResponse>(call), call).ConfigureAwait(false);
             call.Complete();
         }

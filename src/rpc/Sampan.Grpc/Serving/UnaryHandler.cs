@@ -1,7 +1,6 @@
 using System.Buffers;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using Sampan.Grpc.Wire;
 
 namespace Sampan.Grpc.Serving;
 
@@ -10,14 +9,13 @@ internal sealed class UnaryHandler<TRequest, TResponse> : SingleHandler<TRequest
     where TRequest : class, IMessage
     where TResponse : class, IMessage
 {
-    private readonly MessageParser _parser;
-
     public UnaryHandler(MethodDescriptor method, Func<TRequest, GrpcCall, ValueTask<TResponse>> handler)
-        : base(method, handler) => _parser = method.InputType.Parser;
+        : base(method, handler)
+    {
+    }
 
     /// <inheritdoc/>
-    protected override TRequest Decode(in ReadOnlySequence<byte> message) =>
-        MessageFraming.Decode<TRequest>(_parser, message);
+    protected override TRequest Decode(in ReadOnlySequence<byte> message) => Parse<TRequest>(message);
 
     /// <inheritdoc/>
     protected override void Write(GrpcCall call, TResponse response) => call.WriteMessage(response);

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using Sampan.Grpc.Serving;
 
 namespace Sampan.Grpc.Wire;
 
@@ -38,7 +39,7 @@ internal abstract class MessageReader
     /// stop a read; the caller must.
     /// </summary>
     /// <remarks>A large message that is incomplete has the limits of a unary request, in bytes and in time.</remarks>
-    public async ValueTask<T?> ReadAsync<T>(MessageParser parser, GrpcCall call, CancellationToken cancellation)
+    public async ValueTask<T?> ReadAsync<T>(MethodHandler method, GrpcCall call, CancellationToken cancellation)
         where T : class, IMessage
     {
         (ByteLease? Bytes, CancellationTokenSource? Time) limits = default;
@@ -49,8 +50,13 @@ internal abstract class MessageReader
                 cancellation.ThrowIfCancellationRequested();
                 var result = await _body.ReadAsync(limits.Time?.Token ?? default).ConfigureAwait(false);
                 var bytes = result.Buffer.Length;
-                if (TryFinish<T>(result, parser, cancellation, out var message))
+                if (TryFinish<T>(result, method, cancellation, out var message))
                 {
+                    if (message is not null)
+                    {
+                        await call.CheckCallerAsync().ConfigureAwait(false);
+                    }
+
                     return message;
                 }
 
@@ -83,7 +89,7 @@ internal abstract class MessageReader
     private protected abstract bool IsEnd(in ReadOnlySequence<byte> rest);
 
     // Returns false if the message needs more bytes.
-    private bool TryFinish<T>(ReadResult result, MessageParser parser, CancellationToken cancellation, out T? decoded)
+    private bool TryFinish<T>(ReadResult result, MethodHandler method, CancellationToken cancellation, out T? decoded)
         where T : class, IMessage
     {
         decoded = null;
@@ -102,7 +108,7 @@ internal abstract class MessageReader
             if (TryTake(ref buffer, out var message))
             {
                 // Bytes after this message are not marked as examined, so that the next read returns them immediately.
-                decoded = MessageFraming.Decode<T>(parser, message);
+                decoded = method.Parse<T>(message);
                 (consumed, examined) = (buffer.Start, buffer.Start);
                 return true;
             }

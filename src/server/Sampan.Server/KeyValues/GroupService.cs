@@ -22,35 +22,32 @@ internal sealed class GroupService(
     private const int UnflushedBytesMax = 64 * 1024;
 
     /// <summary>Builds the service.</summary>
-    public GrpcServiceDefinition Build() => new GrpcServiceBuilder(GroupsReflection.Descriptor.Services[0])
+    public GrpcServiceDefinition Build() => new GrpcServiceBuilder(
+            GroupsReflection.Descriptor.Services[0], rights.RequireUserAsync)
         .Unary<ProposeRequest, ProposeResponse>("Propose", (request, call) => AnswerAsync(
             request.Group, call, group => ProposeAsync(group, request, call)))
-        .Unary<ReadRequest, ReadResponse>("Read", (request, call) => AnswerAsync(
-            request.Group,
-            call,
-            async group =>
-            {
-                await rights.CheckAsync(call, group, request.Query.Memory, isCommand: false).ConfigureAwait(false);
-                return await requests.ReadAsync(request, call.Cancellation).ConfigureAwait(false);
-            }))
+        .Unary<ReadRequest, ReadResponse>("Read", (request, call) => AnswerAsync(request.Group, call, group =>
+        {
+            rights.Check(call, group, request.Query.Memory, isCommand: false);
+            return requests.ReadAsync(request, call.Cancellation);
+        }))
         .Streaming<BatchRequest, BatchResponse>("Batch", BatchAsync)
+        .Streaming<ExportRequest, SaveResponse>("Export", ExportAsync)
+        .Unary<AddressesRequest, AddressesResponse>("Addresses", (_, call) => AnswerAsync(
+            EtcdGroup.Id.Value,
+            call,
+            async _ => new AddressesResponse
+            {
+                Urls = { await etcd.ReadClientUrlsAsync(call.Cancellation).ConfigureAwait(false) },
+            }))
+        .For(rights.RequireRootAsync)
         .Unary<StatusRequest, StatusResponse>("Status", (request, call) => AnswerAsync(
-            request.Group,
-            call,
-            async _ =>
-            {
-                await rights.RequireRootAsync(call).ConfigureAwait(false);
-                return await requests.DescribeAsync(request, call.Cancellation).ConfigureAwait(false);
-            }))
-        .Unary<ChangeRequest, ChangeResponse>("Change", (request, call) => AnswerAsync(
-            request.Group,
-            call,
-            async group =>
-            {
-                await rights.RequireRootAsync(call).ConfigureAwait(false);
-                RequireOther(group, "sampan member");
-                return await requests.ChangeAsync(request, call.Cancellation).ConfigureAwait(false);
-            }))
+            request.Group, call, _ => requests.DescribeAsync(request, call.Cancellation)))
+        .Unary<ChangeRequest, ChangeResponse>("Change", (request, call) => AnswerAsync(request.Group, call, group =>
+        {
+            RequireOther(group, "sampan member");
+            return requests.ChangeAsync(request, call.Cancellation);
+        }))
         .Streaming<SaveRequest, SaveResponse>("Save", async (messages, responses, call) =>
         {
             var request = await messages.ReadAsync().ConfigureAwait(false) ?? new SaveRequest();
@@ -59,26 +56,14 @@ internal sealed class GroupService(
                 call,
                 async group =>
                 {
-                    await rights.RequireRootAsync(call).ConfigureAwait(false);
                     RequireOther(group, "sampan snapshot save");
                     RefuseQueue(group);
-                    var subject = request.Group == 0 ? "of the cluster" : $"of group {group}";
-                    await rights.AuditAsync(call, "backup", subject).ConfigureAwait(false);
+                    rights.Audit(call, "backup", request.Group == 0 ? "of the cluster" : $"of group {group}");
                     await requests.SaveAsync(
                         request, part => responses.WriteAsync(part).AsTask(), call.Cancellation).ConfigureAwait(false);
                     return true;
                 }).ConfigureAwait(false);
         })
-        .Streaming<ExportRequest, SaveResponse>("Export", ExportAsync)
-        .Unary<AddressesRequest, AddressesResponse>("Addresses", (_, call) => AnswerAsync(
-            EtcdGroup.Id.Value,
-            call,
-            async _ =>
-            {
-                await rights.FindLimitedAsync(call).ConfigureAwait(false);
-                var urls = await etcd.ReadClientUrlsAsync(call.Cancellation).ConfigureAwait(false);
-                return new AddressesResponse { Urls = { urls } };
-            }))
         .Build();
 
     /// <summary>Returns the end of a failed call, with more trailers.</summary>
@@ -129,20 +114,23 @@ internal sealed class GroupService(
 
     private async Task<ProposeResponse> ProposeAsync(GroupId group, ProposeRequest request, GrpcCall call)
     {
-        var user = await rights.CheckAsync(call, group, request.Command.Memory, isCommand: true).ConfigureAwait(false);
+        var user = rights.Check(call, group, request.Command.Memory, isCommand: true);
         var cipher = await sessions.FindCipherAsync(user, call.Cancellation).ConfigureAwait(false);
         request.Command = cipher?.Decrypt(request.Group, request.Command) ?? request.Command;
-        await AuditAsync(call, user, group, request.Command.Memory).ConfigureAwait(false);
+        Audit(call, user, group, request.Command.Memory);
         var response = await requests.ProposeAsync(request, call.Cancellation).ConfigureAwait(false);
         response.Result = cipher?.Encrypt(request.Group, response.Result) ?? response.Result;
         return response;
     }
 
-    private ValueTask AuditAsync(GrpcCall call, AuthUser? user, GroupId group, ReadOnlyMemory<byte> command) =>
-        AuditedCommand.Of(group, command, catalog) is { } audited
-        && rights.ObjectionTo(user, group, command, isCommand: true) is null
-            ? rights.AuditAsync(call, audited.Kind, audited.Subject, audited.IsFrequent)
-            : ValueTask.CompletedTask;
+    private void Audit(GrpcCall call, AuthUser? user, GroupId group, ReadOnlyMemory<byte> command)
+    {
+        if (AuditedCommand.Of(group, command, catalog) is { } audited
+            && rights.ObjectionTo(user, group, command, isCommand: true) is null)
+        {
+            rights.Audit(call, audited.Kind, audited.Subject, audited.IsFrequent);
+        }
+    }
 
     private async Task ExportAsync(
         GrpcStreamReader<ExportRequest> messages, GrpcStreamWriter<SaveResponse> responses, GrpcCall call)
@@ -154,7 +142,7 @@ internal sealed class GroupService(
             async _ =>
             {
                 var keys = new RequestedKeys(KeyRange.Prefix(request.Prefix.Memory), IsWrite: false);
-                await rights.CheckAsync(call, [keys]).ConfigureAwait(false);
+                rights.Check(call, [keys]);
                 await requests.ExportAsync(request, part => responses.WriteAsync(part).AsTask(), call.Cancellation)
                     .ConfigureAwait(false);
                 return true;
@@ -165,7 +153,7 @@ internal sealed class GroupService(
         GrpcStreamReader<BatchRequest> messages, GrpcStreamWriter<BatchResponse> responses, GrpcCall call)
     {
         var request = await messages.ReadAsync().ConfigureAwait(false) ?? new BatchRequest();
-        var user = await rights.FindLimitedAsync(call).ConfigureAwait(false);
+        var user = KeyRights.LimitedUserOf(call);
         try
         {
             var commands = request.Items.Where(item => !item.IsQuery);
@@ -174,7 +162,7 @@ internal sealed class GroupService(
             foreach (var item in commands)
             {
                 item.Request = cipher?.Decrypt(item.Group, item.Request) ?? item.Request;
-                await AuditAsync(call, user, new GroupId(item.Group), item.Request.Memory).ConfigureAwait(false);
+                Audit(call, user, new GroupId(item.Group), item.Request.Memory);
             }
 
             await requests.BatchAsync(

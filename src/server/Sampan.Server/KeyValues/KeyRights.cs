@@ -25,7 +25,7 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
     // revisions to the time in microseconds, so this limit leaves room for them, and rises faster than any revision.
     private ulong RevisionMax => 2 * (ulong)Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds()) * 1000;
 
-    /// <summary>Returns why a user of <see cref="FindLimitedAsync"/> may not send a request; null if it may.</summary>
+    /// <summary>Returns why a user of <see cref="LimitedUserOf"/> may not send a request; null if it may.</summary>
     public string? ObjectionTo(AuthUser? user, GroupId group, ReadOnlyMemory<byte> request, bool isCommand) =>
         user is null ? null
         : !KeyValuePart.Has(group) ? NeedsRoot
@@ -33,39 +33,40 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
         : RequestedKeys.Of(group, request, isCommand) is null ? NeedsRoot
         : $"{NeedsRoot}, because the write has a revision above {RevisionMax}";
 
-    /// <summary>Returns the user of a call; null if the caller may do everything.</summary>
-    public async ValueTask<AuthUser?> FindLimitedAsync(GrpcCall call) =>
-        await users.FindAsync(call).ConfigureAwait(false) is { IsRoot: false } user ? user : null;
+    /// <summary>Returns the user of a checked call; null if the caller may do everything.</summary>
+    public static AuthUser? LimitedUserOf(GrpcCall call) =>
+        call.Caller is AuthUser { IsRoot: false } user ? user : null;
 
-    /// <summary>Refuses a user without the role <c>root</c>.</summary>
-    public async ValueTask RequireRootAsync(GrpcCall call)
+    /// <summary>The <see cref="CallerCheck"/> of methods that need a user.</summary>
+    public async ValueTask<object?> RequireUserAsync(GrpcCall call) =>
+        await users.FindAsync(call).ConfigureAwait(false);
+
+    /// <summary>The <see cref="CallerCheck"/> of methods that need the role <c>root</c>.</summary>
+    public async ValueTask<object?> RequireRootAsync(GrpcCall call)
     {
-        var user = await FindLimitedAsync(call).ConfigureAwait(false);
-        Refuse(call, user, user is null ? null : NeedsRoot);
+        var user = await users.FindAsync(call).ConfigureAwait(false);
+        Refuse(call, user, user is { IsRoot: false } ? NeedsRoot : null);
+        return user;
     }
 
-    /// <summary>Checks a request to a group, and returns the user of <see cref="FindLimitedAsync"/>.</summary>
-    public async ValueTask<AuthUser?> CheckAsync(
-        GrpcCall call, GroupId group, ReadOnlyMemory<byte> request, bool isCommand)
+    /// <summary>Checks a request to a group, and returns the user of <see cref="LimitedUserOf"/>.</summary>
+    public AuthUser? Check(GrpcCall call, GroupId group, ReadOnlyMemory<byte> request, bool isCommand)
     {
-        var user = await FindLimitedAsync(call).ConfigureAwait(false);
+        var user = LimitedUserOf(call);
         Refuse(call, user, ObjectionTo(user, group, request, isCommand));
         return user;
     }
 
     /// <summary>Refuses a user who may not use all these keys.</summary>
-    public async ValueTask CheckAsync(GrpcCall call, IEnumerable<RequestedKeys> keys)
+    public void Check(GrpcCall call, IEnumerable<RequestedKeys> keys)
     {
-        var user = await FindLimitedAsync(call).ConfigureAwait(false);
+        var user = LimitedUserOf(call);
         Refuse(call, user, user is null ? null : ObjectionTo(user, keys));
     }
 
     /// <summary>Writes a request to the audit log.</summary>
-    public async ValueTask AuditAsync(GrpcCall call, string kind, string subject, bool isFrequent = false)
-    {
-        var user = await users.FindAsync(call).ConfigureAwait(false);
-        users.Audit.Requested(user?.Name, call.Peer, kind, subject, isFrequent);
-    }
+    public void Audit(GrpcCall call, string kind, string subject, bool isFrequent = false) =>
+        users.Audit.Requested((call.Caller as AuthUser)?.Name, call.Peer, kind, subject, isFrequent);
 
     /// <summary>Writes a denial to the audit log if there is an objection, and returns the objection.</summary>
     public string? AuditDenial(GrpcCall call, AuthUser? user, string? objection)

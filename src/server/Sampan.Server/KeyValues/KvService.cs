@@ -11,7 +11,8 @@ namespace Sampan.Server.KeyValues;
 internal sealed class KvService(KeyValueRequests requests, KeyRights rights)
 {
     /// <summary>Builds the service.</summary>
-    public GrpcServiceDefinition Build() => new GrpcServiceBuilder(KvReflection.Descriptor.Services[0])
+    public GrpcServiceDefinition Build() => new GrpcServiceBuilder(
+            KvReflection.Descriptor.Services[0], rights.RequireUserAsync)
         .Unary<GetRequest, GetResponse>("Get", (request, call) => AnswerAsync(
             call, [new(KeyRange.Of(request.Key.Span), IsWrite: false)], ended => requests.GetAsync(request, ended)))
         .Unary<ScanRequest, ScanResponse>("Scan", (request, call) => AnswerAsync(
@@ -39,7 +40,7 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights)
     private async ValueTask<TResponse> AnswerAsync<TResponse>(
         GrpcCall call, IEnumerable<RequestedKeys> keys, Func<CancellationToken, Task<TResponse>> answer)
     {
-        await rights.CheckAsync(call, keys).ConfigureAwait(false);
+        rights.Check(call, keys);
         try
         {
             return await answer(call.Cancellation).ConfigureAwait(false);

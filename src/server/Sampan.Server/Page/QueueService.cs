@@ -1,3 +1,4 @@
+using Sampan.Etcd.Machine.Users;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
 using Sampan.Model;
@@ -28,7 +29,8 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         .Select(method => KeyValuePair.Create($"/v3/page/queue/{method.Name}", $"sampan.page.Queue/{method.Name}"));
 
     /// <summary>Builds the service.</summary>
-    public GrpcServiceDefinition Build() => new GrpcServiceBuilder(QueuePageReflection.Descriptor.Services[0])
+    public GrpcServiceDefinition Build() => new GrpcServiceBuilder(
+            QueuePageReflection.Descriptor.Services[0], call => AnswerAsync(FindUserAsync(call)))
         .Unary<FindRequest, FindResponse>("Find", (request, call) => AnswerAsync(FindAsync(request, call)))
         .Unary<RemoveRequest, Done>("Remove", (request, call) => AnswerAsync(RemoveAsync(request, call)))
         .Unary<GroupRequest, GroupResponse>("Describe", (request, call) => AnswerAsync(DescribeAsync(request, call)))
@@ -53,7 +55,7 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
 
     private async Task<FindResponse> FindAsync(FindRequest request, GrpcCall call)
     {
-        await RequireAsync(call, rights => rights.MayReceive(request.Topic)).ConfigureAwait(false);
+        Require(call, rights => rights.MayReceive(request.Topic));
         var (regions, now) = (new Regions(queue, call.Cancellation), queue.Time.GetUtcNow());
         var search = new MessageSearch(regions, await ReadTopicAsync(request.Topic, call).ConfigureAwait(false))
         {
@@ -93,10 +95,9 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         var target = DeadLetters.IsTopic(name)
             ? name[..^DeadLetters.Suffix.Length] + DeadLetters.RetrySuffix
             : throw new CommandException($"The name of a topic with dead letters ends with {DeadLetters.Suffix}");
-        var user = await RequireAsync(
+        var user = Require(
             call,
-            rights => rights.MayReceive(name) && rights.MayChange(name) && (!request.Retry || rights.MaySend(target)))
-            .ConfigureAwait(false);
+            rights => rights.MayReceive(name) && rights.MayChange(name) && (!request.Retry || rights.MaySend(target)));
         var dead = await ReadTopicAsync(name, call).ConfigureAwait(false);
         var retry = request.Retry ? await ReadTopicAsync(target, call).ConfigureAwait(false) : null;
         var subject = $"of {name} with the ID {PlainText.Name(request.Id)}{(request.Retry ? ", for a retry" : null)}";
@@ -110,8 +111,7 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
 
     private async Task<GroupResponse> DescribeAsync(GroupRequest request, GrpcCall call)
     {
-        await RequireAsync(call, rights => rights.MaySeeGroup(request.Group) && rights.MaySee(request.Topic))
-            .ConfigureAwait(false);
+        Require(call, rights => rights.MaySeeGroup(request.Group) && rights.MaySee(request.Topic));
         var topic = await ReadTopicAsync(request.Topic, call).ConfigureAwait(false);
         var group = await ReadGroupAsync(request.Group, call).ConfigureAwait(false);
         var offsets = group.Topics.Where(one => string.Equals(one.Topic, topic.Name, StringComparison.Ordinal))
@@ -138,9 +138,7 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
 
     private async Task<Done> ResetAsync(GroupRequest request, GrpcCall call)
     {
-        var user = await RequireAsync(
-            call, rights => rights.MayUseGroup(request.Group) && rights.MayReceive(request.Topic))
-            .ConfigureAwait(false);
+        var user = Require(call, rights => rights.MayUseGroup(request.Group) && rights.MayReceive(request.Topic));
         var topic = await ReadTopicAsync(request.Topic, call).ConfigureAwait(false);
         var group = await ReadGroupAsync(request.Group, call).ConfigureAwait(false);
         var position = new ResetPosition("The position", request.To, queue.Time.GetUtcNow());
@@ -159,12 +157,17 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         return new Done();
     }
 
-    // Returns the name of the user, if the cluster has users.
-    private async Task<string?> RequireAsync(GrpcCall call, Func<KafkaRights, bool> isPermitted)
+    private async Task<object?> FindUserAsync(GrpcCall call)
     {
         // A member that has just started may not have applied the entry that enabled the users.
         await catchUp(call.Cancellation).ConfigureAwait(false);
-        var user = await users.FindAsync(call).ConfigureAwait(false);
+        return await users.FindAsync(call).ConfigureAwait(false);
+    }
+
+    // Returns the name of the user, if the cluster has users.
+    private string? Require(GrpcCall call, Func<KafkaRights, bool> isPermitted)
+    {
+        var user = call.Caller as AuthUser;
         if (user is null || (KafkaUsers.RightsOf(user) is var rights && isPermitted(rights)))
         {
             return user?.Name;

@@ -60,9 +60,9 @@ public sealed class TxnBoundsTests
             txn.Compare.Add(All(CompareTarget.Mod, CompareResult.Greater));
         }
 
-        Assert.Equal(EtcdError.None, RequestChecks.CheckTxn(txn.ToByteArray(), operationsMax, out _));
+        Assert.Equal(EtcdError.None, RequestChecks.Check(txn, operationsMax));
         txn.Failure.Add(Put("one more"));
-        Assert.Equal(EtcdError.TooManyOperations, RequestChecks.CheckTxn(txn.ToByteArray(), operationsMax, out _));
+        Assert.Equal(EtcdError.TooManyOperations, RequestChecks.Check(txn, operationsMax));
     }
 
     [Fact]

@@ -62,7 +62,7 @@ internal sealed class ParrotServer : IAsyncDisposable
             .ConfigureKestrel(kestrel =>
                 kestrel.ListenGrpc(new IPEndPoint(IPAddress.Loopback, 0), kestrelOptions, clock));
         var application = builder.Build();
-        var parrot = new GrpcServiceBuilder(Parrot);
+        var parrot = new GrpcServiceBuilder(Parrot, GrpcServiceBuilder.Anyone);
         bind(parrot);
         var service = parrot.Build();
         built?.Invoke(service);

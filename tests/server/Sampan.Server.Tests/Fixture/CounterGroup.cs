@@ -36,7 +36,7 @@ internal sealed class CounterGroup
             var client = new GroupClient(_id, groups, _requestTimeout, new BootTimeProvider());
             return
             [
-                new GrpcServiceBuilder(Descriptor()).RawUnary(
+                new GrpcServiceBuilder(Descriptor(), GrpcServiceBuilder.Anyone).RawUnary(
                     "Add",
                     async (number, call) => (await client.ProposeAsync(number, call.Cancellation)).Result).Build(),
             ];

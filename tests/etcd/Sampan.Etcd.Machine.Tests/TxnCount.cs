@@ -1,7 +1,7 @@
 using Sampan.Etcd.Machine.Messages;
 using Sampan.Protocol.Etcd;
 
-namespace Sampan.Etcd.Machine.Keys;
+namespace Sampan.Etcd.Machine.Tests;
 
 /// <summary>
 /// Counts the compares and operations of a transaction, including nested ones, without parsing it. Two bytes are enough
