@@ -57,7 +57,8 @@ users:
   # The user of each service, with its options for `sampan grant`, such as `orders: [--send=payments]`.
   # The chart only adds users and permissions. To remove them, use etcdctl.
   services: {}
-  # Or a secret that has the password of each user, with the user's name as its key. Members apply its changes.
+  # Or a secret that has the password of each user, with the user's name as its key. Members apply its changes,
+  # and ignore its other keys.
   existingSecret: ""
 
 queue:

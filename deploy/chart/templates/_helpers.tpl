@@ -48,34 +48,28 @@ metadata:
 {{ .Values.tls.existingSecret | default (print (include "sampan.name" .) "-tls") }}
 {{- end }}
 
-{{/* Takes the context and a user. Returns the secret and the key with the password. */}}
+{{/*
+The secret with the password of each user, from which all pods read theirs. A tool that renders the chart without access
+to the cluster cannot copy generated passwords into it, and must not replace them. The name is then empty.
+*/}}
+{{- define "sampan.passwords" -}}
+{{- if .Values.users.existingSecret }}{{ .Values.users.existingSecret }}
+{{- else if lookup "v1" "Secret" .Release.Namespace "" }}{{ include "sampan.name" . }}-passwords
+{{- end }}
+{{- end }}
+
+{{/* Takes the context and a user. Returns the source of a projected volume with only the password of that user. */}}
 {{- define "sampan.password" -}}
-{{- $ := first . }}
-{{- if $.Values.users.existingSecret -}}
-{name: {{ $.Values.users.existingSecret | quote }}, key: {{ last . | quote }}}
+{{- with include "sampan.passwords" (first .) -}}
+secret: {name: {{ quote . }}, items: [{key: {{ last $ | quote }}, path: {{ last $ | quote }}}]}
 {{- else -}}
-{name: {{ include "sampan.name" $ }}-user-{{ last . }}, key: password}
+secret: {name: {{ include "sampan.name" (first .) }}-user-{{ last . }}, items: [{key: password, path: {{ last . | quote }}}]}
 {{- end }}
 {{- end }}
 
 {{/* The users, each with its options for `sampan grant`. */}}
 {{- define "sampan.services" -}}
 {{ merge (dict "pods" list) .Values.users.services | toJson }}
-{{- end }}
-
-{{/* The generated passwords in Base64, by user. Each call in one rendering returns the same ones. */}}
-{{- define "sampan.generated" -}}
-{{- if not (hasKey .Values "generatedPasswords") }}
-  {{- $all := dict }}
-  {{- if and .Values.users.enabled (not .Values.users.existingSecret) }}
-    {{- range concat (list "root" "pods") (keys .Values.users.services) }}
-      {{- $stored := lookup "v1" "Secret" $.Release.Namespace (print (include "sampan.name" $) "-user-" .) }}
-      {{- $_ := set $all . (($stored.data).password | default (randAlphaNum 32 | b64enc)) }}
-    {{- end }}
-  {{- end }}
-  {{- $_ := set .Values "generatedPasswords" $all }}
-{{- end }}
-{{- toJson .Values.generatedPasswords }}
 {{- end }}
 
 {{/* Takes the context and the text of a pod template, and applies podPatch. */}}
@@ -116,8 +110,8 @@ env:
   - {{ toJson . }}
   {{- end }}
   {{- if and $.Values.users.enabled (last .) }}
-  - {name: PASSWORD, valueFrom: {secretKeyRef: {{ include "sampan.password" . }} }}
-  - {name: ETCDCTL_USER, value: "{{ last . }}:$(PASSWORD)"}
+  - {name: ETCDCTL_USER, value: {{ last . }}}
+  - {name: SAMPAN_USERS_DIR, value: /run/sampan/users}
   {{- end }}
 {{- end }}
 
@@ -131,15 +125,23 @@ volumeMounts:
   {{- if (first .).Values.tls.enabled }}
   - {name: tls, mountPath: /run/sampan/tls}
   {{- end }}
+  {{- if (first .).Values.users.enabled }}
+  - {name: users, mountPath: /run/sampan/users}
+  {{- end }}
 {{- end }}
 
-{{/* The pod of a client, which gets the CA but not the members' key. It ends with volumes. */}}
+{{/* Takes the context and the user of a client, which gets only its password and the CA. It ends with volumes. */}}
 {{- define "sampan.clientPod" -}}
-{{ include "sampan.pod" . }}
+{{- $ := first . -}}
+{{ include "sampan.pod" $ }}
 volumes:
-  {{- if .Values.tls.enabled }}
+  {{- if $.Values.tls.enabled }}
   - name: tls
-    secret: {secretName: {{ include "sampan.tlsSecret" . }}, items: [{key: ca.crt, path: ca.crt}]}
+    secret: {secretName: {{ include "sampan.tlsSecret" $ }}, items: [{key: ca.crt, path: ca.crt}]}
+  {{- end }}
+  {{- if $.Values.users.enabled }}
+  - name: users
+    projected: {defaultMode: 0440, sources: [{ {{ include "sampan.password" . }} }]}
   {{- end }}
 {{- end }}
 
@@ -165,6 +167,9 @@ one cannot reach the members that an upgrade has not replaced.
 resources: {{ toJson .Values.resources }}
 volumeMounts:
   - {name: data, mountPath: /var/lib/sampan}
+  {{- if .Values.users.enabled }}
+  - {name: users, mountPath: /run/sampan/users}
+  {{- end }}
 {{- end }}
 
 {{/* Takes settings, and returns them as flags. */}}
@@ -187,9 +192,6 @@ initial-cluster: {{ range until (int .Values.members) -}}
   {{ if . }},{{ end }}{{ include "sampan.name" $ }}-{{ . }}={{ $scheme }}://{{ include "sampan.name" $ }}-{{ . }}.{{ $domain }}:2380
 {{- end }}
 alarm-file: /run/sampan/alarms/alarms.json
-{{- if .Values.users.enabled }}
-users-dir: /run/sampan/users
-{{- end }}
 {{- if .Values.backup.claim }}
 {{- $minutes := mul (regexFind "^[0-9]+" .Values.backup.alarmAfter) (get (dict "m" 1 "h" 60 "d" 1440) (trunc -1 .Values.backup.alarmAfter)) }}
 first-backup-within: {{ min $minutes 43200 }}m

@@ -2,9 +2,6 @@
 {{- define "sampan.memberPod" -}}
 metadata:
   labels: { {{ include "sampan.memberLabels" . }} }
-  annotations:
-    # The kubelet does not update the files of an immutable secret that was deleted and generated again.
-    sampan/passwords: {{ include "sampan.generated" . | sha256sum | quote }}
 spec:
   {{- include "sampan.pod" . | nindent 2 }}
   automountServiceAccountToken: false
@@ -44,9 +41,6 @@ spec:
         {{- include "sampan.flags" .Values.settings | nindent 8 }}
       {{- include "sampan.member" . | nindent 6 }}
         - {name: alarms, mountPath: /run/sampan/alarms}
-        {{- if .Values.users.enabled }}
-        - {name: users, mountPath: /run/sampan/users}
-        {{- end }}
         {{- if .Values.tls.enabled }}
         - {name: tls, mountPath: /run/sampan/tls}
         {{- end }}
@@ -78,11 +72,15 @@ spec:
       projected:
         defaultMode: 0440
         sources:
-          - configMap: {name: {{ include "sampan.name" . }}-grants}
+          {{- with include "sampan.passwords" . }}
+          # No user is named here, so running pods receive a new one.
+          - secret: {name: {{ quote . }}}
+          {{- else }}
           {{- range append (include "sampan.services" . | fromJson | keys | sortAlpha) "root" }}
-          {{- $secret := include "sampan.password" (list $ .) | fromYaml }}
-          - secret: {name: {{ quote $secret.name }}, items: [{key: {{ quote $secret.key }}, path: {{ quote . }}}]}
+          - {{ include "sampan.password" (list $ .) }}
           {{- end }}
+          {{- end }}
+          - configMap: {name: {{ include "sampan.name" . }}-grants}
     {{- end }}
     - name: alarms
       secret: {secretName: {{ .Values.alarms.existingSecret | default (print (include "sampan.name" .) "-alarms") }}, defaultMode: 0440}

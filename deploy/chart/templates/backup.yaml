@@ -20,7 +20,7 @@ metadata:
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false
-  {{- include "sampan.clientPod" . | nindent 2 }}
+  {{- include "sampan.clientPod" (list . "root") | nindent 2 }}
     - name: backups
       persistentVolumeClaim: {claimName: {{ .Values.backup.claim }}}
   containers:

@@ -19,6 +19,12 @@
   {{- end }}
 {{- end }}
 
+{{- $tag := toString .Values.image.tag }}
+{{- if and .Values.users.enabled (regexMatch `^0[.][0-3][.][0-9]+$` $tag) (ne $tag .Chart.AppVersion) }}
+  {{- fail (printf "image.tag is %s, whose commands cannot read the passwords of this chart; use %s, or the chart of that version."
+    $tag .Chart.AppVersion) }}
+{{- end }}
+
 {{- range keys .Values.users.services }}
   {{- if or (has . (list "root" "pods")) (not (regexMatch "^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$" .)) }}
     {{- fail (printf "users.services has '%s'; a name has a to z, 0 to 9 and hyphens, and is not root or pods." .) }}
@@ -55,7 +61,7 @@
 
 {{- $own := keys (include "sampan.settings" . | fromYaml) }}
 {{- $ofPods := list "name" "data-dir" "advertise-client-urls" "initial-advertise-peer-urls" "initial-cluster-state" }}
-{{- range concat $own $ofPods }}
+{{- range concat $own $ofPods (ternary (list "users-dir") list .Values.users.enabled) }}
   {{- if hasKey $.Values.settings . }}
     {{- fail (printf "settings has '%s', which the chart sets itself; leave it out." .) }}
   {{- end }}

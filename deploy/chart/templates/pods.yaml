@@ -49,7 +49,7 @@ metadata:
   labels: { {{ include "sampan.labels" . }}, app.kubernetes.io/component: pods }
 spec:
   serviceAccountName: {{ include "sampan.name" . }}-pods
-  {{- include "sampan.clientPod" . | nindent 2 }}
+  {{- include "sampan.clientPod" (list . "pods") | nindent 2 }}
   containers:
     - name: sampan
       args:

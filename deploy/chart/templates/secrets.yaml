@@ -11,14 +11,27 @@ data:
   alarms.json: {{ .Values.alarms.receivers | default dict | toJson | b64enc }}
 {{- end }}
 
-{{- range $user, $password := include "sampan.generated" . | fromJson }}
+{{- $users := append (include "sampan.services" . | fromJson | keys | sortAlpha) "root" }}
+{{- if and .Values.users.enabled (not .Values.users.existingSecret) }}
+{{- $passwords := dict }}
+{{- range $users }}
+{{- $stored := lookup "v1" "Secret" $.Release.Namespace (print (include "sampan.name" $) "-user-" .) }}
+{{- $_ := set $passwords . (($stored.data).password | default (randAlphaNum 32 | b64enc)) }}
 ---
 apiVersion: v1
 kind: Secret
-{{ include "sampan.metadata" (list $ (print "-user-" $user)) }}
+{{ include "sampan.metadata" (list $ (print "-user-" .)) }}
   annotations: {helm.sh/resource-policy: keep}
 immutable: true
-data: {password: {{ quote $password }}}
+data: {password: {{ get $passwords . | quote }}}
+{{- end }}
+{{- if include "sampan.passwords" . }}
+---
+apiVersion: v1
+kind: Secret
+{{ include "sampan.metadata" (list . "-passwords") }}
+data: {{ toJson $passwords }}
+{{- end }}
 {{- end }}
 
 {{- if .Values.users.enabled }}
@@ -27,6 +40,8 @@ apiVersion: v1
 kind: ConfigMap
 {{ include "sampan.metadata" (list . "-grants") }}
 data:
+  # Members ignore other keys of users.existingSecret.
+  .users: {{ join " " $users | quote }}
   {{- range $user, $options := include "sampan.services" . | fromJson }}
   {{ $user }}.grant: {{ join "\n" $options | toJson }}
   {{- end }}

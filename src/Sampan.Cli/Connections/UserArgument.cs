@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Sampan.Protocol.Etcd;
+using Sampan.Server.Users;
 
 namespace Sampan.Cli.Connections;
 
@@ -12,11 +13,12 @@ internal sealed class UserArgument
     /// <summary>How to give a user, for error messages.</summary>
     public const string HowToGive = $"give --user name:password, or set {Variable}";
 
-    private const string Variable = "ETCDCTL_USER";
+    private const string Variable = "ETCDCTL_USER", FolderVariable = "SAMPAN_USERS_DIR";
 
     private readonly Option<string?> _user = new("--user")
     {
-        Description = $"The user and password, if the cluster requires them. Can also be set with {Variable}.",
+        Description = $"The user and password, if the cluster requires them. Can also be set with {Variable}. "
+            + $"With {FolderVariable}, the name is enough.",
         HelpName = "name:password",
         Recursive = true,
     };
@@ -37,9 +39,7 @@ internal sealed class UserArgument
     {
         var given = parsed.GetValue(_user)
             ?? (usesVariable ? Environment.GetEnvironmentVariable(Variable) : null) ?? string.Empty;
-        return given.IndexOf(':', StringComparison.Ordinal) is > 0 and var colon
-            ? (given[..colon], given[(colon + 1)..])
-            : null;
+        return Read(given);
     }
 
     /// <summary>Logs in, if a user is given. Returns the metadata for further calls.</summary>
@@ -63,11 +63,29 @@ internal sealed class UserArgument
         return headers;
     }
 
+    private static (string Name, string Password)? Read(string given) => given.Split(':', 2) switch
+    {
+        [not "" and var name, var password] => (name, password),
+        [not "" and var name] when Environment.GetEnvironmentVariable(FolderVariable) is [_, ..] folder =>
+            (name, UserFiles.ReadPassword(folder, name)),
+        _ => null,
+    };
+
     private void Check(CommandResult parsed)
     {
-        if (parsed.GetValue(_user) is { } user && user.IndexOf(':', StringComparison.Ordinal) <= 0)
+        var option = parsed.GetValue(_user);
+        try
         {
-            parsed.AddError("--user must be a name, a colon and a password.");
+            if (Read(option ?? Environment.GetEnvironmentVariable(Variable) ?? string.Empty) is null
+                && option is not null)
+            {
+                parsed.AddError("--user must be a name, a colon and a password.");
+            }
+        }
+        catch (InvalidDataException)
+        {
+            // The reason would quote the name, which can be a mistyped password.
+            parsed.AddError($"The user has no password, and {FolderVariable} has no readable file with one.");
         }
     }
 }

@@ -92,7 +92,7 @@ internal sealed class Administrator(World world)
     public void AwaitSafeToStop(Node node) => Cluster.Do($"stop {node.Name} safely", async member =>
     {
         var (status, text) = await new ClusterEndpoints(member.Core.Cluster, member.Core.Regions, node.Id)
-            .CheckStopAsync(null, default);
+            .CheckStopAsync(null, [], default);
         RefusedException.Unless(status == 200, text);
     });
 

@@ -138,6 +138,16 @@ public sealed class UserFilesTests : IDisposable
         Assert.Equal(["orders", "root"], UserFiles.ReadPasswords(Users).Select(user => user.Name));
     }
 
+    [Fact]
+    public void A_list_hides_the_other_keys_of_a_secret()
+    {
+        Write(".users", "orders root");
+        Array.ForEach(["alarms.json", "billing", "billing.grant"], name => Write(name, "{\n}"));
+
+        Assert.Equal([("orders", "second"), ("root", "first")], UserFiles.ReadPasswords(Users));
+        Assert.Equal("orders", Assert.Single(UserFiles.ReadGrants(Users, ["orders"])).User);
+    }
+
     private static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(
         TestStore store, Metadata? user)
     {

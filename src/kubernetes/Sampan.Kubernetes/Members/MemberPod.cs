@@ -11,24 +11,39 @@ namespace Sampan.Kubernetes.Members;
 /// <param name="IsReady">Whether it passes its readiness probe.</param>
 internal sealed record MemberPod(string Name, string Uid, bool IsOutdated, bool IsStarted, bool IsReady)
 {
+    private static readonly (string Volume, string Code)[] _fileProblems =
+        [("tls", "certificate_unusable"), ("alarms", "receivers_unusable")];
+
     /// <summary>Its IP address.</summary>
     public string Address { get; init; } = string.Empty;
 
-    /// <summary>Reads a pod, which can be missing. The revision is that of the present template.</summary>
-    public static MemberPod Of(string name, JsonElement pod, string revision)
+    /// <summary>The codes of problems that end with this pod, because the template mounts another secret.</summary>
+    public IReadOnlyList<string> Cured { get; init; } = [];
+
+    /// <summary>Reads a pod of a StatefulSet. The pod can be missing.</summary>
+    public static MemberPod Of(string name, JsonElement pod, JsonElement set)
     {
+        var template = set.At("spec").At("template");
         var (metadata, status) = (pod.At("metadata"), pod.At("status"));
         var uid = metadata.Has("deletionTimestamp") ? string.Empty : metadata.Text("uid");
         var own = metadata.At("labels").Text("controller-revision-hash");
         return uid.Length == 0 ? new(name, uid, IsOutdated: false, IsStarted: false, IsReady: false) : new(
             name,
             uid,
-            IsOutdated: !string.Equals(own, revision, StringComparison.Ordinal),
+            IsOutdated: !string.Equals(own, set.At("status").Text("updateRevision"), StringComparison.Ordinal),
             IsStarted: status.Items("containerStatuses")
                 .Any(one => one.Text("name") is "sampan" && one.IsTrue("started")),
             IsReady: status.Items("conditions").Any(one => one.Text("type") is "Ready" && one.Text("status") is "True"))
         {
             Address = status.Text("podIP"),
+            Cured =
+            [
+                .. _fileProblems.Where(one => SecretOf(pod, one.Volume) != SecretOf(template, one.Volume))
+                    .Select(one => one.Code),
+            ],
         };
     }
+
+    private static string SecretOf(JsonElement pod, string volume) => pod.At("spec").Items("volumes")
+        .FirstOrDefault(one => one.Text("name") == volume).At("secret").Text("secretName");
 }

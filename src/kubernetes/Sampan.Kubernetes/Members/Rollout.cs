@@ -56,7 +56,8 @@ internal sealed class Rollout(ApiClient api, string space, string name, TimeProv
     {
         try
         {
-            var url = new UriBuilder(Uri.UriSchemeHttp, pod.Address, MetricsPort, "/safe-to-stop").Uri;
+            var query = $"?{string.Join('&', pod.Cured.Select(code => $"exclude={code}"))}";
+            var url = new UriBuilder(Uri.UriSchemeHttp, pod.Address, MetricsPort, "/safe-to-stop", query).Uri;
             using var answer = await members.GetAsync(url, stop).ConfigureAwait(false);
             return answer.IsSuccessStatusCode
                 ? null
@@ -82,7 +83,7 @@ internal sealed class Rollout(ApiClient api, string space, string name, TimeProv
         foreach (var pod in Enumerable.Range(0, set.At("spec").Number("replicas")).Select(one => $"{name}-{one}"))
         {
             var found = await api.FindAsync($"api/v1/namespaces/{space}/pods/{pod}", stop).ConfigureAwait(false);
-            pods.Add(MemberPod.Of(pod, found, revision));
+            pods.Add(MemberPod.Of(pod, found, set));
         }
 
         // A founder that starts after the record exists would be refused.
@@ -143,9 +144,16 @@ internal sealed class Rollout(ApiClient api, string space, string name, TimeProv
         }
 
         var labels = new JsonObject { ["app.kubernetes.io/name"] = "sampan", ["app.kubernetes.io/instance"] = name };
+
+        // Argo CD 2 takes an object with the instance label for a leftover of the release.
+        var annotations = new JsonObject
+        {
+            ["argocd.argoproj.io/sync-options"] = "Prune=false,Delete=false",
+            ["argocd.argoproj.io/compare-options"] = "IgnoreExtraneous",
+        };
         var map = new JsonObject
         {
-            ["metadata"] = new JsonObject { ["name"] = record, ["labels"] = labels },
+            ["metadata"] = new JsonObject { ["name"] = record, ["labels"] = labels, ["annotations"] = annotations },
             ["data"] = new JsonObject
             {
                 ["state"] = "existing",

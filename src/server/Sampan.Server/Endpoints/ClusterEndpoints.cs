@@ -40,7 +40,11 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
     }
 
     /// <summary>Answers whether the member with this name or ID may stop; this member if there is no name.</summary>
-    public async Task<(int Status, string Text)> CheckStopAsync(string? given, CancellationToken cancellation)
+    /// <param name="given">The name or ID.</param>
+    /// <param name="excluded">The codes of problems with files that the member's next start does not use.</param>
+    /// <param name="cancellation">Ends the check.</param>
+    public async Task<(int Status, string Text)> CheckStopAsync(
+        string? given, IEnumerable<string?> excluded, CancellationToken cancellation)
     {
         var health = await cluster.Survey.ReadAsync(cancellation).ConfigureAwait(false);
         if (!health.HasMajority)
@@ -60,7 +64,7 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
         }
 
         var (name, groups) = (cluster.NameOf(member), health.FindStopObstacles(member));
-        if (health.Reports.GetValueOrDefault(member)?.Problems
+        if (health.Reports.GetValueOrDefault(member)?.Problems.ExceptBy(excluded, one => one.Code)
             .FirstOrDefault(one => one.Code is CertificateWarnings.Unusable or AlarmFile.Unusable) is { } files)
         {
             return (StatusCodes.Status503ServiceUnavailable, $"{name} is not safe to stop. {files.Text}");

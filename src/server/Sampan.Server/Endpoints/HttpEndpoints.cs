@@ -74,7 +74,8 @@ internal sealed class HttpEndpoints
 
     private async Task AnswerStopAsync(HttpContext http)
     {
-        var (status, text) = await _cluster.CheckStopAsync(http.Request.Query["member"], http.RequestAborted)
+        var query = http.Request.Query;
+        var (status, text) = await _cluster.CheckStopAsync(query["member"], query["exclude"], http.RequestAborted)
             .ConfigureAwait(false);
         await WriteAsync(http, status, PlainText, $"{text}\n").ConfigureAwait(false);
     }

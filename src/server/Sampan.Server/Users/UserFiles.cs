@@ -7,12 +7,13 @@ namespace Sampan.Server.Users;
 
 /// <summary>
 /// Reads a folder of users, such as a mounted Kubernetes secret. The file <c>NAME</c> has the password of a user, and
-/// <c>NAME.grant</c> has its options for <c>sampan grant</c>. No error quotes the content of a password file.
+/// <c>NAME.grant</c> has its options for <c>sampan grant</c>. If the file <c>.users</c> exists, it names the
+/// users, and other files are ignored. No error quotes the content of a password file.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class UserFiles
 {
-    private const string GrantSuffix = ".grant";
+    private const string GrantSuffix = ".grant", ListName = ".users";
     private const int PasswordBytesMax = 4096, GrantBytesMax = 1024 * 1024;
 
     private static readonly string[] _options =
@@ -22,19 +23,34 @@ public static class UserFiles
     /// <exception cref="InvalidDataException">A file is wrong or cannot be read.</exception>
     public static IReadOnlyList<(string Name, string Password)> ReadPasswords(string folder)
     {
-        var users = Read(folder, isGrant: false).OrderBy(file => file.Name is AuthState.Root)
-            .Select(file => (file.Name, Password: file.Text.TrimEnd('\r', '\n'))).ToList();
-        return users is not [.., (AuthState.Root, _)] ? throw new InvalidDataException("it must have a file named root")
-            : users.Find(user => user.Password is "" || user.Password.Any(char.IsControl)).Name is { } name
-                ? throw new InvalidDataException($"the file {PlainText.Name(name)} must have one line with a password")
-            : users;
+        List<(string Name, string Password)> users =
+        [
+            .. List(folder).Where(name => !IsGrant(name)).OrderBy(name => name is AuthState.Root)
+                .Select(name => (name, ReadPassword(folder, name))),
+        ];
+        return users is [.., (AuthState.Root, _)]
+            ? users
+            : throw new InvalidDataException("it must have a file named root");
+    }
+
+    /// <summary>Returns the password of a user.</summary>
+    /// <exception cref="InvalidDataException">The file is wrong or cannot be read.</exception>
+    public static string ReadPassword(string folder, string name)
+    {
+        var password = Access(() => TextFile.Read(Path.Join(folder, name), PasswordBytesMax)).TrimEnd('\r', '\n');
+        return password is "" || password.Any(char.IsControl)
+            ? throw new InvalidDataException($"the file {PlainText.Name(name)} must have one line with a password")
+            : password;
     }
 
     /// <summary>Returns the rights of services, each for one of these users.</summary>
     /// <exception cref="InvalidDataException">A file is wrong or cannot be read.</exception>
     internal static IReadOnlyList<(string User, ServiceRights Rights)> ReadGrants(
         string folder, IEnumerable<string> users) =>
-        [.. Read(folder, isGrant: true).Select(file => ParseGrant(file.Name, file.Text, users))];
+    [
+        .. List(folder).Where(IsGrant).Select(
+            name => ParseGrant(name, Access(() => TextFile.Read(Path.Join(folder, name), GrantBytesMax)), users)),
+    ];
 
     private static (string User, ServiceRights Rights) ParseGrant(string file, string text, IEnumerable<string> users)
     {
@@ -75,19 +91,27 @@ public static class UserFiles
     private static bool IsLeftOver(string name) => name is ['.' or '#', ..] or [.., '~']
         || Path.GetExtension(name) is ".bak" or ".old" or ".orig" or ".save" or ".tmp";
 
-    private static List<(string Name, string Text)> Read(string folder, bool isGrant)
+    private static bool IsGrant(string name) => name.EndsWith(GrantSuffix, StringComparison.Ordinal);
+
+    private static IEnumerable<string> List(string folder)
+    {
+        var names = Access(() => new DirectoryInfo(folder).GetFiles()).Select(file => file.Name)
+            .Order(StringComparer.Ordinal).ToList();
+        if (!names.Contains(ListName))
+        {
+            return names.Where(name => !IsLeftOver(name));
+        }
+
+        var users = Access(() => TextFile.Read(Path.Join(folder, ListName), GrantBytesMax))
+            .Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).ToHashSet(StringComparer.Ordinal);
+        return names.Where(name => users.Contains(IsGrant(name) ? name[..^GrantSuffix.Length] : name));
+    }
+
+    private static T Access<T>(Func<T> read)
     {
         try
         {
-            return
-            [
-                .. new DirectoryInfo(folder).GetFiles()
-                    .Where(file => !IsLeftOver(file.Name)
-                        && file.Name.EndsWith(GrantSuffix, StringComparison.Ordinal) == isGrant)
-                    .OrderBy(file => file.Name, StringComparer.Ordinal)
-                    .Select(file =>
-                        (file.Name, TextFile.Read(file.FullName, isGrant ? GrantBytesMax : PasswordBytesMax))),
-            ];
+            return read();
         }
         catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException)
         {

@@ -13,6 +13,8 @@ public sealed class ChartTests
         + "settings.quota-backend-bytes=100000000,"
         + "alarms.receivers.on-call.type=webhook,alarms.receivers.on-call.url=http://127.0.0.1:1";
 
+    private const string Version03 = "07c1ce3b";
+
     private static readonly string _chart = ChartRelease.Chart;
 
     [KubernetesFact("helm", "namespaces", "kcat", "curl")]
@@ -44,6 +46,9 @@ public sealed class ChartTests
         release.Processes.Kill("follow");
 
         await RefusesWrongValuesAsync(release);
+        Assert.Matches("Prune=false", await release.KubectlAsync("get configmap sampan-founded -o yaml"));
+        var probe = release.Node.Shell(ChartNode.Rollout, "curl -sS --noproxy '*' 'http://[::1]:2392/livez'");
+        Assert.Equal((0, "ok\n", ""), await ChildProcess.RunAsync(probe));
         await release.LoseVolumesAsync(2);
         await release.UntilRefusedAsync("sampan-2", "sampan member replace");
         await release.ExecAsync("sampan member replace sampan-2");
@@ -69,11 +74,8 @@ public sealed class ChartTests
     public Task No_upgrade_takes_the_majority() => ChartRelease.RunAsync(async release =>
     {
         // The chart of version 0.2 has hooks and a rolling update.
-        var (kubelet, folder) = (release.Kubelet, release.Processes.Folder);
-        var (code, said) = await release.Processes.RunAsync(
-            "sh", "-ec", "git -C \"$0\" archive 88a0e150 deploy/chart | tar -x", RepositoryRoot.Path);
-        Assert.True(code == 0, said);
-        await release.ApplyAsync($"{folder}/deploy/chart", Values, "--wait");
+        var kubelet = release.Kubelet;
+        await release.ApplyAsync(await ExtractChartAsync(release, "88a0e150"), Values, "--wait");
         await WriteDataAsync(release);
         var certificate = await release.Node.ReadAsync("secrets", "sampan-tls");
         await release.ApplyAsync(_chart, "settings.enable-ui=true", "--reuse-values", "--wait");
@@ -102,7 +104,57 @@ public sealed class ChartTests
         await HasDataAsync(release);
         await release.InstallAsync(larger);
         Assert.Equal(["sampan-2 beside 2", "sampan-2 beside 2"], kubelet.Deletions);
+
+        // A pod that is lost meanwhile gets the wrong setting too. The correction repairs both.
+        await release.ApplyAsync(_chart, $"{larger},settings.enable_ui=true");
+        await release.UntilRefusedAsync("sampan-2", "enable_ui");
+        await release.KubectlAsync("delete pod sampan-0");
+        await release.UntilRefusedAsync("sampan-0", "enable_ui");
+        await release.InstallAsync(larger);
+        await HasDataAsync(release);
         Assert.Equal(certificate, await release.Node.ReadAsync("secrets", "sampan-tls"));
+    });
+
+    [KubernetesFact("helm", "namespaces", "kcat", "curl")]
+    public Task A_new_user_restarts_no_member() => ChartRelease.RunAsync(async release =>
+    {
+        await release.ApplyAsync(await ExtractChartAsync(release, Version03), Values, "--wait");
+        await WriteDataAsync(release);
+        await release.ApplyAsync(_chart, "backup.keep=3", "--reuse-values", "--wait");
+        await HasDataAsync(release);
+
+        release.Kubelet.Deletions.Clear();
+        await release.InstallAsync($"{Values},backup.keep=3,users.services.billing={{--keys=bills/}}");
+        await release.Node.RefreshAsync("users");
+        var password = (await release.Node.ReadAsync("secrets", "sampan-user-billing"))["password"];
+        await release.ExecAsync($"sampan kv put bills/1 paid --user billing:{password}");
+        Assert.Empty(release.Kubelet.Deletions);
+
+        // Without access to the cluster, a rendering has other passwords, which must not reach the members.
+        var (_, secrets) = await release.HelmAsync("template", "sampan", _chart, "-s", "templates/secrets.yaml");
+        var before = await release.Node.ReadAsync("secrets", "sampan-passwords");
+        await Assert.ThrowsAnyAsync<Exception>(() => release.Api.KubectlAsync(["apply", "-f", "-"], secrets));
+        Assert.Equal(before, await release.Node.ReadAsync("secrets", "sampan-passwords"));
+    });
+
+    [KubernetesFact("helm", "namespaces", "kcat", "curl")]
+    public Task An_own_secret_can_have_newlines_and_other_keys() => ChartRelease.RunAsync(async release =>
+    {
+        const string Own = "users.existingSecret=own,backup.claim=backups";
+        await release.KubectlAsync("create secret generic own --from-literal=root=a\n --from-literal=pods=b\n "
+            + "--from-literal=notes=two\nlines --from-literal=alarms.json={}");
+        await release.ApplyAsync(
+            await ExtractChartAsync(release, Version03), $"{Own},alarms.existingSecret=own", "--wait");
+        await release.InstallAsync($"{Own},alarms.existingSecret=own");
+        await release.ExecAsync("sampan kv put color blue");
+        await release.KubectlAsync("create job save --from=cronjob/sampan-backup");
+        await release.UntilLoggedAsync("save", ".backup");
+
+        // No member could start with its files, but the new pods get others.
+        await release.KubectlAsync("""patch secret own -p {"stringData":{"alarms.json":"wrong"}}""");
+        await release.Node.RefreshAsync("alarms");
+        await release.ExecAsync("curl -s http://10.0.0.12:2381/safe-to-stop | grep 'could not start'");
+        await release.InstallAsync(Own);
     });
 
     [KubernetesFact("helm", "namespaces", "kcat", "curl")]
@@ -158,6 +210,14 @@ public sealed class ChartTests
         }
     });
 
+    private static async Task<string> ExtractChartAsync(ChartRelease release, string commit)
+    {
+        var (code, said) = await release.Processes.RunAsync(
+            "sh", "-ec", $"git -C \"$0\" archive {commit} deploy/chart | tar -x", RepositoryRoot.Path);
+        Assert.True(code == 0, said);
+        return $"{release.Processes.Folder}/deploy/chart";
+    }
+
     private static async Task RefusesWrongValuesAsync(ChartRelease release)
     {
         (string Values, string Error)[] cases =
@@ -185,6 +245,7 @@ public sealed class ChartTests
             ("users.services.a={--sned=b}", "use --send"), ("task.member=sampan-0", "requires task.args"),
             ("task.member=b,task.args={a}", "such as sampan-0"), ("podPatch.spec.volumes={a}", "leave it out"),
             ("storage.size=20Gi", "enlarge its claims"), ("tls.issuerRef.name=a", "cannot update"),
+            ("image.tag=0.2.0", "cannot read the passwords"), ("settings.users-dir=a", "sets itself"),
         ];
         foreach (var (values, error) in cases)
         {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Sampan.Kubernetes.Members;
 
 namespace Sampan.Kubernetes.Tests.Chart;
@@ -31,5 +32,22 @@ public sealed class RolloutPlanTests
 
         Assert.Equal(now, RolloutPlan.Choose(all, hasLasted: false)?.Name);
         Assert.Equal(later, RolloutPlan.Choose(all, hasLasted: true)?.Name);
+    }
+
+    [Theory]
+    [InlineData("a", "b", "")]
+    [InlineData("c", "b", "certificate_unusable")]
+    [InlineData("a", "c", "receivers_unusable")]
+    public void Only_another_secret_excuses_unusable_files(string tls, string alarms, string cured)
+    {
+        var pod = JsonElement.Parse($$"""{"metadata": {"uid": "1"}, {{Spec("a", "b")}} }""");
+        var set = JsonElement.Parse($$"""{"spec": {"template": { {{Spec(tls, alarms)}} } } }""");
+
+        Assert.Equal(cured, string.Concat(MemberPod.Of("sampan-0", pod, set).Cured));
+
+        static string Spec(string tls, string alarms) => $$"""
+            "spec": {"volumes": [{"name": "tls", "secret": {"secretName": "{{tls}}"} },
+                {"name": "alarms", "secret": {"secretName": "{{alarms}}"} }]}
+            """;
     }
 }

@@ -57,6 +57,11 @@ public sealed class CertificateWarningsTests : IDisposable
         await Poll.UntilContainsAsync("certificate_unusable", () => store.Http.GetStringAsync("/problems"));
         using var answer = await store.Http.GetAsync("/safe-to-stop");
         Assert.Contains("could not start", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        foreach (var (code, expected) in new[] { ("receivers", "could not start"), ("certificate", "no majority") })
+        {
+            using var other = await store.Http.GetAsync($"/safe-to-stop?exclude={code}_unusable");
+            Assert.Contains(expected, await other.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        }
     }
 
     /// <summary>Deletes the files.</summary>
