@@ -20,7 +20,7 @@ public sealed class OtlpReceiver : IAsyncDisposable
     private ImmutableList<OtlpSpan> _spans = [];
     private ImmutableHashSet<(string Instance, string Name)> _metrics = [];
 
-    private ImmutableHashSet<(string Service, string Text)> _logs = [];
+    private ImmutableList<(string Service, string Text)> _logs = [];
 
     private OtlpReceiver(WebApplication application) => _application = application;
 
@@ -52,7 +52,7 @@ public sealed class OtlpReceiver : IAsyncDisposable
     }
 
     /// <summary>The messages in the logs of all programs.</summary>
-    public ImmutableHashSet<(string Service, string Text)> Logs
+    public ImmutableList<(string Service, string Text)> Logs
     {
         get
         {

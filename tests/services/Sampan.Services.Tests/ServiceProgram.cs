@@ -32,12 +32,20 @@ internal sealed class ServiceProgram : IAsyncDisposable
     public string? Greeting => Application.Configuration["Greeting"];
 
     /// <summary>Starts a program that answers each request with its own port, or in another way.</summary>
-    public static async Task<ServiceProgram> StartAsync(
+    public static Task<ServiceProgram> StartAsync(
         string cluster,
         string service,
         Action<WebApplicationBuilder>? before = null,
         RequestDelegate? answer = null,
-        params string[] settings)
+        params string[] settings) => StartAsync(cluster, service, (before, null), answer, settings);
+
+    /// <summary>Starts a program that also adds services after <c>AddSampanServices</c>.</summary>
+    public static async Task<ServiceProgram> StartAsync(
+        string cluster,
+        string service,
+        (Action<WebApplicationBuilder>? Before, Action<WebApplicationBuilder>? After) add,
+        RequestDelegate? answer,
+        string[] settings)
     {
         var (time, lines) = (new EarlyTime(), new LogLines());
         var folder = Directory.CreateTempSubdirectory("sampan-services-").FullName;
@@ -50,8 +58,9 @@ internal sealed class ServiceProgram : IAsyncDisposable
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders().AddProvider(lines);
         builder.Services.AddSingleton<TimeProvider>(time);
-        before?.Invoke(builder);
+        add.Before?.Invoke(builder);
         builder.AddSampanServices(service);
+        add.After?.Invoke(builder);
         var application = builder.Build();
         application.MapHealthChecks("/health");
         application.Map(

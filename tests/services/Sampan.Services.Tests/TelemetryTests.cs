@@ -1,9 +1,14 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Medallion.Threading;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using OpenTelemetry;
+using OpenTelemetry.Logs;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using Sampan.TestClusters;
 using Sampan.TestSupport.Network;
@@ -16,6 +21,8 @@ public sealed class TelemetryTests(SharedClusters clusters) : IClassFixture<Shar
 {
     private const string NoDrainTime = "--SampanServices:DrainTime=00:00:00";
 
+    private static string Own { get; } = $"{System.Reflection.Assembly.GetEntryAssembly()?.GetName().Name}.Own";
+
     [Fact]
     public async Task The_spans_of_two_services_form_one_trace_and_their_metrics_arrive()
     {
@@ -27,9 +34,9 @@ public sealed class TelemetryTests(SharedClusters clusters) : IClassFixture<Shar
         store.CreateObservableGauge("sampan.groups", () => 1);
         string[] settings = [NoDrainTime, $"--OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}"];
         await using var called = await ServiceProgram.StartAsync(
-            cluster, "called", answer: AcquireLockAsync, settings: settings);
+            cluster, "called", answer: AcquireLockAsync, settings: [.. settings, "--http_ports=1"]);
         await using var calling = await ServiceProgram.StartAsync(
-            cluster, "calling", answer: CallAsync, settings: settings);
+            cluster, "calling", answer: CallAsync, settings: [.. settings, "--http_ports=2"]);
         await calling.UntilFoundAsync("called", 1);
         using (var http = new HttpClient { BaseAddress = calling.Address })
         {
@@ -57,10 +64,11 @@ public sealed class TelemetryTests(SharedClusters clusters) : IClassFixture<Shar
         // The other span is that of this test's request to /health. The program that answers it has none, and neither
         // has the client of the cluster.
         Assert.Equal($"{calling.Address}health", Assert.Single(spans.Values.Except(chain)).Url);
+        var machine = Environment.MachineName.ToLowerInvariant();
         Assert.Equal(
-            [("called", called.Address.Authority), ("calling", calling.Address.Authority)],
+            [("called", $"{machine}:1"), ("calling", $"{machine}:2")],
             receiver.Spans.Select(span => (span.Service, span.Instance)).Distinct().Order());
-        foreach (var instance in new[] { called.Address.Authority, calling.Address.Authority })
+        foreach (var instance in new[] { $"{machine}:1", $"{machine}:2" })
         {
             Assert.Superset(
                 new HashSet<string>
@@ -120,31 +128,117 @@ public sealed class TelemetryTests(SharedClusters clusters) : IClassFixture<Shar
         Assert.Equal(chain.Count, spans.Count(span => span.Trace == trace));
     }
 
+    [Theory]
+    [InlineData("nothing", true)]
+    [InlineData("a meter", true)]
+    [InlineData("a meter", false)]
+    [InlineData("instrumentation", true)]
+    [InlineData("instrumentation", false)]
+    [InlineData("Aspire", true)]
+    [InlineData("Aspire", false)]
+    [InlineData("exporters", true)]
+    [InlineData("exporters", false)]
+    [InlineData("a log exporter", true)]
+    [InlineData("a log exporter", false)]
+    public async Task Each_item_is_exported_once_whatever_the_application_adds(string added, bool isBefore)
+    {
+        await using var receiver = await OtlpReceiver.StartAsync();
+        await RunAsync(receiver, builder => Add(builder, added), isBefore);
+
+        Assert.Equal(["GET {*path}", "acquire lock", "own"], receiver.Spans.Select(span => span.Name)
+            .Where(name => name is not ("GET" or "POST") && !name.StartsWith("POST ", StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal));
+        Assert.Superset(
+            new HashSet<string> { "own.count", "sampan.lock.wait.duration", "http.server.request.duration" },
+            receiver.Metrics.Select(metric => metric.Name).ToHashSet());
+        Assert.Equal(added is "a meter", receiver.Metrics.Any(metric => metric.Name is "library.count"));
+        Assert.Single(receiver.Logs, log => log.Text is "own line");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_application_decides_on_its_name_and_changes_spans_before_the_export(bool isBefore)
+    {
+        await using var receiver = await OtlpReceiver.StartAsync();
+        using var filter = new SpanFilter();
+        await RunAsync(
+            receiver,
+            builder => builder.Services.AddOpenTelemetry().ConfigureResource(resource => resource.AddService("named"))
+                .WithTracing(tracing => tracing.AddProcessor(filter)),
+            isBefore);
+
+        Assert.Contains(receiver.Spans, span => span.Name is "acquire lock");
+        Assert.DoesNotContain(receiver.Spans, span => span.Name is "own");
+        Assert.Equal(["named"], receiver.Spans.Select(span => span.Service).Distinct());
+    }
+
     [Fact]
-    public async Task A_program_with_its_own_provider_gets_the_spans_and_nothing_else_is_exported()
+    public async Task Without_an_endpoint_nothing_is_traced()
     {
         var cluster = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
-        await using var receiver = await OtlpReceiver.StartAsync();
-        using var spans = new SpanNames();
+        await using var program = await ServiceProgram.StartAsync(cluster, "quiet", settings: NoDrainTime);
+        using var source = new ActivitySource("Sampan.Services");
+
+        Assert.False(source.HasListeners());
+    }
+
+    private static void Add(WebApplicationBuilder builder, string added)
+    {
+        if (added is "a log exporter")
+        {
+            builder.Logging.AddOpenTelemetry(logging => logging.AddOtlpExporter());
+        }
+        else if (added is "a meter")
+        {
+            builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("Library"));
+        }
+        else if (added is not "nothing")
+        {
+            var telemetry = builder.Services.AddOpenTelemetry()
+                .WithTracing(tracing => tracing.AddSource(Own).AddAspNetCoreInstrumentation())
+                .WithMetrics(metrics => metrics.AddMeter(Own).AddAspNetCoreInstrumentation());
+            if (added is "Aspire")
+            {
+                telemetry.UseOtlpExporter();
+            }
+            else if (added is "exporters")
+            {
+                telemetry.WithTracing(tracing => tracing.AddOtlpExporter())
+                    .WithMetrics(metrics => metrics.AddOtlpExporter()).WithLogging(logs => logs.AddOtlpExporter());
+            }
+        }
+    }
+
+    // Runs an application that answers one request, with a span, two metrics and a log line of its own.
+    private async Task RunAsync(OtlpReceiver receiver, Action<WebApplicationBuilder> add, bool isBefore)
+    {
+        var cluster = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
+        using var source = new ActivitySource(Own);
+        using Meter own = new(Own), library = new("Library");
         await using var program = await ServiceProgram.StartAsync(
             cluster,
             "observed",
-            builder => builder.Services.AddOpenTelemetry().WithTracing(
-                // Without a span for the request, others would follow the decision of ASP.NET Core to record none.
-                tracing => tracing.SetSampler(new AlwaysOnSampler()).AddProcessor(spans)),
-            AcquireLockAsync,
-            NoDrainTime,
-            $"--OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}");
-        using (var http = new HttpClient { BaseAddress = program.Address })
+            (isBefore ? add : null, isBefore ? null : add),
+            async context =>
+            {
+                using var span = source.StartActivity("own");
+                own.CreateCounter<int>("own.count").Add(1);
+                library.CreateCounter<int>("library.count").Add(1);
+                context.RequestServices.GetRequiredService<ILogger<TelemetryTests>>().Log(
+                    LogLevel.Warning, default, "own line", exception: null, (text, _) => text);
+                await AcquireLockAsync(context);
+            },
+            [
+                NoDrainTime, $"--OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}",
+                "--OTEL_SERVICE_NAME=observed", "--OTEL_RESOURCE_ATTRIBUTES=service.instance.id=1",
+            ]);
+        using (var http = new HttpClient(new SocketsHttpHandler { ActivityHeadersPropagator = null }))
         {
-            Assert.Equal("done", await http.GetStringAsync("/"));
+            Assert.Equal("done", await http.GetStringAsync(program.Address));
         }
 
         await program.Application.StopAsync();
-        Assert.Equal(["acquire lock"], spans.Ended);
-        Assert.Empty(receiver.Spans);
-        Assert.Empty(receiver.Metrics);
-        Assert.Empty(receiver.Logs);
     }
 
     private static async Task AcquireLockAsync(HttpContext context)
@@ -174,10 +268,14 @@ public sealed class TelemetryTests(SharedClusters clusters) : IClassFixture<Shar
             await http.GetStringAsync($"http://payments/?http://{context.Request.Host}/receipt"));
     }
 
-    private sealed class SpanNames : BaseProcessor<Activity>
+    private sealed class SpanFilter : BaseProcessor<Activity>
     {
-        public List<string> Ended { get; } = [];
-
-        public override void OnEnd(Activity data) => Ended.Add(data.DisplayName);
+        public override void OnEnd(Activity data)
+        {
+            if (data.DisplayName is "own")
+            {
+                data.ActivityTraceFlags = ActivityTraceFlags.None;
+            }
+        }
     }
 }
