@@ -38,12 +38,14 @@ internal sealed record MemberPod(string Name, string Uid, bool IsOutdated, bool 
             Address = status.Text("podIP"),
             Cured =
             [
-                .. _fileProblems.Where(one => SecretOf(pod, one.Volume) != SecretOf(template, one.Volume))
+                .. _fileProblems.Where(one =>
+                        !SecretOf(pod, one.Volume).Equals(SecretOf(template, one.Volume), StringComparison.Ordinal))
                     .Select(one => one.Code),
             ],
         };
     }
 
     private static string SecretOf(JsonElement pod, string volume) => pod.At("spec").Items("volumes")
-        .FirstOrDefault(one => one.Text("name") == volume).At("secret").Text("secretName");
+        .FirstOrDefault(one => volume.Equals(one.Text("name"), StringComparison.Ordinal))
+        .At("secret").Text("secretName");
 }

@@ -64,7 +64,8 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
         }
 
         var (name, groups) = (cluster.NameOf(member), health.FindStopObstacles(member));
-        if (health.Reports.GetValueOrDefault(member)?.Problems.ExceptBy(excluded, one => one.Code)
+        if (health.Reports.GetValueOrDefault(member)?.Problems
+            .ExceptBy(excluded, one => one.Code, StringComparer.Ordinal)
             .FirstOrDefault(one => one.Code is CertificateWarnings.Unusable or AlarmFile.Unusable) is { } files)
         {
             return (StatusCodes.Status503ServiceUnavailable, $"{name} is not safe to stop. {files.Text}");

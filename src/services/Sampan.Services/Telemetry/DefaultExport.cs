@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -121,14 +122,14 @@ internal sealed class DefaultExport(string service, IServiceCollection registere
     }
 
     // Only these factories of OpenTelemetry read its variables from a configuration. No provider is created here.
-    private TOptions Read<TOptions>()
-        where TOptions : class
+    private T Read<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>()
+        where T : class
     {
         var readers = new ServiceCollection().AddSingleton(_configuration);
         new TelemetryExtensions.Builder(readers).WithTracing(tracing => tracing.AddOtlpExporter())
             .WithMetrics(metrics => metrics.AddOtlpExporter()).WithLogging();
         using var options = readers.BuildServiceProvider();
-        return options.GetRequiredService<IOptions<TOptions>>().Value;
+        return options.GetRequiredService<IOptions<T>>().Value;
     }
 
     // The providers exist before the web server listens, so only a configured port can be part of the name. Variables
