@@ -52,7 +52,41 @@ public sealed class ServicesCommandTests(SharedClusters clusters)
             "10.0.0.8:80 is not disabled.\n", await RunAsync("enable", "cart", "10.0.0.8:80", "--root", "/shown"));
     }
 
+    [Fact]
+    public async Task Weights_are_set_shown_and_removed()
+    {
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        _endpoint = cluster.Addresses[0].Authority;
+        await cluster.PutAsync("/w/services/pay/a:80", """{"uris":{"http":"http://a:80"},"version":"1"}""");
+        Assert.Equal(
+            "The weight of version 2 is 25. No such instance is ready yet.\n", await SetAsync("25", "version=2"));
+        await cluster.PutAsync(
+            "/w/services/pay/b:80", """{"uris":{"http":"http://b:80"},"ports":{"grpc":"http://b:81"},"version":"2"}""");
+        Assert.Equal(
+            "The weight of a:80 is 75. That is 75 % of the requests now.\n", await SetAsync("75", "instance=a:80"));
+        var all = await RunAsync("--root", "/w");
+        Assert.Matches("│ b:80 +│ ready +│ +│ 2 +│ 25 +│ grpc=81 +│\n", all);
+        Assert.EndsWith(
+            "pay: instance a:80 has the weight 75.\npay: version 2 has the weight 25.\n",
+            all,
+            StringComparison.Ordinal);
+        Assert.DoesNotContain("disabled", all, StringComparison.Ordinal);
+
+        await SetAsync("0", "version=2");
+        Assert.Equal(
+            "The weight of a:80 is 0. No instance of pay gets requests now.\n", await SetAsync("0", "instance=a:80"));
+        Assert.Equal("The weight of version 2 is removed.\n", await SetAsync("default", "version=2"));
+        Assert.Equal("No weight is set for version 2.\n", await SetAsync("default", "version=2"));
+
+        Task<string> SetAsync(string weight, string subject) =>
+            RunAsync("weight", "pay", weight, $"--{subject}", "--root", "/w");
+    }
+
     [Theory]
+    [InlineData("WEIGHT is '10001'; it must be from 0 to 10000, or default.", "weight", "one", "10001", "--version=1")]
+    [InlineData("Give either --instance or --version", "weight", "one", "5")]
+    [InlineData("one has no instance x; it has 10.0.0.7:80.", "weight", "one", "5", "--instance=x")]
+    [InlineData("No instance of none is registered.", "weight", "none", "5", "--version=1")]
     [InlineData("orders_api has no instance x; it has 10.0.0.7:80.", "disable", "Orders_API", "x")]
     [InlineData("No instance of none is registered. `sampan services` shows all.", "disable", "none", "10.0.0.7:80")]
     [InlineData("one has no instance 10.0.0.7; it has 10.0.0.7:80.", "disable", "one", "10.0.0.7")]

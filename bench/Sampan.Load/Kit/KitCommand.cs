@@ -9,6 +9,8 @@ internal static class KitCommand
     // Each part starts what it needs, and returns its figures. A line here is enough for another part.
     private static readonly (string Name, Func<CancellationToken, Task<IReadOnlyList<Figure>>> MeasureAsync)[] _parts =
     [
+        ("balancer-cost", BalancerCost.MeasureAsync),
+        ("balancer-faults", BalancerFaults.MeasureAsync),
         ("configuration", Services.MeasureChangesAsync),
         ("discovery", Discovery.MeasureAsync),
         ("jobs", Scheduling.Jobs.MeasureRatioAsync),
@@ -30,7 +32,7 @@ internal static class KitCommand
             + "is missed.")
         {
             only, Leaders.InstanceCommand(), ServiceStart.InstanceCommand(), SagaProgram.Command(),
-            StepServices.Command(),
+            StepServices.Command(), CalledService.InstanceCommand(),
         };
         command.SetAction(
             (parsed, cancellation) => Figures.MeasureAsync(_parts, parsed.GetValue(only) ?? [], cancellation));

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -6,9 +7,15 @@ using Sampan.Registry;
 
 namespace Sampan.Cli.Services;
 
-/// <summary><c>sampan services</c>: shows the registry of services, and disables instances.</summary>
+/// <summary><c>sampan services</c>: shows the registry of services, and steers their requests.</summary>
 internal static class ServicesCommand
 {
+    private static readonly Column[] _extras =
+    [
+        new("weight", one => one.Weight != Weighting.Default, one => one.Weight.ToString(CultureInfo.InvariantCulture)),
+        new("ports", one => one.Record?.Ports is not null, PortsOf),
+    ];
+
     /// <summary>Creates the command.</summary>
     public static Command Create()
     {
@@ -16,7 +23,7 @@ internal static class ServicesCommand
         var list = List(connection);
         var command = new ExplainedCommand(
             "services",
-            "Lists running services, and disables or enables instances.",
+            "Lists running services, disables instances, and sets weights.",
             """
             Without a command, it lists all services. AddSampanDiscovery registers each
             instance under its host and port. A disabled instance keeps running, but callers
@@ -26,16 +33,24 @@ internal static class ServicesCommand
               sampan services
               sampan services disable orders 10.0.0.7:8080
               sampan services enable orders 10.0.0.7:8080
+              sampan services weight orders 10 --version 1.5.0
             """)
         {
             list,
             Change(connection, "disable", "Stops callers from sending new requests to an instance.", DisableAsync),
             Change(connection, "enable", "Lets callers use a disabled instance again.", EnableAsync),
+            WeightCommand.Create(connection, Service()),
         };
         command.Action = list.Action;
         connection.AddTo(command);
         return command;
     }
+
+    /// <summary>Explains that a service does not have an instance.</summary>
+    public static string Missing(string service, string? instance, IReadOnlyList<InstanceStatus> known) =>
+        known.Count == 0
+            ? NoInstanceOf(service)
+            : $"{service} has no instance {instance}; it has {string.Join(", ", known.Select(one => one.Name))}.";
 
     private static Command List(ConnectionOptions connection)
     {
@@ -47,8 +62,10 @@ internal static class ServicesCommand
             async cluster =>
             {
                 var name = parsed.GetValue(service);
-                var instances = await new RegistryEditor(cluster.Connection).ReadAsync(name, cancellation);
-                await ShowAsync(parsed.InvocationConfiguration.Output, name, instances);
+                var output = parsed.InvocationConfiguration.Output;
+                var registry = new RegistryEditor(cluster.Connection);
+                await ShowAsync(output, name, await registry.ReadAsync(name, cancellation));
+                await ShowWeightsAsync(output, await registry.ReadOverridesAsync(name, cancellation));
                 return 0;
             }));
         return command;
@@ -63,19 +80,40 @@ internal static class ServicesCommand
             return;
         }
 
-        var table = Printing.Table("service", "instance", "state", "zone", "version");
+        // The last columns appear only if an instance has a value for them.
+        var extras = _extras.Where(extra => instances.Any(extra.IsSet)).ToList();
+        var table = Printing.Table(
+            ["service", "instance", "state", "zone", "version", .. extras.Select(extra => extra.Name)]);
         foreach (var instance in instances)
         {
             table.AddTexts(
+            [
                 instance.Service,
                 instance.Name,
                 StateOf(instance),
                 instance.Record?.Zone ?? string.Empty,
-                instance.Record?.Version ?? string.Empty);
+                instance.Record?.Version ?? string.Empty,
+                .. extras.Select(extra => extra.TextOf(instance)),
+            ]);
         }
 
         Printing.Console(output).Write(table);
     }
+
+    // A weight outlasts its instances, and would otherwise surprise a later deployment.
+    private static async Task ShowWeightsAsync(TextWriter output, IReadOnlyDictionary<string, InstanceOverrides> all)
+    {
+        foreach (var (service, overrides) in all.OrderBy(one => one.Key, StringComparer.Ordinal))
+        {
+            foreach (var (subject, weight) in overrides.Weights)
+            {
+                await Running.WriteLineAsync(output, PlainText.Line($"{service}: {subject} has the weight {weight}."));
+            }
+        }
+    }
+
+    private static string PortsOf(InstanceStatus instance) =>
+        string.Join(' ', instance.Record?.Ports?.Select(port => $"{port.Key}={port.Value.Port}") ?? []);
 
     private static string NoInstanceOf(string service) =>
         $"No instance of {service} is registered. `sampan services` shows all.";
@@ -106,10 +144,7 @@ internal static class ServicesCommand
                 var found = known.FirstOrDefault(one => string.Equals(one.Name, wanted, StringComparison.Ordinal));
                 if (found is null)
                 {
-                    var names = string.Join(", ", known.Select(one => one.Name));
-                    return await Running.FailAsync(console, known.Count == 0
-                        ? NoInstanceOf(ofService)
-                        : $"{ofService} has no instance {wanted}; it has {names}.");
+                    return await Running.FailAsync(console, Missing(ofService, wanted, known));
                 }
 
                 var result = await change(registry, found, cluster, cancellation);
@@ -130,7 +165,7 @@ internal static class ServicesCommand
 
     private static async Task<string> EnableAsync(
         RegistryEditor registry, InstanceStatus instance, ClusterAccess cluster, CancellationToken cancellation) =>
-        await registry.EnableAsync(instance.Service, instance.Name, cancellation)
+        await registry.RemoveOverrideAsync(instance.Service, instance.Name, cancellation)
             ? $"{instance.Name} gets requests again."
             : $"{instance.Name} is not disabled.";
 
@@ -140,4 +175,6 @@ internal static class ServicesCommand
         Description = "The name under which the service is registered.",
         CustomParser = parsed => parsed.Tokens[0].Value.ToLowerInvariant(),
     };
+
+    private sealed record Column(string Name, Func<InstanceStatus, bool> IsSet, Func<InstanceStatus, string> TextOf);
 }

@@ -90,6 +90,9 @@ internal enum DefaultCase
     /// <summary>The application's own standard resilience handlers retry only what is safe.</summary>
     OwnResilienceHandler,
 
+    /// <summary>No resilience handler is added to HTTP clients, so their calls have no time limit of Sampan.</summary>
+    StandardResilienceHandler,
+
     /// <summary>The start fails if no member answers and a TLS handshake has failed.</summary>
     TlsErrorAtStart,
 

@@ -36,6 +36,7 @@ internal static class DefaultCaseTable
             { DefaultCase.PartialSagaInput, ReleaseDefaults.Release03 },
             { DefaultCase.FinishedSagaId, ReleaseDefaults.Release03 },
             { DefaultCase.OwnResilienceHandler, ReleaseDefaults.Release03 },
+            { DefaultCase.StandardResilienceHandler, ReleaseDefaults.Release04 },
             { DefaultCase.TlsErrorAtStart, ReleaseDefaults.Release03 },
             { DefaultCase.MissedJob, ReleaseDefaults.Release03 },
 

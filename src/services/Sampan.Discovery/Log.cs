@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Sampan.Balancing;
 using Sampan.Registry;
 
 namespace Sampan;
@@ -35,9 +36,15 @@ internal static partial class Log
         + "services and jobs start without it, and the record is written when the cluster accepts it")]
     public static partial void RecordRefused(ILogger logger, string service, string instance, string reason);
 
-    [LoggerMessage(15008, LogLevel.Warning, "the cluster does not answer, so calls to {Service} use saved addresses")]
-    public static partial void UsesSaved(ILogger logger, string service);
+    [LoggerMessage(15008, LogLevel.Warning, "the cluster does not answer, so calls to {Service} use {Source}")]
+    public static partial void UsesFallback(ILogger logger, string service, string source);
 
     [LoggerMessage(15009, LogLevel.Warning, "the file {Path} for the addresses of services cannot be used: {Reason}")]
     public static partial void FileFailed(ILogger logger, string path, string reason);
+
+    [LoggerMessage(EventId = 15010, Message = "calls to {Service} avoid the instance {Instance}: {Cause}")]
+    public static partial void Ejected(ILogger logger, LogLevel level, string service, string instance, Ejection cause);
+
+    [LoggerMessage(15011, LogLevel.Information, "calls to {Service} use the instance {Instance} again")]
+    public static partial void Readmitted(ILogger logger, string service, string instance);
 }

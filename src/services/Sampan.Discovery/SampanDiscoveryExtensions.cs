@@ -1,10 +1,10 @@
 using Grpc.Net.Client.Balancer;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
@@ -61,10 +61,9 @@ public static class SampanDiscoveryExtensions
             .AddSingleton<IServiceEndpointProviderFactory, RegistryEndpointProviderFactory>()
             .AddSingleton<ResolverFactory>(provider => new ServiceResolverFactory(
                 provider.GetRequiredService<ServiceRegistry>(), options.Connections))
-            .AddSingleton<LoadBalancerFactory, LeastCallsBalancerFactory>()
-            .AddSingleton<IHttpMessageHandlerBuilderFilter, CallObserverFilter>()
-            .AddSingleton<IHttpMessageHandlerBuilderFilter, RefusalObserverFilter>()
+            .AddSingleton<LoadBalancerFactory, ChannelBalancerFactory>()
             .AddHealthChecks().AddCheck<ServiceRegistry>("sampan-discovery");
+        BalancingHandlers.AddTo(services);
         if (options.LastGoodFile is not null)
         {
             services.AddHostedService(provider => provider.GetRequiredService<ServiceRegistry>());
@@ -76,7 +75,10 @@ public static class SampanDiscoveryExtensions
             services.AddSingleton<InstanceLifetime>().AddSingleton(provider => Register(provider, options, name))
                 .AddHealthChecks().AddCheck<InstanceRegistration>("sampan-registration");
             services.AddSingleton(provider => new InstanceDescription(
-                provider.GetService<IServer>(), options, provider.GetRequiredService<EtcdConnection>()));
+                provider.GetService<IServer>(),
+                provider.GetService<IConfiguration>(),
+                options,
+                provider.GetRequiredService<EtcdConnection>()));
             services.AddHostedService(provider => provider.GetRequiredService<InstanceRegistration>());
         }
 

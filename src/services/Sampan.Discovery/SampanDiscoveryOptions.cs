@@ -1,3 +1,4 @@
+using System.Net;
 using Sampan.Registry;
 
 namespace Sampan;
@@ -13,8 +14,8 @@ public sealed record SampanDiscoveryOptions
 
     /// <summary>
     /// The address at which callers reach this program, if it is not the one at which the web server listens: for
-    /// example <c>http://10.0.0.7:8080</c>. For http and https, write both with a comma. No other instance may have the
-    /// same address.
+    /// example <c>http://10.0.0.7:8080</c>. For http and https, write both with a comma. Further ports have names:
+    /// <c>http://10.0.0.7:8080,grpc=http://10.0.0.7:8081</c>. No other instance may have the same address.
     /// </summary>
     public string? Advertise { get; set; }
 
@@ -24,14 +25,20 @@ public sealed record SampanDiscoveryOptions
     public string? Zone { get; set; }
 
     /// <summary>
+    /// How many requests this program gets, compared with the other instances of its service: from 0 to 10,000. The
+    /// default is 100. <c>sampan services weight</c> overrides it.
+    /// </summary>
+    public int Weight { get; set; } = Weighting.Default;
+
+    /// <summary>
     /// How long the program serves requests after the registry says that it is going to stop. In this time, callers
     /// change to other instances. The default is 5 seconds. It must be below <c>HostOptions.ShutdownTimeout</c>.
     /// </summary>
     public TimeSpan DrainTime { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long gRPC clients of this program send fewer calls to an instance that was started: a tenth first, and then
-    /// more and more. The default is 30 seconds.
+    /// How long this program sends fewer requests to an instance that was started: a tenth first, and then more and
+    /// more. The default is 30 seconds.
     /// </summary>
     public TimeSpan WarmUp { get; set; } = TimeSpan.FromSeconds(30);
 
@@ -45,6 +52,9 @@ public sealed record SampanDiscoveryOptions
     /// an empty path, the copy is only in memory. With null, which is the default, there is no copy.
     /// </summary>
     public string? LastGoodFile { get; set; }
+
+    /// <summary>Asks whether DNS knows a name. Tests replace it.</summary>
+    internal Func<string, CancellationToken, Task<bool>> IsInDns { get; set; } = LookUpAsync;
 
     /// <summary>
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.
@@ -66,6 +76,11 @@ public sealed record SampanDiscoveryOptions
             throw Wrong(nameof(Zone), $"\"{zone}\"; it must be a name, or null.");
         }
 
+        if (Weight is < 0 or > Weighting.Max)
+        {
+            throw Wrong(nameof(Weight), $"{Weight}; it must be from 0 to {Weighting.Max}.");
+        }
+
         if (DrainTime < TimeSpan.Zero)
         {
             throw Wrong(nameof(DrainTime), $"\"{DrainTime}\"; it must be at least 0.");
@@ -84,4 +99,11 @@ public sealed record SampanDiscoveryOptions
 
     /// <summary>Creates the exception for a wrong setting.</summary>
     internal static ArgumentException Wrong(string setting, string problem) => new($"{setting} is {problem}", setting);
+
+    private static async Task<bool> LookUpAsync(string host, CancellationToken cancellation)
+    {
+        Task lookup = Dns.GetHostAddressesAsync(host, cancellation);
+        await lookup.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return lookup.IsCompletedSuccessfully;
+    }
 }

@@ -26,8 +26,8 @@ public static class SampanServicesExtensions
     /// <summary>
     /// Configures the program by the documents <c>shared</c> and that of the service, registers it, and adds locks
     /// and the <see cref="SampanClient"/> of the key-value store.
-    /// Each <c>HttpClient</c> finds other services by their names, as in <c>http://payments</c>, and retries failed
-    /// requests. The health checks fail while the program stops, and it serves requests for <c>DrainTime</c> before.
+    /// Each <c>HttpClient</c> finds other services by their names, as in <c>http://payments</c>, and avoids their sick
+    /// instances. The health checks fail while the program stops, and it serves requests for <c>DrainTime</c> before.
     /// </summary>
     /// <remarks>
     /// The settings are in the section <c>SampanServices</c> of the program's configuration. <c>Endpoints</c> lists all
@@ -65,13 +65,16 @@ public static class SampanServicesExtensions
             .AddDefaultSampanClient(() => ClientOptionsOf(session.Connection), session.Connection.Options.Defaults)
             .AddTelemetry(service)
             .AddSampanLocks()
-            // The last filter is the innermost one: the registry observes the addresses that this one has found.
             .AddSingleton<IHttpMessageHandlerBuilderFilter, ServiceDiscoveryFilter>()
             .AddSampanDiscovery(options => settings.Apply(discovery = options))
-            .ConfigureHttpClientDefaults(
-                // Each service has its own circuit breaker.
-                http => http.AddStandardResilienceHandler(ResilienceRules.Apply)
-                    .SelectPipelineBy(_ => ResilienceRules.BreakerOf));
+            .AddHttpClient();
+        if (!cluster.ReleaseDefaults.Has(DefaultCase.StandardResilienceHandler))
+        {
+            // Each service has its own circuit breaker.
+            builder.Services.ConfigureHttpClientDefaults(http => http
+                .AddStandardResilienceHandler(ResilienceRules.Apply).SelectPipelineBy(_ => ResilienceRules.BreakerOf));
+        }
+
         _ = settings.SafeRetriesOnly(otherwise: cluster.ReleaseDefaults.Has(DefaultCase.OwnResilienceHandler))
             ? builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(ResilienceRules.RetrySafely)
             : builder.Services.AddSingleton<IHttpMessageHandlerBuilderFilter, SecondHandlerWarning>();

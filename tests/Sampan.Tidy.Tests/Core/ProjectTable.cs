@@ -374,6 +374,7 @@ internal static class ProjectTable
             Namespace = Embedded,
             Packages =
             [
+                "Grpc.Net.ClientFactory",
                 "Microsoft.Extensions.Http.Resilience", "OpenTelemetry.Exporter.OpenTelemetryProtocol",
                 "OpenTelemetry.Instrumentation.AspNetCore",
             ],

@@ -61,6 +61,26 @@ public sealed class DnsAnswerTests
     }
 
     [Theory]
+    [InlineData("_http", 80, 80)]
+    [InlineData("_grpc", 81, 80)]
+    public async Task Service_records_have_ports_and_weights(string protocol, int canaryPort, int otherPort)
+    {
+        var source = new FakeRegistry();
+        source.Change(
+            ("services/cart/a", """{"uris":{"http":"http://a:80"},"ports":{"grpc":"http://a:81"},"version":"2"}"""),
+            ("services/cart/b", """{"uris":{"http":"http://b:80"}}"""),
+            ("services/cart/c", """{"uris":{"http":"http://c:80"},"weight":0}"""),
+            ("disabled/cart/weight/version/2", """{"weight":5}"""));
+        await using var registry = new RegistryFollower(source, "/sampan", TimeProvider.System, NullLogger.Instance);
+        registry.Start();
+        await registry.HasRead;
+        var name = $"{protocol}._tcp.cart.service.sampan";
+        Assert.Equal(
+            [$"{name} Srv 0 5 {canaryPort} a", $"{name} Srv 0 100 {otherPort} b"],
+            Ask(registry, DnsMessage.Query(name, DnsType.Srv)).Sections[0]);
+    }
+
+    [Theory]
     [InlineData("orders.service.sampan", 16, DnsCode.NoError)]
     [InlineData("shop.service.sampan", 1, DnsCode.NoError)]
     [InlineData("_http._tcp.shop.service.sampan", 33, DnsCode.NoError)]

@@ -27,11 +27,13 @@ public sealed class SelectionTests
     }
 
     [Fact]
-    public void If_most_instances_disappear_they_remain_for_ten_minutes()
+    public void Expired_instances_remain_only_while_no_other_one_is_registered()
     {
         Change(("a", "ready"), ("b", "ready"), ("c", "ready"));
         Assert.Null(_tables.NextChange);
-        Assert.Equal("a b c", Change(("a", null), ("b", null)));
+        Assert.Equal("c", Change(("a", null), ("b", null)));
+        Assert.Equal("a b", Change(("c", "draining")));
+        Assert.Equal("c", Change(("c", "ready")));
         Assert.Equal(Now + TimeSpan.FromMinutes(10), _tables.NextChange);
         _time.Advance(TimeSpan.FromMinutes(10));
         Assert.Equal("c", Change());

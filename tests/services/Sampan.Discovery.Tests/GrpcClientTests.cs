@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Balancing;
-using Sampan.Registry;
 using Sampan.Selection;
 using Sampan.TestClusters;
 using Sampan.TestSupport.Clocks;
@@ -43,11 +42,19 @@ public sealed class GrpcClientTests(SharedClusters clusters) : IClassFixture<Sha
         three.Status = StatusCode.Unavailable;
         await UntilUnusedAsync(client, three);
         three.Status = StatusCode.OK;
-        caller.GetRequiredService<FrozenTime>().Advance(ServiceCalls.ExclusionMin);
+        caller.GetRequiredService<FrozenTime>().Advance(BalancingRules.EjectionMin);
         await UntilUsedAsync(client, one, three);
 
         var list = await caller.GetRequiredService<ServiceRegistry>().GetAsync("payments", default);
-        Assert.All(list.Instances, instance => Assert.Equal(0, list.Calls.Of(instance).Running));
+        Assert.All(list.TargetsOf(["http"], isGrpc: true), target => Assert.Equal(0, target.Calls.Running));
+
+        // A channel that is in use follows a new weight.
+        await cluster.PutAsync(
+            $"/sampan/disabled/payments/weight/instance/{three.Address.Authority}", """{"weight":1}""");
+        for (var others = 0; others < 50; others++)
+        {
+            others = await client.PayAsync() == $"{three.Address.Port}" ? 0 : others;
+        }
     }
 
     [Theory]
@@ -68,7 +75,8 @@ public sealed class GrpcClientTests(SharedClusters clusters) : IClassFixture<Sha
     public void A_change_of_many_instances_changes_few_connections()
     {
         var all = Enumerable.Range(0, 100)
-            .Select(i => new KnownInstance($"{i}", new InstanceRecord(), new InstanceRun(startedAt: null))).ToList();
+            .Select(i => new Target(new InstanceCalls(new Uri($"http://a:{i}"), null), Tier.Selected, 100, true))
+            .ToList();
         var before = ServiceResolver.Connected(all, 25).ToList();
         Assert.Equal(25, before.Count);
         var after = ServiceResolver.Connected([.. all.Where(instance => instance != before[7])], 25).ToList();

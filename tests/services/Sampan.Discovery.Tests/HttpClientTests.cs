@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.ServiceDiscovery;
+using Microsoft.Extensions.ServiceDiscovery.Http;
 using Sampan.Selection;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
@@ -86,29 +87,33 @@ public sealed class HttpClientTests(SharedClusters clusters) : IClassFixture<Sha
         Assert.Equal("Unspecified/zoned:9000", await ResolveAsync(caller, "http://_metrics.zoned:9000"));
     }
 
-    [Fact]
-    public async Task Other_zones_get_the_requests_for_a_zone_that_refuses_connections_until_it_is_tried_again()
+    [Theory]
+    [InlineData("plain-address", "http://[::1]:2", "http://[::1]:2/a%20b?c=d")]
+    [InlineData("with-path", "http://a:2/v1/", "http://a:2/v1/a%20b?c=d")]
+    [InlineData("without-port", "http://a:0", "http://a:7/a%20b?c=d")]
+    public async Task A_request_keeps_its_path(string service, string address, string expected)
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
-        for (var i = 1; i <= 4; i++)
-        {
-            await cluster.PutAsync(
-                $"/sampan/services/cells/{i}",
-                $$"""{"uris":{"http":"http://127.0.0.1:{{i}}"},"zone":"{{(i <= 2 ? "a" : "b")}}"}""");
-        }
+        await cluster.PutAsync($"/sampan/services/{service}/1", $$$"""{"uris":{"http":"{{{address}}}"}}""");
+        await using var caller = CallerOf(cluster);
+        var handlers = caller.GetRequiredService<IServiceDiscoveryHttpMessageHandlerFactory>();
+        using var http = new HttpClient(handlers.CreateHandler(new AddressEcho()));
+        Assert.Equal(expected, await http.GetStringAsync($"http://{service}:7/a%20b?c=d"));
+    }
 
-        var time = new EarlyTime();
-        using var connection = cluster.Connect();
-        await using var registry = new ServiceRegistry(
-            connection, new SampanDiscoveryOptions(), time, NullLogger.Instance);
-        Assert.Equal("1 2", NamesOf(await registry.GetAsync("cells", "a", default)));
-        Assert.Equal("2", await NextAsync(registry, () => registry.Refused(new("http://127.0.0.1:1")), "cells", "a"));
-        Assert.Equal("3 4", await NextAsync(registry, () => registry.Refused(new("http://127.0.0.1:2")), "cells", "a"));
-
-        var elapsing = Task.CompletedTask;
-        Assert.DoesNotContain(
-            '3', await NextAsync(registry, () => elapsing = time.ElapseAsync(TimeSpan.FromSeconds(10)), "cells", "a"));
-        await elapsing;
+    [Fact]
+    public async Task The_name_of_an_endpoint_is_a_port_unless_it_is_a_zone()
+    {
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        await cluster.PutAsync(
+            "/sampan/services/ported/1",
+            """{"uris":{"http":"http://a:1"},"ports":{"admin":"http://a:2","east":"http://a:3"},"zone":"west"}""");
+        await cluster.PutAsync("/sampan/services/ported/2", """{"uris":{"http":"http://b:1"},"zone":"east"}""");
+        await using var caller = CallerOf(cluster);
+        Assert.Equal("http://a:1/ http://b:1/", await ResolveAsync(caller, "http://ported"));
+        Assert.Equal("http://a:2/", await ResolveAsync(caller, "http://_admin.ported"));
+        Assert.Equal("http://b:1/", await ResolveAsync(caller, "http://_east.ported"));
+        Assert.Equal("Unspecified/ported:443", await ResolveAsync(caller, "https://_admin.ported"));
     }
 
     [Theory]
@@ -123,45 +128,15 @@ public sealed class HttpClientTests(SharedClusters clusters) : IClassFixture<Sha
         await using var caller = CallerOf(cluster);
         var http = caller.GetRequiredService<IHttpClientFactory>().CreateClient("cart");
         await UntilAsync(caller, "http://cart", 2);
-        Assert.Equal(1, await CountFailuresAsync(http, 2));
-        await UntilAsync(caller, "http://cart", 1);
-        Assert.Equal(0, await CountFailuresAsync(http, 10));
-        await cluster.DeleteAsync($"/sampan/services/cart/{crashed}");
-    }
-
-    [Fact]
-    public async Task An_instance_that_has_refused_connections_is_tried_again_after_longer_and_longer_times()
-    {
-        var cluster = await clusters.GetAsync(ServerKind.Sampan);
-        for (var i = 1; i <= 3; i++)
-        {
-            await cluster.PutAsync(
-                $"/sampan/services/tried/{i}", $$$"""{"uris":{"http":"http://127.0.0.1:{{{i}}}"}}""");
-        }
-
-        var time = new EarlyTime();
-        using var connection = cluster.Connect();
-        await using var registry = new ServiceRegistry(
-            connection, new SampanDiscoveryOptions(), time, NullLogger.Instance);
         using var measurements = new Measurements();
-        var ejections = 0;
-        Assert.Equal("1 2 3", NamesOf(await registry.GetAsync("tried", default)));
-        Assert.Equal(3, measurements.Read("sampan.discovery.instances", "tried"));
-        foreach (var seconds in new[] { 10, 20, 40, 80, 160, 300, 300 })
+        for (var request = 0; request < 12; request++)
         {
-            Assert.Equal("2 3", await NextAsync(registry, () => registry.Refused(new Uri("http://127.0.0.1:1/a?b"))));
-            Assert.Equal(2, measurements.Read("sampan.discovery.instances", "tried"));
-            Assert.Equal(++ejections, measurements.Read("sampan.discovery.ejections", "tried"));
-
-            // Otherwise, the only instance left would get all requests.
-            registry.Refused(new Uri("http://127.0.0.1:2"));
-            registry.Refused(new Uri("http://127.0.0.1:4"));
-            Assert.Equal("2 3", NamesOf(await registry.GetAsync("tried", default)));
-            var elapsing = Task.CompletedTask;
-            Assert.Equal("1 2 3", await NextAsync(
-                registry, () => elapsing = time.ElapseAsync(TimeSpan.FromSeconds(seconds))));
-            await elapsing;
+            Assert.Equal($"{running.Address.Port}", await http.GetStringAsync("/"));
         }
+
+        Assert.Equal(1, measurements.Read("sampan.discovery.instances", "cart"));
+        Assert.Equal(1, measurements.Read("sampan.discovery.ejections", "cart"));
+        await cluster.DeleteAsync($"/sampan/services/cart/{crashed}");
     }
 
     [Theory]
@@ -169,6 +144,8 @@ public sealed class HttpClientTests(SharedClusters clusters) : IClassFixture<Sha
     [InlineData("""{"uris":null}""")]
     [InlineData("""{"uris":{"http":null}}""")]
     [InlineData("""{"uris":{"http":"/path"}}""")]
+    [InlineData("""{"uris":{"http":"http://a:1"},"ports":{"grpc":"/path"}}""")]
+    [InlineData("""{"uris":{"http":"http://a:1"},"weight":-1}""")]
     public async Task A_record_without_an_address_is_ignored(string record)
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
@@ -205,7 +182,8 @@ public sealed class HttpClientTests(SharedClusters clusters) : IClassFixture<Sha
             .AddLogging(logging => logging.AddProvider(lines))
             .AddSingleton<TimeProvider>(time)
             .AddSingleton<IConfiguration>(new ConfigurationManager())
-            .AddEtcdClient("127.0.0.1:1").AddSampanDiscovery().BuildServiceProvider();
+            .AddEtcdClient("127.0.0.1:1")
+            .AddSampanDiscovery(options => options.IsInDns = (_, _) => Task.FromResult(false)).BuildServiceProvider();
         var request = ResolveAsync(caller, "http://cart");
         await lines.WhenAsync("may be out of date");
         await time.ElapseAsync(TimeSpan.FromSeconds(5));
@@ -219,46 +197,19 @@ public sealed class HttpClientTests(SharedClusters clusters) : IClassFixture<Sha
     private static Task<ServiceProgram> StartAsync(Cluster cluster, string service) => ServiceProgram.StartAsync(
         cluster.Addresses[0], options => (options.Register, options.DrainTime) = (service, TimeSpan.Zero));
 
-    private static async Task<int> CountFailuresAsync(HttpClient http, int requests)
-    {
-        var failures = 0;
-        for (var i = 0; i < requests; i++)
-        {
-            try
-            {
-                await http.GetStringAsync("/");
-            }
-            catch (HttpRequestException exception)
-            {
-                Assert.Equal(HttpRequestError.ConnectionError, exception.HttpRequestError);
-                failures++;
-            }
-        }
-
-        return failures;
-    }
-
-    // Returns the instances that HttpClient uses after an event, which changes them.
-    private static async Task<string> NextAsync(
-        ServiceRegistry registry, Action cause, string service = "tried", string? zone = null)
-    {
-        var before = await registry.GetAsync(service, zone, default);
-        var replaced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var registration = before.Replaced.Register(replaced.SetResult);
-        cause();
-        await replaced.Task;
-        return NamesOf(await registry.GetAsync(service, zone, default));
-    }
-
     private static string NamesOf(InstanceList list) =>
-        string.Join(' ', list.Reachable.Select(instance => instance.Name));
+        string.Join(' ', list.Selected.Select(instance => instance.Name));
 
     private static ServiceProvider CallerOf(
         Cluster cluster, Dictionary<string, string?>? settings = null, string? zone = null)
     {
         var services = new ServiceCollection().AddLogging()
             .AddSingleton<IConfiguration>(new ConfigurationBuilder().AddInMemoryCollection(settings).Build())
-            .AddEtcdClient(cluster.Addresses[0].ToString()).AddSampanDiscovery(options => options.Zone = zone);
+            .AddEtcdClient(cluster.Addresses[0].ToString()).AddSampanDiscovery(options =>
+            {
+                options.Zone = zone;
+                options.WarmUp = TimeSpan.Zero;
+            });
         services.AddHttpClient("cart", http => http.BaseAddress = new Uri("http://cart")).AddServiceDiscovery();
         return services.BuildServiceProvider();
     }
@@ -279,5 +230,12 @@ public sealed class HttpClientTests(SharedClusters clusters) : IClassFixture<Sha
             using var registration = found.ChangeToken.RegisterChangeCallback(_ => changed.TrySetResult(), null);
             await changed.Task;
         }
+    }
+
+    private sealed class AddressEcho : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken) => Task.FromResult(
+                new HttpResponseMessage { Content = new StringContent($"{request.RequestUri?.AbsoluteUri}") });
     }
 }

@@ -20,6 +20,23 @@ public sealed class InstanceAddressesTests
     public void Callers_get_an_address_that_they_reach(string expected, params string[] listening) =>
         Assert.Equal(expected, string.Join(' ', InstanceAddresses.Of(listening, _computer).Values.Select(Text)));
 
+    [Theory]
+    [InlineData("admin:82 grpc:81", "Http=http://*:80", "Grpc=http://*:81", "Admin=http://+:82")]
+    [InlineData("grpc:81 http:80", "Grpc=http://*:81", "Http=http://*:80")]
+    [InlineData("web:80", "Grpc=http://localhost:81", "Web=http://*:80", "No_Name=http://*:82")]
+    public void Endpoints_of_Kestrel_are_ports(string expected, params string[] endpoints)
+    {
+        var named = endpoints.Select(text => (text.Split('=')[0], Url: text.Split('=')[1])).ToList();
+        var listening = named.ConvertAll(endpoint => endpoint.Url);
+        var ports = InstanceAddresses.PortsOf(named, listening, InstanceAddresses.Of(listening, _computer), _computer);
+        Assert.Equal(expected, string.Join(' ', (ports ?? []).Select(port => $"{port.Key}:{port.Value.Port}")));
+    }
+
+    [Fact]
+    public void Advertised_ports_are_stored_next_to_the_addresses() => Assert.Equal(
+        """{"uris":{"http":"http://b:1"},"ports":{"grpc":"http://b:2"},"state":"ready"}""",
+        InstanceAddresses.Parse("grpc = http://b:2, http://b:1").ToJson());
+
     [Fact]
     public void Only_a_cluster_on_the_same_computer_gets_a_loopback_address()
     {
@@ -56,6 +73,8 @@ public sealed class InstanceAddressesTests
     [InlineData("Advertise is \"http://b:0\"; it must be an address", "a", "http://b:0", null, 5)]
     [InlineData("Advertise is \"http://b/c\"; it must be an address", "a", "http://b/c", null, 5)]
     [InlineData("Advertise is \"http://b,http://c\"; it has two addresses", "a", "http://b,http://c", null, 5)]
+    [InlineData("Advertise is \"grpc=http://b\"; it must also have an address", "a", "grpc=http://b", null, 5)]
+    [InlineData("Advertise is \"http://b,G=http://c\"; each port needs", "a", "http://b,G=http://c", null, 5)]
     [InlineData("Zone is \" \"; it must be a name, or null.", "a", null, " ", 5)]
     [InlineData("DrainTime is \"-00:00:01\"; it must be at least 0.", "a", null, null, -1)]
     public void Wrong_settings_are_explained(

@@ -1,3 +1,4 @@
+using System.Text;
 using Sampan.Registry;
 
 namespace Sampan.Discovery.Tests;
@@ -9,7 +10,7 @@ public sealed class InstanceSelectionTests
 
     /// <summary>
     /// Each instance is its name, its zone and its state: + ready, - failed a minute ago, o failed 10 minutes ago, d
-    /// draining, x disabled.
+    /// draining, x disabled, e expired a minute ago.
     /// </summary>
     [Theory]
     // Rule 1.
@@ -21,6 +22,10 @@ public sealed class InstanceSelectionTests
     [InlineData("1", "1a+ 2ao 3ao 4ao", null)]
     [InlineData("1", "1a-", null)]
     [InlineData("", "1ao", null)]
+    // Expired instances are used only if no other one is registered.
+    [InlineData("1", "1a+ 2ae 3ae", null)]
+    [InlineData("1", "1a- 2ae 3ae", null)]
+    [InlineData("2 3", "1ad 2ae 3ae", null)]
     // Draining and disabled instances do not count.
     [InlineData("1", "1a+ 2a- 3ad 4ax", null)]
     // Rule 3.
@@ -85,10 +90,29 @@ public sealed class InstanceSelectionTests
         table.Update("1", unready with { State = InstanceState.Ready }, later);
         Assert.Null(table.NextChange(later));
 
-        table.Disable(new HashSet<string> { "1" });
+        var overrides = new InstanceOverrides();
+        overrides.Update("1", "{}"u8.ToArray());
+        table.Override(overrides);
         Assert.Empty(NamesIn(table, later));
-        table.Disable(new HashSet<string>());
+        table.Override(new InstanceOverrides());
         Assert.Equal(["1"], NamesIn(table, later));
+    }
+
+    [Theory]
+    [InlineData("", "", 30)]
+    [InlineData("", """{"weight":5}""", 5)]
+    [InlineData("""{"weight":200,"author":"ann","time":"2027-01-04T07:00:00+00:00"}""", """{"weight":5}""", 200)]
+    [InlineData("""{"weight":0}""", "", null)]
+    [InlineData("{}", """{"weight":10001}""", 30)]
+    public void The_weight_of_an_instance_overrides_that_of_its_version(string own, string ofVersion, int? expected)
+    {
+        var overrides = new InstanceOverrides();
+        overrides.Update("weight/instance/1", Encoding.UTF8.GetBytes(own));
+        overrides.Update("weight/version/1.5.0", Encoding.UTF8.GetBytes(ofVersion));
+        var table = new InstanceTable();
+        table.Update("1", new InstanceRecord { Version = "1.5.0", Weight = 30 }, _now);
+        table.Override(overrides);
+        Assert.Equal(expected, table.Select(zone: null, _now).SingleOrDefault()?.Weight);
     }
 
     [Fact]
@@ -122,9 +146,10 @@ public sealed class InstanceSelectionTests
         new InstanceRun(startedAt: null))
     {
         IsDisabled = text[2] == 'x',
+        IsRegistered = text[2] != 'e',
         FailedSince = text[2] switch
         {
-            '-' => _now - TimeSpan.FromMinutes(1),
+            '-' or 'e' => _now - TimeSpan.FromMinutes(1),
             'o' => _now - TimeSpan.FromMinutes(10),
             _ => null,
         },

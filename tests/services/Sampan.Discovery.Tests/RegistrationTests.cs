@@ -179,8 +179,8 @@ public sealed class RegistrationTests(SharedClusters clusters) : IClassFixture<S
                 options => (options.UserName, options.Password) = ("rights", "secret")));
         await program.Lines.WhenAsync("registered rights at ");
         var found = program.Application.Services.GetRequiredService<ServiceRegistry>();
-        Assert.Single((await found.GetAsync("rights", default)).Instances);
-        Assert.Empty((await found.GetAsync("other", default)).Instances);
+        Assert.Single((await found.GetAsync("rights", default)).Selected);
+        Assert.Empty((await found.GetAsync("other", default)).Selected);
     }
 
     [Fact]

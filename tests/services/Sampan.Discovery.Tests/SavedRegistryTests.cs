@@ -21,6 +21,8 @@ public sealed class SavedRegistryTests(SharedClusters clusters) : IClassFixture<
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         await Task.WhenAll(RegisterAsync(1), RegisterAsync(2), cluster.PutAsync("/sampan/disabled/saved/2", "{}"));
+        await Task.WhenAll(
+            RegisterAsync(4), cluster.PutAsync("/sampan/disabled/saved/weight/instance/4", """{"weight":0}"""));
         await using var link = new Link(cluster.Addresses[0]);
         string[] settings =
         [
@@ -48,15 +50,36 @@ public sealed class SavedRegistryTests(SharedClusters clusters) : IClassFixture<
         await time.ElapseAsync(TimeSpan.FromSeconds(5));
         var list = await request;
 
-        Assert.Equal("1", Assert.Single(list.Reachable).Name);
+        Assert.Equal("1", Assert.Single(list.Selected).Name);
         var replaced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = list.Replaced.Register(replaced.SetResult);
         link.Open();
         await replaced.Task;
-        Assert.Equal("3", Assert.Single((await registry.GetAsync("saved", default)).Reachable).Name);
+        Assert.Equal("3", Assert.Single((await registry.GetAsync("saved", default)).Selected).Name);
 
         Task RegisterAsync(int port) => cluster.PutAsync(
             $"/sampan/services/saved/{port}", $$$"""{"uris":{"http":"http://127.0.0.1:{{{port}}}"}}""");
+    }
+
+    [Theory]
+    [InlineData("/sampan/services/", 1)]
+    [InlineData("/staging/services/", 5)]
+    public async Task A_name_in_DNS_needs_no_cluster(string completePrefix, int seconds)
+    {
+        await File.WriteAllTextAsync(FilePath, $$$"""
+            {"format":1,"endpoints":["127.0.0.1:1"],"readAt":"2999-01-01T00:00:00+00:00",
+            "completePrefix":"{{{completePrefix}}}","records":{}}
+            """);
+        using var connection = new EtcdConnection(new() { Endpoints = ["127.0.0.1:1"] });
+        var time = new EarlyTime();
+        var options = new SampanDiscoveryOptions { LastGoodFile = FilePath, IsInDns = (_, _) => Task.FromResult(true) };
+        await using var registry = new ServiceRegistry(connection, options, time, NullLogger.Instance);
+
+        var request = registry.GetAsync("minio", default);
+        await time.ElapseAsync(TimeSpan.FromSeconds(seconds));
+
+        // Without instances, the request goes to the host.
+        Assert.Empty((await request).Ranked);
     }
 
     [Theory]

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Discovery.Tests;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Services.Tests;
 
@@ -12,6 +13,45 @@ namespace Sampan.Services.Tests;
 [Trait("Level", "Slow")]
 public sealed class GrpcTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
+    [Theory]
+    [InlineData("sampan:///basket")]
+    [InlineData("http://basket")]
+    public async Task A_service_offers_REST_and_gRPC_without_TLS(string address)
+    {
+        var cluster = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
+        var ports = Ports.Take(2);
+        var root = $"--SampanServices:Root=/{new Uri(address).Scheme}-ports";
+        await using var server = await ServiceProgram.StartAsync(
+            cluster,
+            "basket",
+            answer: context =>
+            {
+                context.Response.ContentType = "application/grpc";
+                context.Response.Headers["grpc-status"] = $"{(int)StatusCode.NotFound}";
+                context.Response.Headers["grpc-message"] = $"{context.Connection.LocalPort}";
+                return Task.CompletedTask;
+            },
+            settings:
+            [
+                root, $"--Kestrel:Endpoints:Grpc:Url=http://127.0.0.1:{ports[0]}",
+                "--Kestrel:Endpoints:Grpc:Protocols=Http2", $"--Kestrel:Endpoints:Http:Url=http://127.0.0.1:{ports[1]}",
+            ]);
+        await using var caller = await ServiceProgram.StartAsync(
+            cluster,
+            "customer",
+            builder => builder.Services.AddGrpcClient<PaymentsClient>(grpc => grpc.Address = new(address))
+                .ConfigureChannel(channel => channel.Credentials = ChannelCredentials.Insecure),
+            settings: root);
+        await caller.UntilFoundAsync("basket", 1);
+
+        var client = caller.Application.Services.GetRequiredService<PaymentsClient>();
+        var error = await Assert.ThrowsAsync<RpcException>(() => client.PayAsync());
+        using var response = await caller.ClientOf("basket").GetAsync("/");
+
+        Assert.Equal((StatusCode.NotFound, $"{ports[0]}"), (error.StatusCode, error.Status.Detail));
+        Assert.Equal([$"{ports[1]}"], response.Headers.GetValues("grpc-message"));
+    }
+
     [Fact]
     public async Task A_call_finds_the_instance_and_is_sent_once()
     {

@@ -18,20 +18,20 @@ public sealed class RefusalTests(SharedClusters clusters) : IClassFixture<Shared
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         var address = cluster.Addresses[0].ToString();
         await using var other = await ServiceProgram.StartAsync(address, "other");
-        await using var caller = await ServiceProgram.StartAsync(address, "caller");
+        await using var caller = await ServiceProgram.StartAsync(
+            address, "caller", settings: "--SampanServices:Defaults=0.4");
         await cluster.PutAsync("/sampan/services/pay/1", $$$"""{"uris":{"http":"{{{other.Address}}}"}}""");
         await cluster.PutAsync("/sampan/services/pay/2", $$$"""{"uris":{"http":"{{{other.Address}}}"}}""");
         await caller.UntilFoundAsync("pay", 2);
         await cluster.DeleteAsync("/sampan/services/pay/1");
         await cluster.DeleteAsync("/sampan/services/pay/2");
-        await using var pay = await ServiceProgram.StartAsync(address, "pay");
-        await caller.UntilFoundAsync("pay", 3);
+        await cluster.PutAsync("/sampan/services/pay/3", """{"uris":{"http":"http://127.0.0.1:1"}}""");
+        await caller.UntilFoundAsync("pay", 1);
 
-        for (var call = 0; call < 6; call++)
-        {
-            using var answer = await caller.ClientOf("pay").PostAsync(new Uri("/", UriKind.Relative), null);
-            Assert.Equal($"{pay.Address.Port}", await answer.Content.ReadAsStringAsync());
-        }
+        // The only registered instance is dead, so the request tries the expired ones.
+        var error = await Assert.ThrowsAsync<HttpRequestException>(
+            () => caller.ClientOf("pay").PostAsync(new Uri("/", UriKind.Relative), null));
+        Assert.Equal("Another service now has the address of an instance of pay.", error.Message);
 
         Assert.Equal(
             $"{other.Address.Port}", await caller.ClientOf("other").GetStringAsync(new Uri("/", UriKind.Relative)));

@@ -137,7 +137,7 @@ public sealed class SampanServicesTests(SharedClusters clusters) : IClassFixture
             Assert.Equal($"{running.Address.Port}", await http.GetStringAsync("/"));
         }
 
-        await caller.UntilFoundAsync("crashed", 1);
+        await caller.Lines.WhenAsync("calls to crashed avoid the instance 127.0.0.1:1: Unreachable");
     }
 
     [Fact]

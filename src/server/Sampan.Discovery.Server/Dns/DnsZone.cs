@@ -63,10 +63,7 @@ internal sealed class DnsZone(RegistryFollower registry)
         {
             [Tcp, var service] when services.ContainsKey(service) => DnsAnswer.Of(DnsCode.NoError),
             ["_http" or "_https" or "_grpc", Tcp, var service] when services.TryGetValue(service, out var all) => Only(
-                from instance in all
-                let uri = UriOf(instance, labels[0])
-                where uri is not null
-                select TargetOf(instance, uri, domain)),
+                TargetsOf(all, instance => UriOf(instance, labels[0]), domain)),
             [['_', .. var service], Tcp] => Find(service, tag: null),
             [['_', .. var service], ['_', .. var tag]] => Find(service, tag),
             [var service] => Find(service, tag: null),
@@ -78,7 +75,7 @@ internal sealed class DnsZone(RegistryFollower registry)
             var wanted = services.GetValueOrDefault(service)?.Where(instance => tag is null || HasTag(instance, tag));
             return wanted is null || (tag is not null && !wanted.Any()) ? _unknown
                 : query.Type == DnsType.Srv ? Only(
-                    wanted.Select(instance => TargetOf(instance, instance.Record.Uris.Values.First(), domain)))
+                    TargetsOf(wanted, instance => instance.Record.Uris.Values.First(), domain))
                 : Only(wanted.Select(AddressOf).OfType<IPAddress>().Distinct().Select(DnsRecord.Of));
         }
 
@@ -104,23 +101,40 @@ internal sealed class DnsZone(RegistryFollower registry)
     // Without TLS, a server accepts gRPC only if its port has no HTTP/1.1. With TLS, each port has both.
     private static Uri? UriOf(KnownInstance instance, string protocol)
     {
-        var uris = instance.Record.Uris;
+        var record = instance.Record;
         return protocol switch
         {
-            "_http" => uris.GetValueOrDefault(Uri.UriSchemeHttp),
-            "_https" => uris.GetValueOrDefault(Uri.UriSchemeHttps),
-            _ => uris.GetValueOrDefault(Uri.UriSchemeHttps) ?? uris.GetValueOrDefault(Uri.UriSchemeHttp),
+            "_http" => record.FindAddress(Uri.UriSchemeHttp, isGrpc: false),
+            "_https" => record.FindAddress(Uri.UriSchemeHttps, isGrpc: false),
+            _ => record.Ports?.GetValueOrDefault(InstanceRecord.GrpcPort)
+                ?? record.Uris.GetValueOrDefault(Uri.UriSchemeHttps)
+                ?? record.Uris.GetValueOrDefault(Uri.UriSchemeHttp),
         };
     }
 
-    private static DnsRecord TargetOf(KnownInstance instance, Uri uri, string domain)
+    // The weights of Consul's clients keep their values unless the service also has weights of Sampan.
+    private static IEnumerable<DnsRecord> TargetsOf(
+        IEnumerable<KnownInstance> instances, Func<KnownInstance, Uri?> uriOf, string domain)
+    {
+        var isWeighted = instances.Any(instance => instance.Weight != Weighting.Default);
+        foreach (var instance in instances)
+        {
+            if (uriOf(instance) is { } uri)
+            {
+                var weight = (instance.Record.Consul?.Weight ?? 1L) * (isWeighted ? instance.Weight : 1);
+                yield return TargetOf(uri, (int)Math.Min(weight, ServiceWeights.Max), domain);
+            }
+        }
+    }
+
+    private static DnsRecord TargetOf(Uri uri, int weight, string domain)
     {
         var isAddress = IPAddress.TryParse(uri.DnsSafeHost, out var address);
         return new DnsRecord
         {
             Type = DnsType.Srv,
             Port = uri.Port,
-            Weight = instance.Record.Consul?.Weight ?? 1,
+            Weight = weight,
             Target = isAddress && address is not null
                 ? $"{LabelOf(address)}.{Addresses}.{ZoneLabel}.{domain}"
                 : uri.IdnHost,

@@ -10,7 +10,7 @@ internal sealed class ServiceTables
     private readonly RegistryKeys _keys;
     private readonly RecordWarnings? _warnings;
     private readonly Dictionary<string, InstanceTable> _tables = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, HashSet<string>> _disabled = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, InstanceOverrides> _overrides = new(StringComparer.Ordinal);
 
     // When a failed instance of a service is no longer used. Services without such instances are missing.
     private readonly Dictionary<string, TimeSpan> _due = new(StringComparer.Ordinal);
@@ -47,8 +47,7 @@ internal sealed class ServiceTables
         _changed.Add(service);
         if (isDisabling)
         {
-            Disable(service, instance, change.Value is not null);
-            return true;
+            return Override(service, instance, change);
         }
 
         var (record, problem) = change.Value is { } value ? InstanceRecord.Parse(value.Span) : default;
@@ -79,7 +78,7 @@ internal sealed class ServiceTables
                 continue;
             }
 
-            table.Disable(_disabled.GetValueOrDefault(service) ?? []);
+            table.Override(_overrides.GetValueOrDefault(service) ?? new InstanceOverrides());
             var selected = table.Select(zone: null, now);
             if (table.IsEmpty)
             {
@@ -98,26 +97,20 @@ internal sealed class ServiceTables
         _changed.Clear();
     }
 
-    private void Disable(string service, string instance, bool isDisabled)
+    private bool Override(string service, string name, RegistryChange change)
     {
-        if (!_disabled.TryGetValue(service, out var instances))
+        _overrides.TryAdd(service, new InstanceOverrides());
+        var problem = _overrides[service].Update(name, change.Value);
+        if (problem is not null)
         {
-            instances = new HashSet<string>(StringComparer.Ordinal);
-            _disabled.Add(service, instances);
+            _warnings?.Add(change.Key, problem);
         }
 
-        if (isDisabled)
+        if (_overrides[service].IsEmpty)
         {
-            instances.Add(instance);
-        }
-        else
-        {
-            instances.Remove(instance);
+            _overrides.Remove(service);
         }
 
-        if (instances.Count == 0)
-        {
-            _disabled.Remove(service);
-        }
+        return problem is null;
     }
 }

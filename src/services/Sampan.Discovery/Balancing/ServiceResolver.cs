@@ -1,7 +1,6 @@
 using Grpc.Core;
 using Grpc.Net.Client.Balancer;
 using Grpc.Net.Client.Configuration;
-using Sampan.Registry;
 using Sampan.Selection;
 
 namespace Sampan.Balancing;
@@ -24,10 +23,11 @@ internal sealed class ServiceResolver(ServiceRegistry registry, string service, 
     /// Selects the instances to which this program connects. A change of the list changes as few of them as possible,
     /// and each program selects others: the hash of a text differs between processes.
     /// </summary>
-    internal static IEnumerable<KnownInstance> Connected(IReadOnlyList<KnownInstance> instances, int connectionsMax) =>
-        instances.Count <= connectionsMax
-            ? instances
-            : instances.OrderBy(instance => instance.Name.GetHashCode(StringComparison.Ordinal)).Take(connectionsMax);
+    internal static IEnumerable<Target> Connected(IReadOnlyList<Target> targets, int connectionsMax) =>
+        targets.Count <= connectionsMax
+            ? targets
+            : targets.OrderBy(target => target.Tier)
+                .ThenBy(target => target.Address.Authority.GetHashCode(StringComparison.Ordinal)).Take(connectionsMax);
 
     /// <inheritdoc/>
     protected override void Dispose(bool disposing)
@@ -73,7 +73,7 @@ internal sealed class ServiceResolver(ServiceRegistry registry, string service, 
 
     private ResolverResult ResultOf(InstanceList list)
     {
-        var usable = list.Instances.Where(instance => instance.Record.Uris.ContainsKey(scheme)).ToList();
+        var usable = list.TargetsOf([scheme], isGrpc: true);
         if (usable.Count == 0)
         {
             return ResolverResult.ForFailure(new Status(
@@ -82,19 +82,19 @@ internal sealed class ServiceResolver(ServiceRegistry registry, string service, 
 
         var policy = new ServiceConfig
         {
-            LoadBalancingConfigs = { new LoadBalancingConfig(LeastCallsBalancerFactory.Policy) },
+            LoadBalancingConfigs = { new LoadBalancingConfig(ChannelBalancerFactory.Policy) },
         };
         return ResolverResult.ForResult(
-            [.. Connected(usable, connectionsMax).Select(instance => AddressOf(instance, list.Calls.Of(instance)))],
+            [.. Connected(usable, connectionsMax).Select(target => AddressOf(target, list.Calls))],
             policy,
             serviceConfigStatus: null);
     }
 
-    private BalancerAddress AddressOf(KnownInstance instance, InstanceCalls calls)
+    private static BalancerAddress AddressOf(Target target, ServiceCalls calls)
     {
-        var uri = instance.Record.Uris[scheme];
-        var address = new BalancerAddress(uri.DnsSafeHost, uri.Port);
-        address.Attributes.Set(LeastCallsBalancer.Calls, calls);
+        var address = new BalancerAddress(target.Address.DnsSafeHost, target.Address.Port);
+        address.Attributes.Set(ChannelBalancer.TargetKey, target);
+        address.Attributes.Set(ChannelBalancer.ServiceKey, calls);
         return address;
     }
 }

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Primitives;
 using Microsoft.Extensions.ServiceDiscovery;
-using Sampan.Registry;
+using Sampan.Balancing;
 using Sampan.Selection;
 
 namespace Sampan.Endpoints;
@@ -18,13 +18,18 @@ internal sealed class RegistryEndpointProvider(ServiceRegistry registry, Service
             return;
         }
 
-        // In http://_a.cart, the name of the endpoint is a zone.
+        // In http://_a.cart, the name of the endpoint is a zone or a port.
         var list = await registry.GetAsync(query.ServiceName, query.EndpointName, cancellationToken)
             .ConfigureAwait(false);
         endpoints.AddChangeToken(new CancellationChangeToken(list.Replaced));
-        foreach (var uri in list.Reachable.Select(instance => UriOf(instance.Record)).OfType<Uri>())
+        endpoints.Features.Set(new ServiceRoutes(list, query.IncludedSchemes));
+
+        // Code that selects an endpoint itself judges no instances, so it gets only the best ones.
+        var targets = list.TargetsOf(query.IncludedSchemes, isGrpc: false);
+        var best = targets.Min(target => (Tier?)target.Tier);
+        foreach (var target in targets.Where(target => target.Tier == best))
         {
-            endpoints.Endpoints.Add(ServiceEndpoint.Create(new UriEndPoint(uri)));
+            endpoints.Endpoints.Add(ServiceEndpoint.Create(new UriEndPoint(target.Address)));
         }
     }
 
@@ -33,10 +38,4 @@ internal sealed class RegistryEndpointProvider(ServiceRegistry registry, Service
 
     /// <inheritdoc/>
     public override string ToString() => "Sampan";
-
-    // With https+http://cart, https has priority.
-    private Uri? UriOf(InstanceRecord record) => query.IncludedSchemes.Count == 0
-        ? record.Uris.Values.First()
-        : query.IncludedSchemes.Select(scheme => record.Uris.GetValueOrDefault(scheme)).FirstOrDefault(
-            uri => uri is not null);
 }

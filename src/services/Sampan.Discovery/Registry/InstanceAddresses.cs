@@ -5,26 +5,77 @@ namespace Sampan.Registry;
 /// <summary>Decides at which addresses callers reach an instance.</summary>
 internal static class InstanceAddresses
 {
-    /// <summary>The addresses that the setting <c>Advertise</c> names, by their schemes.</summary>
+    /// <summary>Returns a record with the addresses and the ports that the setting <c>Advertise</c> names.</summary>
     /// <exception cref="ArgumentException">One of them cannot be used.</exception>
-    public static SortedDictionary<string, Uri> Parse(string advertise)
+    public static InstanceRecord Parse(string advertise)
     {
         var found = new SortedDictionary<string, Uri>(StringComparer.Ordinal);
+        var ports = new SortedDictionary<string, Uri>(StringComparer.Ordinal);
         foreach (var text in advertise.Split(',', StringSplitOptions.TrimEntries))
         {
-            if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https")
+            var parts = text.Split('=', 2, StringSplitOptions.TrimEntries);
+            if (!Uri.TryCreate(parts[^1], UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https")
                 || uri.Port == 0 || IsWildcard(uri) || uri.PathAndQuery is not "/" || uri.UserInfo.Length > 0)
             {
                 throw Wrong($"\"{text}\"; it must be an address like http://10.0.0.7:8080, or several with commas.");
             }
 
-            if (!found.TryAdd(uri.Scheme, WithoutPath(uri)))
+            if (parts is [var name, _])
             {
-                throw Wrong($"\"{advertise}\"; it has two addresses with {uri.Scheme}, but only one is allowed.");
+                if (!RegistryKeys.IsName(name) || !ports.TryAdd(name, WithoutPath(uri)))
+                {
+                    throw Wrong($"\"{advertise}\"; each port needs its own name, and {RegistryKeys.NameRule}.");
+                }
+            }
+            else if (!found.TryAdd(uri.Scheme, WithoutPath(uri)))
+            {
+                throw Wrong(
+                    $"\"{advertise}\"; it has two addresses with {uri.Scheme}, so name one, as in grpc={text}.");
             }
         }
 
-        return found;
+        return found.Count > 0
+            ? new InstanceRecord { Uris = found, Ports = ports.Count > 0 ? ports : null }
+            : throw Wrong($"\"{advertise}\"; it must also have an address without a name.");
+    }
+
+    /// <summary>
+    /// Returns the named ports of a server; null if it has none. Callers of version 0.3 use only the main addresses, so
+    /// those stay the same, even if one is the port for gRPC. Other requests then get the port <c>http</c>.
+    /// </summary>
+    /// <param name="endpoints">The names and URLs of Kestrel's configured endpoints.</param>
+    /// <param name="listening">Where the server listens.</param>
+    /// <param name="main">The result of <see cref="Of"/>.</param>
+    /// <param name="seen">As for <see cref="Of"/>.</param>
+    public static SortedDictionary<string, Uri>? PortsOf(
+        IEnumerable<(string Name, string Url)> endpoints,
+        IEnumerable<string> listening,
+        SortedDictionary<string, Uri> main,
+        IPAddress? seen)
+    {
+        // A port on the loopback address is meant for this computer, unless the whole server is.
+        var isLocal = main.Values.All(uri => uri.IsLoopback);
+        var open = listening.Select(Parsed).OfType<Uri>().Where(uri => isLocal || !uri.IsLoopback)
+            .Select(uri => Reachable(uri, seen)).ToList();
+        var ports = new SortedDictionary<string, Uri>(StringComparer.Ordinal);
+        foreach (var (given, url) in endpoints)
+        {
+            var name = given.ToLowerInvariant();
+            if (RegistryKeys.IsName(name) && name is not ("http" or "https")
+                && open.Find(uri => uri.Port == Parsed(url)?.Port) is { } address)
+            {
+                ports[name] = address;
+            }
+        }
+
+        if (main.GetValueOrDefault(Uri.UriSchemeHttp) is { } first
+            && first.Equals(ports.GetValueOrDefault(InstanceRecord.GrpcPort))
+            && open.Find(uri => uri.Scheme is "http" && uri.Port != first.Port) is { } other)
+        {
+            ports[Uri.UriSchemeHttp] = other;
+        }
+
+        return ports.Count > 0 ? ports : null;
     }
 
     /// <summary>
@@ -42,8 +93,7 @@ internal static class InstanceAddresses
         var found = new SortedDictionary<string, Uri>(StringComparer.Ordinal);
         foreach (var uri in all.Select(Parsed).OfType<Uri>().OrderBy(uri => uri.IsLoopback))
         {
-            found.TryAdd(uri.Scheme, WithoutPath(
-                IsWildcard(uri) ? new UriBuilder(uri) { Host = $"{seen ?? NetworkAddress.Find()}" }.Uri : uri));
+            found.TryAdd(uri.Scheme, Reachable(uri, seen));
         }
 
         if (seen is not null && found.Count > 0 && found.Values.All(uri => uri.IsLoopback))
@@ -62,6 +112,9 @@ internal static class InstanceAddresses
 
     private static ArgumentException Wrong(string problem) =>
         SampanDiscoveryOptions.Wrong(nameof(SampanDiscoveryOptions.Advertise), problem);
+
+    private static Uri Reachable(Uri uri, IPAddress? seen) => WithoutPath(
+        IsWildcard(uri) ? new UriBuilder(uri) { Host = $"{seen ?? NetworkAddress.Find()}" }.Uri : uri);
 
     // Callers append their own path.
     private static Uri WithoutPath(Uri uri) => new(uri.GetLeftPart(UriPartial.Authority));

@@ -3,37 +3,39 @@ using Sampan.Registry;
 
 namespace Sampan.Selection;
 
-/// <summary>The instances that get requests, by name. The list never changes, but a newer one can replace it.</summary>
-/// <param name="Instances">The instances.</param>
-/// <param name="Reachable">
-/// Those of them that have not refused a connection of this program recently, and are selected for a named zone.
-/// </param>
-/// <param name="Calls">The gRPC calls of this program to the instances.</param>
+/// <summary>The instances that can get requests. The list never changes, but a newer one can replace it.</summary>
+/// <param name="Ranked">The instances, each with what the registry says about it.</param>
+/// <param name="Port">The port that the requests name, as in <c>http://_admin.cart</c>; null if they name none.</param>
+/// <param name="Calls">The calls of this program to the instances.</param>
 /// <param name="Replaced">Is canceled when there is a newer list.</param>
 internal sealed record InstanceList(
-    IReadOnlyList<KnownInstance> Instances,
-    IReadOnlyList<KnownInstance> Reachable,
+    IReadOnlyList<(KnownInstance Instance, Tier Tier)> Ranked,
+    string? Port,
     ServiceCalls Calls,
     CancellationToken Replaced)
 {
-    /// <summary>Whether callers would use the other instances in the same way.</summary>
-    public bool HasSame(IReadOnlyList<KnownInstance> others, IReadOnlyList<KnownInstance> reachable) =>
-        AreSame(Instances, others)
-        && ((Reachable == Instances && reachable == others) || AreSame(Reachable, reachable));
+    private static readonly string[] _allSchemes = [Uri.UriSchemeHttp, Uri.UriSchemeHttps];
 
-    private static bool AreSame(IReadOnlyList<KnownInstance> some, IReadOnlyList<KnownInstance> others)
+    /// <summary>The instances that get the requests while they work.</summary>
+    public IEnumerable<KnownInstance> Selected =>
+        Ranked.Where(one => one.Tier == Tier.Selected).Select(one => one.Instance);
+
+    /// <summary>Returns the addresses for requests. With <c>https+http://cart</c>, https has priority.</summary>
+    public List<Target> TargetsOf(IReadOnlyList<string> schemes, bool isGrpc)
     {
-        var isSame = some.Count == others.Count;
-        for (var index = 0; isSame && index < some.Count; index++)
+        var targets = new List<Target>(Ranked.Count);
+        foreach (var (instance, tier) in Ranked)
         {
-            isSame = AreSame(some[index], others[index]);
+            if (AddressOf(instance.Record, schemes.Count > 0 ? schemes : _allSchemes, isGrpc) is { } address)
+            {
+                targets.Add(new Target(Calls.Of(instance, address), tier, instance.Weight, instance.IsRegistered));
+            }
         }
 
-        return isSame;
+        return targets;
     }
 
-    // After a change, most objects of a long list are the same. The run differs if the instance was restarted.
-    private static bool AreSame(KnownInstance one, KnownInstance other) => ReferenceEquals(one, other)
-        || (one.Run == other.Run && string.Equals(one.Name, other.Name, StringComparison.Ordinal)
-            && one.Record.Uris.SequenceEqual(other.Record.Uris));
+    private Uri? AddressOf(InstanceRecord record, IReadOnlyList<string> schemes, bool isGrpc) => schemes
+        .Select(scheme => Port is null ? record.FindAddress(scheme, isGrpc) : record.FindPort(Port, scheme))
+        .FirstOrDefault(address => address is not null);
 }

@@ -15,6 +15,9 @@ internal sealed class RegistryCopy
     /// <summary>When the records were read.</summary>
     public required DateTimeOffset ReadAt { get; init; }
 
-    /// <summary>The etcd keys and values of the instances that are not disabled.</summary>
+    /// <summary>The beginning of the keys, if the copy has all services there; otherwise null.</summary>
+    public string? CompletePrefix { get; init; }
+
+    /// <summary>The etcd keys and values of the instances that are not disabled, with their weights applied.</summary>
     public required Dictionary<string, string> Records { get; init; }
 }

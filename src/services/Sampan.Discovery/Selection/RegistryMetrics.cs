@@ -17,9 +17,9 @@ internal static class RegistryMetrics
             "Instances of the service to which this program sends requests.");
         meter.CreateObservableCounter(
             "sampan.discovery.ejections",
-            () => read().Select(service => MeasurementOf(service.Key, service.Value.Exclusions)),
+            () => read().Select(service => MeasurementOf(service.Key, service.Value.Ejections)),
             "{ejection}",
-            "How often this program stopped using an instance for a time, because it failed or refused connections.");
+            "How often this program stopped using an instance for a time, because it failed or did not answer.");
     }
 
     private static Measurement<long> MeasurementOf(string service, long value) =>

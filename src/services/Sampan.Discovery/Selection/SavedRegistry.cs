@@ -58,6 +58,10 @@ internal sealed class SavedRegistry
         return table.IsEmpty ? null : table;
     }
 
+    /// <summary>Whether the copy has all services, and this name is not among them. Any thread.</summary>
+    public bool Lacks(string service) => string.Equals(_copy?.CompletePrefix, _keys.Services, StringComparison.Ordinal)
+        && Find(service, TimeSpan.Zero) is null;
+
     /// <summary>Keeps the copy current until it is canceled.</summary>
     public async Task RunAsync(Func<IEnumerable<string>> listCalled, CancellationToken stop)
     {
@@ -99,10 +103,15 @@ internal sealed class SavedRegistry
 
             var disabled = await _connection.ReadAsync(EtcdRange.Prefix(_keys.Disabled + prefix), stop)
                 .ConfigureAwait(false);
-            foreach (var record in found.All.Values.Where(one => one.Value.Length <= RecordBytesMax
-                && disabled.Find(_keys.Disabled + one.Key[_keys.Services.Length..]) is null))
+            var overrides = InstanceOverrides.ReadAll(disabled.All.Values, _keys);
+            foreach (var key in found.All.Values.Where(one => one.Value.Length <= RecordBytesMax))
             {
-                records[record.Key] = record.Text;
+                if (key.Key[_keys.Services.Length..].Split('/', 2) is [var service, var name]
+                    && (overrides.GetValueOrDefault(service) ?? new()) is var set && !set.Disabled.Contains(name)
+                    && InstanceRecord.Parse(key.Value.Span).Record is { } record)
+                {
+                    records[key.Key] = (record with { Weight = set.WeightOf(name, record) }).ToJson();
+                }
             }
         }
 
@@ -111,6 +120,7 @@ internal sealed class SavedRegistry
             Format = RegistryCopy.CurrentFormat,
             Endpoints = _endpoints,
             ReadAt = _connection.Time.GetUtcNow(),
+            CompletePrefix = _isPartial ? null : _keys.Services,
             Records = records,
         };
         _file?.Write(_copy);

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Sampan.Balancing;
 using Sampan.Base;
@@ -14,6 +13,9 @@ internal sealed class ServiceFollower : IAsyncDisposable
     // An election takes a second or two. After this time, the request fails with the reason, and does not wait longer.
     private static readonly TimeSpan _firstReadTimeout = TimeSpan.FromSeconds(5);
 
+    // A name that the saved registry lacks is probably no service, so its requests do not wait that long.
+    private static readonly TimeSpan _otherNameTimeout = TimeSpan.FromSeconds(1);
+
     // After a new list, further changes are collected for this time. So the work for a service with 10,000 instances
     // stays small when they change all the time, and changes are used 50 ms later at most.
     private static readonly TimeSpan _pausePerInstance = TimeSpan.FromMicroseconds(5);
@@ -23,24 +25,20 @@ internal sealed class ServiceFollower : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly string _prefix;
-    private readonly string _disabledPrefix;
+    private readonly RegistryKeys _keys;
+    private readonly Func<string, CancellationToken, Task<bool>> _isInDns;
     private readonly KeyRangeCache _records;
     private readonly KeyRangeCache _disabled;
     private readonly ServiceCalls _calls;
     private readonly TaskCompletionSource _hasRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Gets the saved instances when a request has waited for the cluster in vain.
+    // Gets the saved instances, or none for a name in DNS, when a request has waited for the cluster in vain.
     private readonly TaskCompletionSource<InstanceTable> _fallback =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Has an element if an instance has refused a connection since the last list.
-    private readonly Channel<bool> _refusals = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-
-    // Guards the next two fields, which other threads read. Only the loop writes them.
+    // Guards the next field, which other threads read. Only the loop writes it.
     private readonly Lock _gate = new();
     private InstanceList _current;
-    private List<KnownInstance> _unregistered = [];
     private CancellationTokenSource _replaced = new();
     private InstanceTable _table = new();
 
@@ -49,16 +47,17 @@ internal sealed class ServiceFollower : IAsyncDisposable
     {
         (_service, _zone, _time, _logger) = (service, options.Zone, time, logger);
         var seed = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong)));
-        _calls = new ServiceCalls(options.WarmUp, time, new Prng(seed));
-        var keys = new RegistryKeys(connection.Root);
-        (_prefix, _disabledPrefix) = (keys.ServicesOf(service), keys.DisabledOf(service));
+        _calls = new ServiceCalls(service, options.WarmUp, time, new Prng(seed), logger);
+        _isInDns = options.IsInDns;
+        _keys = new RegistryKeys(connection.Root);
+        _prefix = _keys.ServicesOf(service);
         _records = new KeyRangeCache(connection, EtcdRange.Prefix(_prefix));
-        _disabled = new KeyRangeCache(connection, EtcdRange.Prefix(_disabledPrefix));
-        _current = new InstanceList([], [], _calls, _replaced.Token);
+        _disabled = new KeyRangeCache(connection, EtcdRange.Prefix(_keys.DisabledOf(service)));
+        _current = new InstanceList([], Port: null, _calls, _replaced.Token);
     }
 
-    /// <summary>The zone that the requests name, as in <c>http://_a.cart</c>. It replaces that of the caller.</summary>
-    public string? NamedZone { get; init; }
+    /// <summary>The zone or the port that the requests name, as in <c>http://_a.cart</c>.</summary>
+    public string? EndpointName { get; init; }
 
     /// <summary>The name of the service.</summary>
     public string Service => _service;
@@ -73,65 +72,26 @@ internal sealed class ServiceFollower : IAsyncDisposable
         {
             lock (_gate)
             {
-                var used = NamedZone is null ? _current.Instances : _current.Reachable;
-                return used.Count(instance => _calls.ExclusionOf(_calls.Of(instance)) is null);
+                return _calls.CountUsable(_current.Selected);
             }
         }
     }
 
-    /// <summary>How often an instance was excluded.</summary>
-    public long Exclusions => _calls.Exclusions;
+    /// <summary>How often an instance was ejected.</summary>
+    public long Ejections => _calls.Ejections;
 
     /// <summary>Returns the newest list. Waits for the first one.</summary>
     /// <exception cref="EtcdException">The cluster has not answered yet.</exception>
-    public Task<InstanceList> GetAsync(CancellationToken cancellation) => GetAsync(Saved, cancellation);
-
-    private async Task<InstanceList> GetAsync(SavedRegistry? saved, CancellationToken cancellation)
+    public async Task<InstanceList> GetAsync(CancellationToken cancellation)
     {
-        try
+        if (!_hasRead.Task.IsCompleted)
         {
-            await _hasRead.Task.WaitAsync(_firstReadTimeout, _time, cancellation).ConfigureAwait(false);
-        }
-        catch (TimeoutException) when (saved?.Find(_service, _time.GetElapsedTime(0)) is { } table)
-        {
-            _fallback.TrySetResult(table);
-            return await GetAsync(saved: null, cancellation).ConfigureAwait(false);
-        }
-        catch (TimeoutException exception)
-        {
-            var reason = (_records.Failure ?? _disabled.Failure)?.Message
-                ?? $"the cluster has not answered within {_firstReadTimeout.TotalSeconds:0} s.";
-            throw new EtcdException($"The instances of {_service} are unknown: {reason}", exception);
+            await WaitForFirstAsync(cancellation).ConfigureAwait(false);
         }
 
         lock (_gate)
         {
             return _current;
-        }
-    }
-
-    /// <summary>If the address belongs to an instance, <c>HttpClient</c> does not use this one for a time.</summary>
-    public void Refused(Uri? address)
-    {
-        IReadOnlyList<KnownInstance> instances;
-        lock (_gate)
-        {
-            instances = _current.Instances;
-        }
-
-        var refused = instances.FirstOrDefault(instance => Has(instance, address));
-        if (refused is not null && _calls.Refused(_calls.Of(refused), [.. instances.Select(_calls.Of)]))
-        {
-            _refusals.Writer.TryWrite(true);
-        }
-    }
-
-    /// <summary>Whether the address is that of an instance that gets requests although it has no record.</summary>
-    public bool IsUnregistered(Uri? address)
-    {
-        lock (_gate)
-        {
-            return _unregistered.Exists(instance => Has(instance, address));
         }
     }
 
@@ -156,8 +116,8 @@ internal sealed class ServiceFollower : IAsyncDisposable
 
                 if (disabled.IsCompleted)
                 {
-                    var keys = (await disabled.ConfigureAwait(false)).Keys.All.Keys;
-                    _table.Disable(keys.Select(key => key[_disabledPrefix.Length..]).ToHashSet(StringComparer.Ordinal));
+                    var keys = (await disabled.ConfigureAwait(false)).Keys.All.Values;
+                    _table.Override(InstanceOverrides.ReadAll(keys, _keys).GetValueOrDefault(_service) ?? new());
                     disabled = _disabled.ReadNextAsync(end.Token);
                     isOutdated = true;
                 }
@@ -166,7 +126,7 @@ internal sealed class ServiceFollower : IAsyncDisposable
                 {
                     await PublishAsync().ConfigureAwait(false);
                     isOutdated = false;
-                    pause = Task.Delay(_pausePerInstance * _current.Instances.Count, _time, end.Token);
+                    pause = Task.Delay(_pausePerInstance * _current.Ranked.Count, _time, end.Token);
                 }
 
                 Task[] changes = isOutdated ? [records, disabled, pause] : [records, disabled];
@@ -191,15 +151,48 @@ internal sealed class ServiceFollower : IAsyncDisposable
         await _disabled.DisposeAsync().ConfigureAwait(false);
     }
 
-    private static bool Has(KnownInstance instance, Uri? address) => instance.Record.Uris.Values.Any(uri => Uri.Compare(
-        uri, address, UriComponents.SchemeAndServer, UriFormat.Unescaped, StringComparison.Ordinal) == 0);
+    private async Task WaitForFirstAsync(CancellationToken cancellation)
+    {
+        if (Saved?.Lacks(_service) == true && !await HasReadAsync(_otherNameTimeout, cancellation).ConfigureAwait(false)
+            && await _isInDns(_service, cancellation).ConfigureAwait(false))
+        {
+            _fallback.TrySetResult(new InstanceTable());
+        }
+
+        if (await HasReadAsync(_firstReadTimeout, cancellation).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        var table = Saved?.Find(_service, _time.GetElapsedTime(0));
+        if (table is not null || await _isInDns(_service, cancellation).ConfigureAwait(false))
+        {
+            _fallback.TrySetResult(table ?? new InstanceTable());
+            await HasReadAsync(_firstReadTimeout, cancellation).ConfigureAwait(false);
+        }
+
+        if (!_hasRead.Task.IsCompleted)
+        {
+            var reason = (_records.Failure ?? _disabled.Failure)?.Message
+                ?? $"the cluster has not answered within {_firstReadTimeout.TotalSeconds:0} s.";
+            throw new EtcdException($"The instances of {_service} are unknown: {reason}", new TimeoutException());
+        }
+    }
+
+    private async Task<bool> HasReadAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        await _hasRead.Task.WaitAsync(timeout, _time, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        return _hasRead.Task.IsCompleted;
+    }
 
     private async Task UseSavedUntilAsync(Task read, CancellationToken stop)
     {
         if (!_hasRead.Task.IsCompleted && await Task.WhenAny(read, _fallback.Task).ConfigureAwait(false) != read)
         {
-            Log.UsesSaved(_logger, _service);
             _table = await _fallback.Task.ConfigureAwait(false);
+            Log.UsesFallback(_logger, _service, _table.IsEmpty ? "DNS" : "saved addresses");
             while (!read.IsCompleted && !stop.IsCancellationRequested)
             {
                 await PublishAsync().ConfigureAwait(false);
@@ -224,19 +217,10 @@ internal sealed class ServiceFollower : IAsyncDisposable
 
     private async Task PublishAsync()
     {
-        // A named zone is applied last. So all of its instances can be excluded, if other zones have as many.
-        var selected = _table.Select(NamedZone is null ? _zone : null, _time.GetElapsedTime(0));
-        var unregistered = selected.FindAll(instance => !instance.IsRegistered);
-        lock (_gate)
-        {
-            _unregistered = unregistered;
-        }
-
-        var reachable = _calls.HasExcluded
-            ? selected.FindAll(instance => _calls.ExclusionOf(_calls.Of(instance)) is null)
-            : selected;
-        reachable = NamedZone is null ? reachable : _table.SelectInZone(reachable, NamedZone);
-        if (_hasRead.Task.IsCompleted && _current.HasSame(selected, reachable))
+        var port = EndpointName is { } name && _table.IsPort(name) ? name : null;
+        var ranked = Rank(zone: port is null ? EndpointName : null);
+        if (_hasRead.Task.IsCompleted && ranked.SequenceEqual(_current.Ranked)
+            && string.Equals(port, _current.Port, StringComparison.Ordinal))
         {
             return;
         }
@@ -245,10 +229,10 @@ internal sealed class ServiceFollower : IAsyncDisposable
         _replaced = new CancellationTokenSource();
         lock (_gate)
         {
-            _current = new InstanceList(selected, reachable, _calls, _replaced.Token);
+            _current = new InstanceList(ranked, port, _calls, _replaced.Token);
         }
 
-        if (selected.Count == 0)
+        if (ranked.Count == 0)
         {
             Log.NoInstances(_logger, _service);
         }
@@ -258,18 +242,32 @@ internal sealed class ServiceFollower : IAsyncDisposable
         before.Dispose();
     }
 
-    // Waits for a change, until an instance that seems to have failed is no longer used, or until one that has refused
-    // a connection is used again. Returns whether the list is outdated for one of the last two reasons.
+    // A named zone replaces that of the caller.
+    private List<(KnownInstance Instance, Tier Tier)> Rank(string? zone)
+    {
+        var now = _time.GetElapsedTime(0);
+        var anywhere = _table.Select(zone: null, now);
+        var selected = zone is null ? _table.Select(_zone, now) : _table.SelectInZone(anywhere, zone);
+        if (selected.Count == 0)
+        {
+            return [];
+        }
+
+        var tiers = new Dictionary<InstanceRun, Tier>(anywhere.Count);
+        anywhere.ForEach(instance => tiers[instance.Run] = Tier.OtherZone);
+        selected.ForEach(instance => tiers[instance.Run] = Tier.Selected);
+        return _table.Enabled(now).ConvertAll(
+            instance => (instance, tiers.GetValueOrDefault(instance.Run, Tier.Reserve)));
+    }
+
+    // Waits for a change, or until an instance that seems to have failed is no longer used. Returns whether it is that.
     private async Task<bool> WaitAsync(Task[] changes, CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var excluded = _calls.HasExcluded ? _current.Instances : [];
-        var left = excluded.Select(instance => _calls.ExclusionOf(_calls.Of(instance)))
-            .Append(_table.NextChange(_time.GetElapsedTime(0))).Min() ?? Timeout.InfiniteTimeSpan;
-        var refused = _refusals.Reader.WaitToReadAsync(end.Token).AsTask();
+        var left = _table.NextChange(_time.GetElapsedTime(0)) ?? Timeout.InfiniteTimeSpan;
         var due = Task.Delay(left, _time, end.Token);
-        await Task.WhenAny([.. changes, refused, due]).ConfigureAwait(false);
-        var isOutdated = _refusals.Reader.TryRead(out _) || due.IsCompleted;
+        await Task.WhenAny([.. changes, due]).ConfigureAwait(false);
+        var isOutdated = due.IsCompleted;
         await end.CancelAsync().ConfigureAwait(false);
         return isOutdated;
     }

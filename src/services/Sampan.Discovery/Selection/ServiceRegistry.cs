@@ -51,12 +51,12 @@ internal sealed class ServiceRegistry : IHealthCheck, IHostedService, IAsyncDisp
     /// <exception cref="EtcdException">The cluster has not answered yet.</exception>
     /// <exception cref="InvalidOperationException">The program already calls too many services.</exception>
     public Task<InstanceList> GetAsync(string service, CancellationToken cancellation) =>
-        GetAsync(service, zone: null, cancellation);
+        GetAsync(service, endpoint: null, cancellation);
 
-    /// <summary>The same for requests that name a zone. Each zone counts as a service of its own.</summary>
-    public Task<InstanceList> GetAsync(string service, string? zone, CancellationToken cancellation)
+    /// <summary>The same for requests that name a zone or a port. Each counts as a service of its own.</summary>
+    public Task<InstanceList> GetAsync(string service, string? endpoint, CancellationToken cancellation)
     {
-        var name = zone is null ? service : $"_{zone}.{service}";
+        var name = endpoint is null ? service : $"_{endpoint}.{service}";
         lock (_gate)
         {
             if (!_services.TryGetValue(name, out var follower))
@@ -70,7 +70,7 @@ internal sealed class ServiceRegistry : IHealthCheck, IHostedService, IAsyncDisp
 
                 follower = new ServiceFollower(_connection, service, _options, _time, _logger)
                 {
-                    NamedZone = zone,
+                    EndpointName = endpoint,
                     Saved = _saved,
                 };
                 _services.Add(name, follower);
@@ -78,29 +78,6 @@ internal sealed class ServiceRegistry : IHealthCheck, IHostedService, IAsyncDisp
             }
 
             return follower.GetAsync(cancellation);
-        }
-    }
-
-    /// <summary>Returns the service of a host if the address is that of an instance without a record.</summary>
-    public string? FindUnregistered(string host, Uri? address)
-    {
-        lock (_gate)
-        {
-            return _services.GetValueOrDefault(host) is { } follower && follower.IsUnregistered(address)
-                ? follower.Service
-                : null;
-        }
-    }
-
-    /// <summary>An instance has refused a connection. Addresses that belong to no instance are ignored.</summary>
-    public void Refused(Uri? address)
-    {
-        lock (_gate)
-        {
-            foreach (var follower in _services.Values)
-            {
-                follower.Refused(address);
-            }
         }
     }
 

@@ -7,6 +7,7 @@ namespace Sampan.Registry;
 /// <summary>Reads and writes the records.</summary>
 [JsonSerializable(typeof(Disabling))]
 [JsonSerializable(typeof(InstanceRecord))]
+[JsonSerializable(typeof(Weighting))]
 internal sealed partial class InstanceJson : JsonSerializerContext
 {
     /// <summary>The format. Administrators also read the records with <c>etcdctl</c>.</summary>

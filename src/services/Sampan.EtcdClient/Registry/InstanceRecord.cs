@@ -6,10 +6,19 @@ namespace Sampan.Registry;
 /// <summary>The record of an instance in the registry. It is deleted with the session of the instance.</summary>
 internal sealed record InstanceRecord
 {
+    /// <summary>The name of the port that gRPC calls use.</summary>
+    public const string GrpcPort = "grpc";
+
     private const int HostLengthMax = 253, LabelLengthMax = 63;
 
     /// <summary>The addresses by their schemes, such as <c>http</c>.</summary>
     public SortedDictionary<string, Uri> Uris { get; init; } = new(StringComparer.Ordinal);
+
+    /// <summary>Further addresses by their names, such as <c>grpc</c>; null if there are none.</summary>
+    public SortedDictionary<string, Uri>? Ports { get; init; }
+
+    /// <summary>The weight that the instance asks for; null: <see cref="Weighting.Default"/>.</summary>
+    public int? Weight { get; init; }
 
     /// <summary>The zone, if the instance has one.</summary>
     public string? Zone { get; init; }
@@ -38,8 +47,30 @@ internal sealed record InstanceRecord
     /// <summary>The value of the key.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, InstanceJson.Readable.InstanceRecord);
 
-    private static string? ProblemOf(InstanceRecord record) =>
-        record.Uris.Count > 0 && record.Uris.Values.All(IsAddress) ? null : "it has no address with a host and a port";
+    /// <summary>Returns the address of a named port; null if the instance lacks it, or it has another scheme.</summary>
+    public Uri? FindPort(string name, string scheme) =>
+        Ports?.GetValueOrDefault(name) is { } uri && string.Equals(uri.Scheme, scheme, StringComparison.Ordinal)
+            ? uri
+            : null;
+
+    /// <summary>Returns the address for requests that name no port; null if the instance lacks the scheme.</summary>
+    public Uri? FindAddress(string scheme, bool isGrpc) =>
+        FindPort(isGrpc ? GrpcPort : scheme, scheme) ?? Uris.GetValueOrDefault(scheme);
+
+    private static string? ProblemOf(InstanceRecord record)
+    {
+        if (record.Uris.Count == 0 || !record.Uris.Values.All(IsAddress))
+        {
+            return "it has no address with a host and a port";
+        }
+
+        if (record.Ports?.Values.All(IsAddress) == false)
+        {
+            return "one of its ports has no address";
+        }
+
+        return Weighting.ProblemOf(record.Weight ?? Weighting.Default);
+    }
 
     // A host that does not fit into a DNS message would spoil the answer with all other instances.
     private static bool IsAddress(Uri uri)

@@ -1,11 +1,11 @@
 namespace Sampan.Registry;
 
-/// <summary>Decides which instances of a service get requests.</summary>
+/// <summary>Decides from the registry alone which instances of a service get requests.</summary>
 internal static class InstanceSelection
 {
     /// <summary>
-    /// How long instances that seem to have failed are used, if they are the majority. Longer faults of the network or
-    /// of a shared dependency are rare, and addresses can belong to other programs later.
+    /// How long instances that seem to have failed can be used. Longer faults of the network or of a shared dependency
+    /// are rare, and addresses can belong to other programs later.
     /// </summary>
     public static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(10);
 
@@ -13,13 +13,13 @@ internal static class InstanceSelection
     /// <param name="known">All instances of the service, by name.</param>
     /// <param name="zone">The zone of the caller, if it has one.</param>
     /// <param name="now">The time, by the same clock as that of the instances.</param>
-    public static List<KnownInstance> Select(List<KnownInstance> known, string? zone, TimeSpan now)
-    {
-        var enabled = known.FindAll(
-            instance => !instance.IsDisabled && instance.Record.State != InstanceState.Draining
-                && !(now - instance.FailedSince >= KeptFor));
-        return InZone(known, WithoutFailed(enabled), zone);
-    }
+    public static List<KnownInstance> Select(List<KnownInstance> known, string? zone, TimeSpan now) =>
+        InZone(known, WithoutFailed(Enabled(known, now)), zone);
+
+    /// <summary>Returns the instances that may get requests at all.</summary>
+    public static List<KnownInstance> Enabled(List<KnownInstance> known, TimeSpan now) => known.FindAll(
+        instance => instance is { IsDisabled: false, Weight: > 0, Record.State: not InstanceState.Draining }
+            && !(now - instance.FailedSince >= KeptFor));
 
     /// <summary>
     /// Selects the instances for <c>http://_a.cart</c>: those of zone a while half of them work, otherwise all. If the
@@ -42,8 +42,8 @@ internal static class InstanceSelection
             string.Equals(instance.Record.Zone, zone, StringComparison.OrdinalIgnoreCase);
     }
 
-    // If most instances seem to have failed, the likely cause is the network or a dependency that they share. Then the
-    // others would get too many requests.
+    // If most registered instances are unready, the likely cause is a dependency that they share, and the others would
+    // get too many requests. An instance whose record has expired is probably lost, so it is only the last resort.
     private static List<KnownInstance> WithoutFailed(List<KnownInstance> enabled)
     {
         if (!enabled.Exists(instance => instance.FailedSince is not null))
@@ -51,8 +51,14 @@ internal static class InstanceSelection
             return enabled;
         }
 
-        var working = enabled.FindAll(instance => instance.FailedSince is null);
-        return 2 * working.Count >= enabled.Count ? working : enabled;
+        var registered = enabled.FindAll(instance => instance.IsRegistered);
+        if (registered.Count == 0)
+        {
+            return enabled;
+        }
+
+        var ready = registered.FindAll(instance => instance.FailedSince is null);
+        return 2 * ready.Count >= registered.Count ? ready : registered;
     }
 
     // If most instances of the zone are missing, the others would get too many requests.

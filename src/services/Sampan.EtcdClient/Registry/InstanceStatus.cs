@@ -5,4 +5,8 @@ namespace Sampan.Registry;
 /// <param name="Name">Host and port of the instance.</param>
 /// <param name="Record">Its record; null if it is disabled and not registered.</param>
 /// <param name="IsDisabled">Whether an administrator has disabled it.</param>
-internal sealed record InstanceStatus(string Service, string Name, InstanceRecord? Record, bool IsDisabled);
+internal sealed record InstanceStatus(string Service, string Name, InstanceRecord? Record, bool IsDisabled)
+{
+    /// <summary>Its weight, as callers see it.</summary>
+    public int Weight { get; init; } = Weighting.Default;
+}

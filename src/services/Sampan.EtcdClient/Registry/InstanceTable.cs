@@ -5,7 +5,7 @@ internal sealed class InstanceTable
 {
     // By name. With 10,000 instances, each selection would otherwise sort them again.
     private readonly List<KnownInstance> _known = [];
-    private IReadOnlySet<string> _disabled = new HashSet<string>(StringComparer.Ordinal);
+    private InstanceOverrides _overrides = new();
 
     // How many of them have failed. Usually none has, and then the time changes nothing.
     private int _failed;
@@ -35,7 +35,8 @@ internal sealed class InstanceTable
             var run = before is { IsRegistered: true } ? before.Run : new InstanceRun(_isComplete ? now : null);
             Replace(index, before, new KnownInstance(name, record, run)
             {
-                IsDisabled = _disabled.Contains(name),
+                IsDisabled = _overrides.Disabled.Contains(name),
+                Weight = _overrides.WeightOf(name, record),
                 FailedSince = record.State == InstanceState.Unready ? before?.FailedSince ?? now : null,
             });
         }
@@ -49,16 +50,18 @@ internal sealed class InstanceTable
         }
     }
 
-    /// <summary>Stores the names of the disabled instances.</summary>
-    public void Disable(IReadOnlySet<string> names)
+    /// <summary>Applies what administrators have set.</summary>
+    public void Override(InstanceOverrides overrides)
     {
-        _disabled = names;
+        _overrides = overrides;
         for (var index = 0; index < _known.Count; index++)
         {
-            var isDisabled = names.Contains(_known[index].Name);
-            if (_known[index].IsDisabled != isDisabled)
+            var known = _known[index];
+            var isDisabled = overrides.Disabled.Contains(known.Name);
+            var weight = overrides.WeightOf(known.Name, known.Record);
+            if (known.IsDisabled != isDisabled || known.Weight != weight)
             {
-                _known[index] = _known[index] with { IsDisabled = isDisabled };
+                _known[index] = known with { IsDisabled = isDisabled, Weight = weight };
             }
         }
     }
@@ -75,6 +78,14 @@ internal sealed class InstanceTable
 
         return InstanceSelection.Select(_known, zone, now);
     }
+
+    /// <summary>Returns the instances that a caller may use if the selected ones fail.</summary>
+    public List<KnownInstance> Enabled(TimeSpan now) => InstanceSelection.Enabled(_known, now);
+
+    /// <summary>Whether the name of an endpoint, as in <c>http://_admin.cart</c>, is a port and not a zone.</summary>
+    public bool IsPort(string name) =>
+        !_known.Exists(instance => string.Equals(instance.Record.Zone, name, StringComparison.OrdinalIgnoreCase))
+        && _known.Exists(instance => instance.Record.Ports?.ContainsKey(name) == true);
 
     /// <summary>Returns those of the usable instances that get the requests for a named zone.</summary>
     public List<KnownInstance> SelectInZone(List<KnownInstance> usable, string zone) =>

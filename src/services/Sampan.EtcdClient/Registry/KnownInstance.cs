@@ -9,6 +9,9 @@ internal sealed record KnownInstance(string Name, InstanceRecord Record, Instanc
     /// <summary>Whether an administrator has disabled it.</summary>
     public bool IsDisabled { get; init; }
 
+    /// <summary>How many requests it gets, compared with the others.</summary>
+    public int Weight { get; init; } = Weighting.Default;
+
     /// <summary>Whether the registry still has its record.</summary>
     public bool IsRegistered { get; init; } = true;
 

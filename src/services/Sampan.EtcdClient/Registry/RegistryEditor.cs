@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Sampan.Registry;
 
-/// <summary>Reads the registry, and disables instances, for administrators.</summary>
+/// <summary>Reads the registry, disables instances and sets weights, for administrators.</summary>
 internal sealed class RegistryEditor(EtcdConnection connection)
 {
     private readonly RegistryKeys _keys = new(connection.Root);
@@ -12,16 +12,44 @@ internal sealed class RegistryEditor(EtcdConnection connection)
     public async Task<IReadOnlyList<InstanceStatus>> ReadAsync(string? service, CancellationToken cancellation)
     {
         var records = await ReadAsync(_keys.Services, service, cancellation).ConfigureAwait(false);
-        var disabled = await ReadAsync(_keys.Disabled, service, cancellation).ConfigureAwait(false);
-        return
-        [
-            .. records.Keys.Union(disabled.Keys, StringComparer.Ordinal).Order(StringComparer.Ordinal)
-                .Select(path => new InstanceStatus(
-                    path.Split('/')[0],
-                    path[(path.IndexOf('/', StringComparison.Ordinal) + 1)..],
-                    records.GetValueOrDefault(path) is { } key ? InstanceRecord.Read(key) : null,
-                    disabled.ContainsKey(path))),
-        ];
+        var overrides = await ReadOverridesAsync(service, cancellation).ConfigureAwait(false);
+        var disabled = overrides.SelectMany(one => one.Value.Disabled, (one, name) => $"{one.Key}/{name}");
+        return [.. records.Keys.Union(disabled, StringComparer.Ordinal).Order(StringComparer.Ordinal).Select(StatusOf)];
+
+        InstanceStatus StatusOf(string path)
+        {
+            var parts = path.Split('/', 2);
+            var set = overrides.GetValueOrDefault(parts[0]) ?? new InstanceOverrides();
+            var record = records.GetValueOrDefault(path) is { } key ? InstanceRecord.Read(key) : null;
+            return new InstanceStatus(parts[0], parts[^1], record, set.Disabled.Contains(parts[^1]))
+            {
+                Weight = set.WeightOf(parts[^1], record ?? new InstanceRecord()),
+            };
+        }
+    }
+
+    /// <summary>Returns what administrators have set for a service, or for all services, by service.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    public async Task<IReadOnlyDictionary<string, InstanceOverrides>> ReadOverridesAsync(
+        string? service, CancellationToken cancellation)
+    {
+        var keys = await ReadAsync(_keys.Disabled, service, cancellation).ConfigureAwait(false);
+        return InstanceOverrides.ReadAll(keys.Values, _keys);
+    }
+
+    /// <summary>Sets a weight, whose name comes from <see cref="InstanceOverrides"/>.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    public async Task SetWeightAsync(string service, string name, Weighting weighting, CancellationToken cancellation)
+    {
+        var key = _keys.DisabledOf(service) + name;
+        var value = JsonSerializer.Serialize(weighting, InstanceJson.Readable.Weighting);
+        var found = await connection.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false);
+        while (await connection.WriteAsync(
+            new EtcdTransaction().Put(key, value, found.Find(key)?.ModRevision ?? 0), cancellation)
+            .ConfigureAwait(false) is { IsApplied: false } result)
+        {
+            found = result.Found;
+        }
     }
 
     /// <summary>Lets callers send no more requests to an instance. Returns false if it is already disabled.</summary>
@@ -36,11 +64,11 @@ internal sealed class RegistryEditor(EtcdConnection connection)
         return result.IsApplied;
     }
 
-    /// <summary>Lets callers use an instance again. Returns false if it is not disabled.</summary>
+    /// <summary>Enables an instance, or removes a weight. Returns false if there is nothing to remove.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<bool> EnableAsync(string service, string instance, CancellationToken cancellation)
+    public async Task<bool> RemoveOverrideAsync(string service, string name, CancellationToken cancellation)
     {
-        var key = _keys.DisabledOf(service) + instance;
+        var key = _keys.DisabledOf(service) + name;
         var found = await connection.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false);
         while (found.Find(key) is { } disabled)
         {

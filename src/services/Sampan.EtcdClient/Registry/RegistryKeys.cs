@@ -11,13 +11,13 @@ internal sealed class RegistryKeys(string root)
     /// <summary>The beginning of all records.</summary>
     public string Services { get; } = $"{root}/services/";
 
-    /// <summary>The beginning of the keys that disable instances.</summary>
+    /// <summary>The beginning of the keys that disable instances or set their weights.</summary>
     public string Disabled { get; } = $"{root}/disabled/";
 
     /// <summary>The beginning of the records of a service.</summary>
     public string ServicesOf(string service) => $"{Services}{service}/";
 
-    /// <summary>The beginning of the keys that disable instances of a service.</summary>
+    /// <summary>The beginning of these keys of a service.</summary>
     public string DisabledOf(string service) => $"{Disabled}{service}/";
 
     /// <summary>

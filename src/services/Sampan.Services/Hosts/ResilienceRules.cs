@@ -1,10 +1,14 @@
 using Microsoft.Extensions.Http.Resilience;
 using Polly;
 using Sampan.Connections;
+using Sampan.Endpoints;
 
 namespace Sampan.Hosts;
 
-/// <summary>Changes the standard rules for failed requests. They do not know that services have instances.</summary>
+/// <summary>
+/// Changes the standard rules for failed requests, which do not know that services have instances. Only defaults before
+/// 0.4 add a handler with these rules.
+/// </summary>
 internal static class ResilienceRules
 {
     /// <summary>Changes the rules of one client.</summary>
@@ -28,10 +32,11 @@ internal static class ResilienceRules
                 OwnRetries.AreUsedBy(attempt.Context.GetRequestMessage()) ? Timeout.InfiniteTimeSpan : limit.Timeout);
         }
 
-        // Otherwise a crashed instance would stop the requests to the others, until the registry removes it.
+        // Otherwise one sick instance would stop the requests to the others.
         var isFailure = options.CircuitBreaker.ShouldHandle;
         options.CircuitBreaker.ShouldHandle = async attempt =>
             !IsRefused(attempt.Outcome.Exception) && !OwnRetries.AreUsedBy(attempt.Context.GetRequestMessage())
+            && !InstanceFault.Explains(attempt.Context.GetRequestMessage())
             && await isFailure(attempt).ConfigureAwait(false);
     }
 
@@ -40,7 +45,8 @@ internal static class ResilienceRules
     {
         var retries = options.Retry.ShouldHandle;
         options.Retry.ShouldHandle = async attempt => await retries(attempt).ConfigureAwait(false)
-            && (IsSafe(attempt.Context.GetRequestMessage()?.Method) || HadNoConnection(attempt.Outcome.Exception));
+            && (SafeMethods.Contain(attempt.Context.GetRequestMessage()?.Method)
+                || HadNoConnection(attempt.Outcome.Exception));
     }
 
     /// <summary>
@@ -52,9 +58,6 @@ internal static class ResilienceRules
         var service = request.RequestUri?.GetLeftPart(UriPartial.Authority) ?? string.Empty;
         return OwnRetries.AreUsedBy(request) ? $"{service} sagas" : service;
     }
-
-    private static bool IsSafe(HttpMethod? method) => method == HttpMethod.Get || method == HttpMethod.Head
-        || method == HttpMethod.Options || method == HttpMethod.Trace;
 
     // A service could have received the request otherwise. To repeat a POST could then do something twice.
     private static bool HadNoConnection(Exception? exception) => IsRefused(exception)

@@ -29,6 +29,7 @@ internal sealed class ServiceSettings
             nameof(SampanConfigurationOptions.SecretKeyFile), nameof(EtcdClientOptions.LearnsMembers),
             nameof(SampanConfigurationOptions.FailsOnTlsError), nameof(SampanDiscoveryOptions.WarmUp),
             nameof(SampanDiscoveryOptions.Connections), nameof(SafeRetriesOnly), nameof(EtcdClientOptions.Defaults),
+            nameof(SampanDiscoveryOptions.Weight),
             "Kafka", "TopicPrefix", // Sampan.Messages reads them.
         ];
         if (section.GetChildren().FirstOrDefault(
@@ -65,6 +66,7 @@ internal sealed class ServiceSettings
         options.Register = _service;
         options.Advertise = _section[nameof(options.Advertise)];
         options.Zone = _section[nameof(options.Zone)];
+        options.Weight = ReadNumber(nameof(options.Weight), options.Weight);
         options.DrainTime = ReadTime(nameof(options.DrainTime), options.DrainTime);
         options.WarmUp = ReadTime(nameof(options.WarmUp), options.WarmUp);
         options.Connections = ReadNumber(nameof(options.Connections), options.Connections);

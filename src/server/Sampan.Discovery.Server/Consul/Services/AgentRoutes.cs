@@ -132,7 +132,7 @@ internal sealed class AgentRoutes(
                 await editor.DisableAsync(service, instance, disabling, cancellation).ConfigureAwait(false);
                 return ConsulResponse.Empty;
             case "false":
-                await editor.EnableAsync(service, instance, cancellation).ConfigureAwait(false);
+                await editor.RemoveOverrideAsync(service, instance, cancellation).ConfigureAwait(false);
                 return ConsulResponse.Empty;
             case var other:
                 throw ConsulRequest.Wrong($"enable is '{other}'; it must be true or false.");

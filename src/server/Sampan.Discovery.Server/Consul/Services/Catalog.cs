@@ -31,7 +31,9 @@ internal sealed class Catalog(EtcdConnection connection, ServiceStore store)
         };
         var records = await connection.ReadAsync(ranges[0], cancellation).ConfigureAwait(false);
         var disabled = await connection.ReadAsync(ranges[1], cancellation).ConfigureAwait(false);
-        var entries = records.All.Values.Select(key => EntryOf(key, disabled)).OfType<CatalogEntry>().ToList();
+        var overrides = InstanceOverrides.ReadAll(disabled.All.Values, _registry);
+        var entries = records.All.Values.Select(key => EntryOf(key, disabled, overrides)).OfType<CatalogEntry>()
+            .ToList();
         if (hasFailed)
         {
             ranges.Add(EtcdRange.Prefix(_keys.Services));
@@ -52,7 +54,7 @@ internal sealed class Catalog(EtcdConnection connection, ServiceStore store)
             ranges);
     }
 
-    private CatalogEntry? EntryOf(EtcdKeyValue key, EtcdKeys disabled)
+    private CatalogEntry? EntryOf(EtcdKeyValue key, EtcdKeys disabled, Dictionary<string, InstanceOverrides> overrides)
     {
         var path = key.Key[_registry.Services.Length..];
         var slash = path.IndexOf('/', StringComparison.Ordinal);
@@ -73,6 +75,11 @@ internal sealed class Catalog(EtcdConnection connection, ServiceStore store)
                 "State in the registry",
                 record.State == InstanceState.Ready ? CheckStatus.Passing : CheckStatus.Critical,
                 $"{record.State}".ToLowerInvariant()));
+        }
+
+        if ((overrides.GetValueOrDefault(path[..slash]) ?? new()).WeightOf(path[(slash + 1)..], record) == 0)
+        {
+            checks.Add(new CatalogCheck($"_weight:{service.ClientId}", "Weight", CheckStatus.Critical, "0"));
         }
 
         if (disabled.Find(_registry.Disabled + path) is { } disabling)

@@ -3,7 +3,7 @@ using Grpc.Net.Client.Balancer;
 namespace Sampan.Balancing;
 
 /// <summary>Creates the load balancer that <see cref="ServiceResolver"/> selects.</summary>
-internal sealed class LeastCallsBalancerFactory : LoadBalancerFactory
+internal sealed class ChannelBalancerFactory : LoadBalancerFactory
 {
     /// <summary>The name of the policy in gRPC's service configuration.</summary>
     public const string Policy = "sampan_least_calls";
@@ -13,5 +13,5 @@ internal sealed class LeastCallsBalancerFactory : LoadBalancerFactory
 
     /// <inheritdoc/>
     public override LoadBalancer Create(LoadBalancerOptions options) =>
-        new LeastCallsBalancer(options.Controller, options.LoggerFactory);
+        new ChannelBalancer(options.Controller, options.LoggerFactory);
 }

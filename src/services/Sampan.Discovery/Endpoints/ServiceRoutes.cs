@@ -1,0 +1,20 @@
+using Sampan.Balancing;
+using Sampan.Selection;
+
+namespace Sampan.Endpoints;
+
+/// <summary>The balancers of a name, which <see cref="BalancingHandler"/> finds with its endpoints.</summary>
+internal sealed class ServiceRoutes(InstanceList list, IReadOnlyList<string> schemes)
+{
+    private readonly Lazy<Balancer?> _http = new(() => Create(list, schemes, isGrpc: false));
+    private readonly Lazy<Balancer?> _grpc = new(() => Create(list, schemes, isGrpc: true));
+
+    /// <summary>Returns the balancer for a request; null if no instance has an address for it.</summary>
+    public Balancer? For(HttpRequestMessage request) => request.Version.Major >= 2
+        && request.Content?.Headers.ContentType?.MediaType is "application/grpc" or "application/grpc+proto"
+            ? _grpc.Value
+            : _http.Value;
+
+    private static Balancer? Create(InstanceList list, IReadOnlyList<string> schemes, bool isGrpc) =>
+        list.TargetsOf(schemes, isGrpc) is { Count: > 0 } targets ? new Balancer(list.Calls, targets) : null;
+}
