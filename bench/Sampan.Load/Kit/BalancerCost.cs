@@ -42,9 +42,11 @@ internal static class BalancerCost
         }
 
         var added = Median(pair => 100 * ((pair[1].CpuTime / pair[0].CpuTime) - 1));
-        await Console.Out.WriteLineAsync(
-            string.Create(CultureInfo.InvariantCulture, $"\nCPU time that the balancer adds: {added:0.0} %"));
-        return [new("rate lost by the balancer", Median(pair => 100 * (1 - (pair[1].Rate / pair[0].Rate))), 5, "%")];
+        var gained = Median(pair => 100 * ((pair[1].Rate / pair[0].Rate) - 1));
+        await Console.Out.WriteLineAsync(string.Create(
+            CultureInfo.InvariantCulture,
+            $"| Difference within a pair | {gained:+0.0;-0.0} % | {added:+0.0;-0.0} % |"));
+        return [new Figure("rate lost by the balancer", -gained, 5, "%")];
 
         double Median(Func<Round[], double> value) =>
             pairs.Skip(WarmUpPairs).Select(value).Order().ElementAt(Pairs / 2);

@@ -10,8 +10,8 @@ namespace Sampan.Load.Kit;
 internal static class BalancerFaults
 {
     private const int RequestsPerSecond = 50;
-    private const string Dead = "dead", Frozen = "frozen", Slow = "slow", Failing = "answer 500";
-    private const string FailingFast = "answer 500 at once, and the others need 1.5 s";
+    private const string Dead = "dead", Frozen = "frozen", Slow = "slow", Failing = "status 500";
+    private const string FailingFast = "status 500 at once, while the others need 1.5 s";
 
     private static readonly string[] _callers = ["0.4", "0.3", CalledService.Plain, CalledService.Aspire];
     private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(5);
@@ -26,7 +26,9 @@ internal static class BalancerFaults
     {
         using var cluster = new ServerCluster(Programs.Sampan, members: 1);
         await cluster.StartAsync(cancellation);
-        await Console.Out.WriteLineAsync($"| Instances | {string.Join(" | ", _callers)} |\n|---|--:|--:|--:|--:|");
+        await Console.Out.WriteLineAsync(
+            "| Sick instances | Defaults 0.4, % | Defaults 0.3, % | Plain .NET, % | Aspire, % |\n"
+            + "|---|--:|--:|--:|--:|");
         var figures = new List<Figure>();
         foreach (var fault in new[] { Dead, Frozen, Slow, Failing, FailingFast })
         {
@@ -34,8 +36,8 @@ internal static class BalancerFaults
             {
                 var shares = await RunAsync($"called-{figures.Count}", fault, sick, cancellation);
                 var cells = shares.Select(share => share.ToString("0.0", CultureInfo.InvariantCulture));
-                await Console.Out.WriteLineAsync($"| {sick} {fault} | {string.Join(" | ", cells)} |");
-                figures.Add(new($"successful requests, {sick} {fault}", shares[0], 99, "%") { IsMinimum = true });
+                await Console.Out.WriteLineAsync($"| {sick}, {fault} | {string.Join(" | ", cells)} |");
+                figures.Add(new($"successful requests: {sick}, {fault}", shares[0], 99, "%") { IsMinimum = true });
             }
         }
 
