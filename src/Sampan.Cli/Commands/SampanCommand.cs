@@ -45,7 +45,8 @@ internal static class SampanCommand
                 "Manage .NET services",
                 [
                     ConfigCommand.Create(), ServicesCommand.Create(), DiscoveryCommand.Create(), JobsCommand.Create(),
-                    SagasCommand.Create(), ShardsCommand.Create(), GrantCommand.Create(),
+                    QuotasCommand.Create(), SagasCommand.Create(), ShardsCommand.Create(),
+                    GrantCommand.Create(),
                 ]),
             new("Work with Kubernetes", [KmsCommand.Create(), PodsCommand.Create()]),
             new("Manage applications that embed Sampan", [GroupCommand.Create()]),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Google.Protobuf;
 using Sampan.Connections;
 using Sampan.Protocol.Etcd;
@@ -72,6 +73,14 @@ public sealed class EtcdTransaction
         });
         return this;
     }
+
+    /// <summary>Returns the keys of a transaction of puts as they were after it. Their creation is not known.</summary>
+    internal EtcdKeys KeysAfter(EtcdTransactionResult result) => !result.IsApplied || result.IsOutcomeUnknown
+        ? result.Found
+        : new(result.Revision, Request.Success.Select(change => change.RequestPut)
+            .Select(put => new EtcdKeyValue(
+                new KeyValue { Key = put.Key, Value = put.Value, Lease = put.Lease, ModRevision = result.Revision }))
+            .ToImmutableDictionary(key => key.Key, StringComparer.Ordinal));
 
     /// <summary>Whether an earlier attempt took effect, although this one found changed keys.</summary>
     internal bool HasTakenEffect(EtcdKeys found)

@@ -16,12 +16,15 @@ namespace Sampan;
 /// </remarks>
 public sealed record QuotaOptions : IValidatableObject
 {
-    private const int PerSecondMax = 10_000_000;
+    /// <summary>The default of <see cref="Partitions"/>.</summary>
+    internal const int PartitionsDefault = 10_000;
 
-    // Each permit is a key that all instances follow.
-    private const int PermitsMax = 1_000;
+    private const int PerSecondMax = 10_000_000, PermitsMax = 10_000_000;
 
-    // A permit needs up to a second, and leases have whole seconds. Below this, the quota could not be used up.
+    // Each instance keeps all partitions in memory.
+    private const int PartitionsMax = 100_000;
+
+    // A permit counts for a second longer than its window. Below this, the quota could not be used up.
     private static readonly TimeSpan _windowMin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _windowMax = TimeSpan.FromDays(1);
 
@@ -32,13 +35,19 @@ public sealed record QuotaOptions : IValidatableObject
     public int? PerSecond { get; set; }
 
     /// <summary>
-    /// How many permits all instances give in any <see cref="Window"/>: 1 to 1,000. Each permit is a request to the
-    /// cluster, so this is the choice for low limits.
+    /// How many permits all instances give in any <see cref="Window"/>: 1 to 10,000,000. The cluster counts them,
+    /// so each request waits for a write.
     /// </summary>
     public int? Permits { get; set; }
 
     /// <summary>The time for which <see cref="Permits"/> counts: 10 seconds to a day.</summary>
     public TimeSpan? Window { get; set; }
+
+    /// <summary>
+    /// How many partitions, such as users, can have permits at the same time: 1 to 100,000. The default is 10,000.
+    /// Requests of further partitions are rejected until others have been idle for a window.
+    /// </summary>
+    public int? Partitions { get; set; }
 
     /// <summary>
     /// What an instance does when it cannot renew its session. The default is <see cref="DisconnectedMode.KeepShare"/>.
@@ -67,11 +76,13 @@ public sealed record QuotaOptions : IValidatableObject
     }
 
     /// <summary>The rule as text, such as <c>1000 per second</c>.</summary>
-    public override string ToString() => PerSecond is { } perSecond
-        ? string.Create(
-            CultureInfo.InvariantCulture,
-            $"{perSecond} per second, {WhenDisconnected ?? DisconnectedMode.KeepShare} when disconnected")
-        : string.Create(CultureInfo.InvariantCulture, $"{Permits} in {Window}");
+    public override string ToString()
+    {
+        var limit = PerSecond is null
+            ? $"{Permits} in {Window}"
+            : $"{PerSecond} per second, {WhenDisconnected ?? DisconnectedMode.KeepShare} when disconnected";
+        return Partitions is null ? limit : $"{limit}, at most {Partitions} partitions";
+    }
 
     /// <summary>Reads the rule of a section.</summary>
     /// <exception cref="OptionsValidationException">
@@ -83,6 +94,7 @@ public sealed record QuotaOptions : IValidatableObject
         {
             PerSecond = Number(section, nameof(PerSecond)),
             Permits = Number(section, nameof(Permits)),
+            Partitions = Number(section, nameof(Partitions)),
             Window = Value(section, nameof(Window), ParseWindow, "a time like 1m or 00:01:00"),
             WhenDisconnected = Value<DisconnectedMode>(
                 section,
@@ -95,6 +107,16 @@ public sealed record QuotaOptions : IValidatableObject
             ? throw Wrong(section, mistake.Setting, mistake.Problem)
             : options;
     }
+
+    /// <summary>Returns the settings from which <see cref="Read"/> reads this rule.</summary>
+    internal Dictionary<string, string> ToSettings() => new(StringComparer.Ordinal)
+    {
+        [nameof(PerSecond)] = $"{PerSecond}",
+        [nameof(Permits)] = $"{Permits}",
+        [nameof(Window)] = $"{Window}",
+        [nameof(Partitions)] = $"{Partitions}",
+        [nameof(WhenDisconnected)] = $"{WhenDisconnected}",
+    };
 
     // As in .NET, a number without a unit means days.
     private static TimeSpan? ParseWindow(string text) =>
@@ -118,6 +140,8 @@ public sealed record QuotaOptions : IValidatableObject
     {
         { PerSecond: not null, Permits: not null } or { PerSecond: not null, Window: not null } =>
             (nameof(PerSecond), "PerSecond cannot be combined with Permits and Window."),
+        { Partitions: < 1 or > PartitionsMax } =>
+            (nameof(Partitions), $"{Partitions} is not from 1 to {PartitionsMax}."),
         { PerSecond: < 1 or > PerSecondMax } =>
             (nameof(PerSecond), $"{PerSecond} is not from 1 to {PerSecondMax}."),
         { PerSecond: not null } => null,

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Threading.RateLimiting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -18,7 +20,8 @@ public static class SampanQuotaExtensions
 
     /// <summary>
     /// Adds a <see cref="QuotaRateLimiter"/> for each rule of a section, with the name of the rule as its key in
-    /// dependency injection. The rules can change while the program runs. Call <c>AddEtcdClient</c> before.
+    /// dependency injection. A <c>PartitionedRateLimiter&lt;string&gt;</c> with the same key applies the rule to each
+    /// name, such as a user. The rules can change while the program runs. Call <c>AddEtcdClient</c> before.
     /// </summary>
     /// <example>
     /// <code>
@@ -43,14 +46,19 @@ public static class SampanQuotaExtensions
         }
 
         services.AddHealthChecks().AddCheck<QuotaSet>("sampan-quotas");
-        return services.AddSampanLocks()
+        return services.AddSampanLocks().AddCurrentTenant()
             .AddSingleton(provider => new QuotaSet(
                 section,
                 provider.GetRequiredService<EtcdConnection>(),
                 provider.GetRequiredService<EtcdLockProvider>(),
+                provider.GetService<ServiceName>()?.Value
+                    ?? provider.GetService<IHostEnvironment>()?.ApplicationName ?? string.Empty,
                 LoggerOf(provider)))
             .AddKeyedSingleton(
                 KeyedService.AnyKey, (provider, name) => provider.GetRequiredService<QuotaSet>().Find($"{name}"))
+            .AddKeyedSingleton<PartitionedRateLimiter<string>>(
+                KeyedService.AnyKey,
+                (provider, name) => new PartitionedQuota(provider.GetRequiredService<QuotaSet>(), $"{name}"))
             .AddSingleton<IHostedService>(provider => new QuotaService(
                 provider.GetRequiredService<QuotaSet>(),
                 section,
@@ -82,11 +90,28 @@ public static class SampanQuotaExtensions
     /// </example>
     /// <param name="options">The options of ASP.NET Core's rate limiting.</param>
     /// <param name="name">The name of the quota, such as <c>orders</c>.</param>
-    public static RateLimiterOptions AddQuota(this RateLimiterOptions options, string name)
+    public static RateLimiterOptions AddQuota(this RateLimiterOptions options, string name) =>
+        options.AddQuota(name, _ => null);
+
+    /// <summary>Adds such a policy that gives each partition, such as a user, the whole limit of the quota.</summary>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddRateLimiter(limits => limits.AddQuota("orders", QuotaPartitions.User));
+    /// </code>
+    /// </example>
+    /// <param name="options">The options of ASP.NET Core's rate limiting.</param>
+    /// <param name="name">The name of the quota, such as <c>orders</c>.</param>
+    /// <param name="partition">
+    /// Returns the partition of a request; see <see cref="QuotaPartitions"/>. Requests without one share one limit.
+    /// Operators can see the result, so it must not be a secret.
+    /// </param>
+    public static RateLimiterOptions AddQuota(
+        this RateLimiterOptions options, string name, Func<HttpContext, string?> partition)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(partition);
         _policies.GetOrCreateValue(options).Add(name);
-        return options.AddPolicy(name, new QuotaPolicy(name, options));
+        return options.AddPolicy(name, new QuotaPolicy(name, partition, options));
     }
 
     private static ILogger LoggerOf(IServiceProvider provider) =>

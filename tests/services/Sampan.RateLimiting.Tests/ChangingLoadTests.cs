@@ -1,5 +1,6 @@
 using Sampan.Limits;
 using Sampan.Limits.Shares;
+using Sampan.Quotas;
 using Sampan.Testing;
 
 namespace Sampan.RateLimiting.Tests;

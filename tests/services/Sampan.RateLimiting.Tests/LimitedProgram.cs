@@ -1,3 +1,4 @@
+using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -71,6 +72,10 @@ internal sealed class LimitedProgram : IAsyncDisposable
     /// <summary>The limiter of a quota.</summary>
     public QuotaRateLimiter Limiter(string name) =>
         _application.Services.GetRequiredKeyedService<QuotaRateLimiter>(name);
+
+    /// <summary>The limiter for the partitions of a quota.</summary>
+    public PartitionedRateLimiter<string> Partitions(string name) =>
+        _application.Services.GetRequiredKeyedService<PartitionedRateLimiter<string>>(name);
 
     /// <summary>Changes the configuration while the program runs.</summary>
     public void Set(string name, string? value) => _rules.Change(name, value);

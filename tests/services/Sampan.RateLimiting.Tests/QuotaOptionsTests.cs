@@ -12,6 +12,7 @@ public sealed class QuotaOptionsTests
     [InlineData("PerSecond=5 WhenDisconnected=reject", "5 per second, Reject when disconnected")]
     [InlineData("Permits=100 Window=00:01:00", "100 in 00:01:00")]
     [InlineData("Permits=1 Window=00:00:10 WhenDisconnected=Reject", "1 in 00:00:10")]
+    [InlineData("Permits=10000 Window=1h Partitions=5", "10000 in 01:00:00, at most 5 partitions")]
     public void Rules_are_read(string settings, string rule) =>
         Assert.Equal(rule, QuotaOptions.Read(Section(settings)).ToString());
 
@@ -24,7 +25,8 @@ public sealed class QuotaOptionsTests
         "PerSecond=1 Permits=1", "PerSecond: PerSecond cannot be combined with Permits and Window.")]
     [InlineData("Permits=5", "Window: It is missing; Permits needs it.")]
     [InlineData("Window=00:01:00", "Permits: It is missing; Window needs it.")]
-    [InlineData("Permits=1001 Window=00:01:00", "Permits: 1001 is not from 1 to 1000.")]
+    [InlineData("Permits=10000001 Window=1m", "Permits: 10000001 is not from 1 to 10000000.")]
+    [InlineData("PerSecond=1 Partitions=0", "Partitions: 0 is not from 1 to 100000.")]
     [InlineData("Permits=5 Window=00:00:09", "Window: 00:00:09 is not from 00:00:10 to 1.00:00:00.")]
     [InlineData("Permits=5 Window=soon", "Window: \"soon\" is not a time like 1m or 00:01:00.")]
     [InlineData("PerSecond=5 WhenDisconnected=2", "WhenDisconnected: \"2\" is not KeepShare or Reject.")]

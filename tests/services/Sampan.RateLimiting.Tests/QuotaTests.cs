@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
-using Sampan.Limits.Shares;
+using Sampan.Quotas;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Clocks;
@@ -55,7 +55,7 @@ public sealed class QuotaTests(SharedClusters clusters) : IClassFixture<SharedCl
         await program.Lines.WhenAsync("the quota later has the rule 7 per second");
         await program.UntilShareAsync("later", 7);
 
-        // Changes from shares to slots.
+        // Changes from shares to counts.
         program.Set("later:PerSecond", null);
         program.Set("later:Permits", "1");
         program.Set("later:Window", "00:00:10");
@@ -70,8 +70,7 @@ public sealed class QuotaTests(SharedClusters clusters) : IClassFixture<SharedCl
     [OnServer(ServerKind.Etcd)]
     public async Task A_window_has_only_as_many_permits_as_the_rule_says(ServerKind kind)
     {
-        var servers = await clusters.GetAsync(kind);
-        var cluster = servers.Addresses[0].ToString();
+        var cluster = (await clusters.GetAsync(kind)).Addresses[0].ToString();
         string[] rules = ["calls:Permits=5", "calls:Window=00:01:00"];
         await using var first = await LimitedProgram.StartAsync(cluster, rules);
         await using var second = await LimitedProgram.StartAsync(cluster, rules);
@@ -81,23 +80,9 @@ public sealed class QuotaTests(SharedClusters clusters) : IClassFixture<SharedCl
         Assert.All(leases.Where(lease => !lease.IsAcquired), lease =>
         {
             Assert.True(lease.TryGetMetadata(MetadataName.RetryAfter, out var after));
-            Assert.InRange(after, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(61));
+            Assert.InRange(after, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(63));
         });
         Assert.False((await first.Limiter("calls").AcquireAsync(permitCount: 6)).IsAcquired);
-
-        // As when the lease of the permit ends.
-        using var connection = servers.Connect();
-        var slots = await connection.ReadAsync(EtcdRange.Prefix("/sampan/quotas/calls/slots/"), default);
-        Assert.Equal(5, slots.All.Count);
-        Assert.All(slots.All.Values, slot => Assert.NotEqual(0, slot.Lease));
-        await servers.DeleteAsync(slots.All.Keys.First());
-        while (first.Limiter("calls").GetStatistics().CurrentAvailablePermits == 0)
-        {
-            await connection.ReadAsync(EtcdRange.Key("any"), default);
-        }
-
-        Assert.True((await first.Limiter("calls").AcquireAsync()).IsAcquired);
-        Assert.False((await first.Limiter("calls").AcquireAsync()).IsAcquired);
     }
 
     [Theory]
@@ -161,7 +146,7 @@ public sealed class QuotaTests(SharedClusters clusters) : IClassFixture<SharedCl
         using var response = await http.GetAsync("/");
         Assert.Equal(HttpStatusCode.TooManyRequests, response.StatusCode);
         var after = response.Headers.RetryAfter?.Delta ?? default;
-        Assert.InRange(after, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(61));
+        Assert.InRange(after, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(63));
         Assert.Equal(1, rejected);
     }
 
@@ -170,7 +155,10 @@ public sealed class QuotaTests(SharedClusters clusters) : IClassFixture<SharedCl
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         await WrongRecords.WriteAsync(
-            cluster, "/sampan/quotas", """odd-shares/instances/* {"demand":1,"confirmed":1}""", "odd-slots/slots/* {}");
+            cluster, "/sampan/quotas", """odd-shares/instances/* {"demand":1,"confirmed":1}""", "odd-slots/slots/* {}",
+            """odd-slots/partitions/* {"format":1,"partition":"a","place":1,"permits":[[1,2]]}""",
+            "odd-slots/places/* 1", """odd-slots/rules/* {"text":"a","settings":{"Permits":"1"}}""");
+        await cluster.PutAsync("/sampan/quotas/odd-slots/counts", """{"format":1,"permits":[[1]]}""");
         await cluster.PutAsync("/sampan/quotas/odd-shares/shares", """{"shares":{"a":null}}""");
         await using var program = await LimitedProgram.StartAsync(
             cluster.Addresses[0].ToString(),

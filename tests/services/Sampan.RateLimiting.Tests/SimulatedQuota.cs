@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Limits.Shares;
+using Sampan.Quotas;
 using Sampan.Testing;
 
 namespace Sampan.RateLimiting.Tests;

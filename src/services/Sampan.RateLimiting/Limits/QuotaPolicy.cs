@@ -7,7 +7,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Sampan.Limits;
 
 /// <summary>Applies a quota to the requests of an endpoint. Rejected ones get 429 with <c>Retry-After</c>.</summary>
-internal sealed class QuotaPolicy(string name, RateLimiterOptions options) : IRateLimiterPolicy<string>
+internal sealed class QuotaPolicy(string name, Func<HttpContext, string?> partitionOf, RateLimiterOptions options)
+    : IRateLimiterPolicy<string>
 {
     /// <inheritdoc/>
     public Func<OnRejectedContext, CancellationToken, ValueTask> OnRejected => RejectAsync;
@@ -20,7 +21,8 @@ internal sealed class QuotaPolicy(string name, RateLimiterOptions options) : IRa
 
         if (quotas.Require(name) is { } limiter)
         {
-            return RateLimitPartition.Get(name, _ => limiter);
+            var partition = partitionOf(httpContext) ?? string.Empty;
+            return RateLimitPartition.Get($"/{partition}", _ => new PartitionLimiter(limiter, partition));
         }
 
         // Accepting the request would leave the endpoint unprotected. The only permit of this limiter is taken.

@@ -20,17 +20,17 @@ internal sealed class QuotaService(QuotaSet quotas, IConfiguration section, Time
     /// <summary>Returns the quotas of <c>AddQuota</c>, whose missing rules are reported at the start.</summary>
     public Func<IEnumerable<string>> Policies { get; init; } = () => [];
 
-    /// <summary>The sources that must reject a wrong rule, because the next start would fail with it.</summary>
+    /// <summary>The sources that must reject a wrong rule, together with the rest of its release.</summary>
     public IEnumerable<IReleaseChecks> Sources { get; init; } = [];
 
     /// <summary>
     /// Joins the quotas, and waits for the first shares. The web server starts afterwards, so it rejects no request for
     /// this reason.
     /// </summary>
-    /// <exception cref="OptionsValidationException">A rule is wrong. The program does not start.</exception>
+    /// <exception cref="OptionsValidationException">A rule is wrong, and was never valid.</exception>
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        _added.AddRange(quotas.Update(isStart: true));
+        _added.AddRange(await quotas.StartAsync(cancellationToken).ConfigureAwait(false));
         foreach (var source in Sources)
         {
             var path = (section as IConfigurationSection)?.Path ?? string.Empty;
@@ -54,16 +54,17 @@ internal sealed class QuotaService(QuotaSet quotas, IConfiguration section, Time
     {
         var loops = new BackgroundLoops(time, logger);
         await using var end = loops.ConfigureAwait(false);
+        _ = loops.Start("clock of the quotas", quotas.Clock.RunAsync);
         using var changes = ChangeToken.OnChange(section.GetReloadToken, _changed.Set);
 
         // The configuration can have changed since the program began to start.
         _changed.Set();
         while (true)
         {
-            _added.ForEach(limiter => _ = loops.Start($"quota {limiter.Name}", limiter.RunAsync));
+            _added.ForEach(limiter => limiter.Start(loops));
             _added.Clear();
             await _changed.WaitAsync(stoppingToken).ConfigureAwait(false);
-            _added.AddRange(quotas.Update(isStart: false));
+            _added.AddRange(quotas.Update());
         }
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Sampan.Limits.Counts;
 
 namespace Sampan.Limits;
 
@@ -20,6 +21,7 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
     private readonly EtcdConnection _connection;
     private readonly EtcdSharedSession _session;
     private readonly EtcdLockProvider _locks;
+    private readonly string _application;
     private readonly ILogger _logger;
 
     // Guards the fields below.
@@ -30,10 +32,16 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
     private readonly Dictionary<string, string> _mistakes = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _required = new(StringComparer.OrdinalIgnoreCase);
 
+    // The quotas that have started with their stored rule, and still have a wrong one in the configuration.
+    private readonly HashSet<string> _restored = new(StringComparer.OrdinalIgnoreCase);
+
     /// <summary>A set without limiters.</summary>
-    public QuotaSet(IConfiguration section, EtcdConnection connection, EtcdLockProvider locks, ILogger logger)
+    public QuotaSet(
+        IConfiguration section, EtcdConnection connection, EtcdLockProvider locks, string application, ILogger logger)
     {
         (_section, _connection, _logger) = (section, connection, logger);
+        _application = application;
+        Clock = new QuotaClock(connection);
         _session = new EtcdSharedSession(connection, _sessionTtl);
         _locks = new EtcdLockProvider(locks, _session);
         connection.Meter.CreateObservableGauge(
@@ -46,6 +54,9 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
             () => All.Select(limiter => new Measurement<long>(limiter.Rejected, Tag(limiter))),
             description: "Permits that this instance has rejected.");
     }
+
+    /// <summary>The time by which permits end.</summary>
+    public QuotaClock Clock { get; }
 
     private List<QuotaRateLimiter> All
     {
@@ -84,15 +95,48 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
     {
         lock (_gate)
         {
-            return Task.FromResult(_required.FirstOrDefault(name => !_limiters.ContainsKey(name)) is { } missing
-                ? HealthCheckResult.Degraded(DescribeMissing(missing))
-                : HealthCheckResult.Healthy());
+            var problem = _required.Where(name => !_limiters.ContainsKey(name)).Select(DescribeMissing)
+                .Concat(_restored.Select(name => $"The quota \"{name}\" has its last valid rule. {_mistakes[name]}"))
+                .Concat(All.Where(limiter => limiter.IsCrowded)
+                    .Select(limiter => $"The quota \"{limiter.Name}\" rejects new partitions. Raise Partitions."))
+                .FirstOrDefault();
+            return Task.FromResult(problem is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(problem));
         }
     }
 
-    /// <summary>Reads the rules. Returns the limiters that are new.</summary>
-    /// <exception cref="OptionsValidationException">The rule of a new limiter is wrong.</exception>
-    public List<QuotaRateLimiter> Update(bool isStart)
+    /// <summary>Creates the limiters. A quota with a wrong rule gets its last valid one.</summary>
+    /// <exception cref="OptionsValidationException">A rule is wrong, and no earlier one is known.</exception>
+    public async Task<List<QuotaRateLimiter>> StartAsync(CancellationToken cancellation)
+    {
+        foreach (var section in _section.GetChildren())
+        {
+            try
+            {
+                Use(section.Key, Read(section));
+            }
+            catch (OptionsValidationException wrong)
+            {
+                var stored = new StoredRule(ClusterOf(section.Key), _application);
+                if (await stored.FindAsync(cancellation).ConfigureAwait(false) is not { } rule)
+                {
+                    throw;
+                }
+
+                Log.EarlierRule(_logger, PlainText.Name(section.Key), PlainText.Line(wrong.Message));
+                lock (_gate)
+                {
+                    Use(section.Key, rule);
+                    _mistakes[section.Key] = wrong.Message;
+                    _restored.Add(section.Key);
+                }
+            }
+        }
+
+        return All;
+    }
+
+    /// <summary>Reads the rules again. Returns the limiters that are new.</summary>
+    public List<QuotaRateLimiter> Update()
     {
         var added = new List<QuotaRateLimiter>();
         var sections = _section.GetChildren().ToList();
@@ -108,10 +152,11 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
             {
                 try
                 {
-                    added.AddRange(Update(section));
+                    added.AddRange(Use(section.Key, Read(section)));
+                    _restored.Remove(section.Key);
                     _mistakes.Remove(section.Key);
                 }
-                catch (OptionsValidationException exception) when (!isStart)
+                catch (OptionsValidationException exception)
                 {
                     Report(section.Key, exception.Message);
                 }
@@ -166,28 +211,33 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
         $"The quota \"{name}\" has no rule in {(_section as IConfigurationSection)?.Path ?? "the configuration"}. "
         + "Set PerSecond, or Permits and Window.";
 
-    private IEnumerable<QuotaRateLimiter> Update(IConfigurationSection section)
+    private QuotaCluster ClusterOf(string name) =>
+        new(name.ToLowerInvariant(), _connection, _session, _locks, Clock, _logger);
+
+    // Returns the limiter if it is new.
+    private IEnumerable<QuotaRateLimiter> Use(string name, QuotaOptions rule)
     {
-        var rule = Read(section);
         var text = rule.ToString();
-        if (!_limiters.TryGetValue(section.Key, out var known))
+        lock (_gate)
         {
-            var name = section.Key.ToLowerInvariant();
-            var cluster = new QuotaCluster(name, _connection, _session, _locks, _logger);
-            known = (new QuotaRateLimiter(cluster, rule), text);
-            _limiters.Add(name, known);
-            Log.RuleChanged(_logger, name, text);
-            return [known.Limiter];
-        }
+            if (!_limiters.TryGetValue(name, out var known))
+            {
+                var cluster = ClusterOf(name);
+                known = (new QuotaRateLimiter(cluster, rule, new StoredRule(cluster, _application)), text);
+                _limiters.Add(cluster.Name, known);
+                Log.RuleChanged(_logger, cluster.Name, text);
+                return [known.Limiter];
+            }
 
-        if (!string.Equals(known.Rule, text, StringComparison.Ordinal))
-        {
-            known.Limiter.Change(rule);
-            _limiters[section.Key] = (known.Limiter, text);
-            Log.RuleChanged(_logger, known.Limiter.Name, text);
-        }
+            if (!string.Equals(known.Rule, text, StringComparison.Ordinal))
+            {
+                known.Limiter.Change(rule);
+                _limiters[name] = (known.Limiter, text);
+                Log.RuleChanged(_logger, known.Limiter.Name, text);
+            }
 
-        return [];
+            return [];
+        }
     }
 
     // Each change of the configuration reads all rules, so the same mistake is found again.

@@ -1,4 +1,5 @@
 using Sampan.Connections;
+using Sampan.Quotas;
 
 namespace Sampan.Limits.Shares;
 

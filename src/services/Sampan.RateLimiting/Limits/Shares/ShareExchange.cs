@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Sampan.Connections;
+using Sampan.Quotas;
 
 namespace Sampan.Limits.Shares;
 

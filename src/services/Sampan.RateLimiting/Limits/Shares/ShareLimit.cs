@@ -3,7 +3,7 @@ using System.Threading.RateLimiting;
 namespace Sampan.Limits.Shares;
 
 /// <summary>Gives the permits of a quota per second. Each instance has a share and does not ask others.</summary>
-internal sealed class ShareLimit : PermitSource
+internal sealed class ShareLimit
 {
     private static readonly TimeSpan _second = TimeSpan.FromSeconds(1);
 
@@ -19,17 +19,17 @@ internal sealed class ShareLimit : PermitSource
         _exchange = new ShareExchange(cluster, rule, counts, _window, _allocator);
     }
 
-    /// <inheritdoc/>
-    public override long Available => Math.Max(0, (Share ?? 0) - _window.Used);
+    /// <summary>How many permits this instance can give now.</summary>
+    public long Available => Math.Max(0, Share - _window.Used);
 
-    /// <inheritdoc/>
-    public override int? Share => _exchange.IsClosed ? 0 : _window.Share;
+    /// <summary>How many permits of a second belong to this instance.</summary>
+    public int Share => _exchange.IsClosed ? 0 : _window.Share;
 
-    /// <inheritdoc/>
-    public override Task Ready => _exchange.Ready;
+    /// <summary>Completes when the instance has its first share.</summary>
+    public Task Ready => _exchange.Ready;
 
-    /// <inheritdoc/>
-    public override RateLimitLease Take(int permits)
+    /// <summary>Gives permits, or rejects the request.</summary>
+    public RateLimitLease Take(int permits)
     {
         if (_exchange.IsClosed)
         {
@@ -46,23 +46,11 @@ internal sealed class ShareLimit : PermitSource
         return QuotaLease.Rejected(permits > share ? _second : _window.TimeUntil(share - Math.Max(permits, 1)));
     }
 
-    /// <inheritdoc/>
-    public override ValueTask<RateLimitLease> TakeAsync(int permits, CancellationToken cancellation) =>
-        ValueTask.FromResult(Take(permits));
+    /// <summary>Uses another rule with <c>PerSecond</c>.</summary>
+    public void Change(QuotaOptions rule) => _exchange.Change(rule);
 
-    /// <inheritdoc/>
-    public override bool TryChange(QuotaOptions rule)
-    {
-        if (rule.PerSecond is not null)
-        {
-            _exchange.Change(rule);
-        }
-
-        return rule.PerSecond is not null;
-    }
-
-    /// <inheritdoc/>
-    public override async Task RunAsync(CancellationToken stop)
+    /// <summary>Exchanges data with the cluster until it is canceled.</summary>
+    public async Task RunAsync(CancellationToken stop)
     {
         // Also canceled when one of the tasks has failed.
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);

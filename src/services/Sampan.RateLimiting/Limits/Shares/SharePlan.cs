@@ -1,3 +1,5 @@
+using Sampan.Quotas;
+
 namespace Sampan.Limits.Shares;
 
 /// <summary>Computes the next table of shares.</summary>

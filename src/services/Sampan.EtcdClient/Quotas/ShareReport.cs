@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Sampan.Limits.Shares;
+namespace Sampan.Quotas;
 
 /// <summary>What an instance says about itself. The key is deleted with its session.</summary>
 internal sealed record ShareReport
@@ -24,9 +24,9 @@ internal sealed record ShareReport
     /// <summary>Reads the value of a key. Returns null if it is not a report.</summary>
     public static ShareReport? Read(EtcdKeyValue key) => RecordReader.Read(
         key,
-        ShareJson.Default.ShareReport,
+        QuotaJson.Default.ShareReport,
         report => report is { PerSecond: > 0, Demand: >= 0, InitialShare: >= 0 } ? null : "a number is out of range");
 
     /// <summary>The value of the key.</summary>
-    public string ToJson() => JsonSerializer.Serialize(this, ShareJson.Default.ShareReport);
+    public string ToJson() => JsonSerializer.Serialize(this, QuotaJson.Default.ShareReport);
 }

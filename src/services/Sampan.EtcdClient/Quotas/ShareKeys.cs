@@ -1,4 +1,4 @@
-namespace Sampan.Limits.Shares;
+namespace Sampan.Quotas;
 
 /// <summary>The keys of a quota with shares, below its prefix.</summary>
 internal static class ShareKeys

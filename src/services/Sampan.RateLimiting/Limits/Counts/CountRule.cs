@@ -1,0 +1,32 @@
+using Sampan.Quotas;
+
+namespace Sampan.Limits.Counts;
+
+/// <summary>A rule as the counts apply it.</summary>
+/// <param name="Permits">The permits of a window.</param>
+/// <param name="Lifetime">How long a permit counts at least.</param>
+/// <param name="Partitions">The largest number of partitions.</param>
+internal sealed record CountRule(int Permits, TimeSpan Lifetime, int Partitions)
+{
+    /// <summary>
+    /// How long a request waits for the cluster. A permit counts from before its write, so it lasts this much longer
+    /// than its window.
+    /// </summary>
+    public static readonly TimeSpan RequestTime = TimeSpan.FromSeconds(1);
+
+    private const int StepMinMilliseconds = 100;
+
+    /// <summary>Converts a valid rule. The time of a request would halve the rate of a window of one second.</summary>
+    public static CountRule Of(QuotaOptions rule) => new(
+        rule.Permits ?? rule.PerSecond ?? 0,
+        rule.Window + RequestTime ?? TimeSpan.FromSeconds(1),
+        rule.Partitions ?? QuotaOptions.PartitionsDefault);
+
+    /// <summary>Returns the end of a permit that is written now.</summary>
+    public long EndOf(long now)
+    {
+        var lifetime = (long)Math.Ceiling(Lifetime.TotalMilliseconds);
+        var step = Math.Max(StepMinMilliseconds, lifetime / PermitRecord.Steps);
+        return (now + lifetime + step - 1) / step * step;
+    }
+}

@@ -1,0 +1,211 @@
+using System.Net;
+using System.Threading.RateLimiting;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
+using Sampan.TestClusters;
+using Sampan.TestSupport;
+using Sampan.TestSupport.Clocks;
+using Sampan.TestSupport.Network;
+
+namespace Sampan.RateLimiting.Tests;
+
+/// <summary>Tests the quotas that the cluster counts: windows and partitions.</summary>
+[Trait("Level", "Slow")]
+public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<SharedClusters>
+{
+    [Theory]
+    [OnServer(ServerKind.Sampan)]
+    [OnServer(ServerKind.Etcd)]
+    public async Task Each_user_gets_exactly_the_limit_from_all_instances(ServerKind kind)
+    {
+        var cluster = await AddressAsync(kind);
+        string[] rules = ["users:Permits=10000", "users:Window=1h"];
+        string[] users = ["ann", "bob", ""];
+        await using var first = await LimitedProgram.StartAsync(cluster, rules);
+        await using var second = await LimitedProgram.StartAsync(cluster, rules);
+
+        var given = await Task.WhenAll(
+            from user in users
+            from request in Enumerable.Range(0, 120)
+            select TakeAsync(request % 2 == 0 ? first : second, "users", user, permits: 100));
+
+        Assert.Equal([100, 100, 100], given.Chunk(120).Select(user => user.Count(isGiven => isGiven)));
+        Assert.True(await TakeAsync(first, "users", "cy"));
+        Assert.Equal(9999, first.Partitions("users").GetStatistics("cy")?.CurrentAvailablePermits);
+        Assert.False((await second.Limiter("users").AcquireAsync()).IsAcquired);
+    }
+
+    [Fact]
+    public async Task A_window_ends_in_time_although_the_leader_has_changed()
+    {
+        await using var cluster = await Cluster.StartAsync(ServerKind.Sampan, members: 3);
+        var time = new AdvancedTime();
+        await using var program = await LimitedProgram.StartAsync(
+            $"{cluster.Addresses[0]}", ["day:Permits=2", "day:Window=1d"], time);
+        Assert.True(await TakeAsync(program, "day", ""));
+        time.Advance(TimeSpan.FromHours(12));
+        Assert.True(await TakeAsync(program, "day", ""));
+        await cluster.MoveLeaderAsync();
+
+        time.Advance(TimeSpan.FromHours(11.9));
+        var rejected = await program.Limiter("day").AcquireAsync();
+        Assert.True(rejected.TryGetMetadata(MetadataName.RetryAfter, out var after));
+        Assert.InRange(after, TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(31));
+
+        time.Advance(after);
+        Assert.True(await TakeAsync(program, "day", ""));
+        Assert.False(await TakeAsync(program, "day", ""));
+    }
+
+    [Fact]
+    public async Task An_instance_with_a_wrong_clock_ends_no_window()
+    {
+        var (cluster, wrong) = (await AddressAsync(), new AdvancedTime());
+        string[] rules = ["clock:Permits=1", "clock:Window=1h"];
+        wrong.Advance(TimeSpan.FromHours(2));
+        await using var right = await LimitedProgram.StartAsync(cluster, rules);
+        Assert.True(await TakeAsync(right, "clock", "ann"));
+
+        await using var ahead = await LimitedProgram.StartAsync(cluster, rules, wrong);
+
+        Assert.False(await TakeAsync(ahead, "clock", "ann"));
+        Assert.True(await TakeAsync(ahead, "clock", "bob"));
+    }
+
+    [Theory]
+    [OnServer(ServerKind.Sampan)]
+    [OnServer(ServerKind.Etcd)]
+    public async Task A_flood_of_names_is_bounded_and_idle_ones_are_deleted(ServerKind kind)
+    {
+        var (cluster, time) = (await AddressAsync(kind), new EarlyTime());
+        string[] rules = ["flood:Permits=2", "flood:Window=4m", "flood:Partitions=70"];
+        await using var first = await LimitedProgram.StartAsync(cluster, rules, time);
+        await using var second = await LimitedProgram.StartAsync(cluster, rules);
+        Assert.True(await TakeAsync(first, "flood", "ann"));
+
+        var given = await Task.WhenAll(Enumerable.Range(0, 300).Select(
+            address => TakeAsync(address % 2 == 0 ? first : second, "flood", $"{address}")));
+
+        Assert.Equal(69, given.Count(isGiven => isGiven));
+        Assert.Equal(2 * 70, await CountAsync());
+        Assert.False(await TakeAsync(first, "flood", "bob"));
+        Assert.True(await TakeAsync(first, "flood", "ann"));
+        Assert.Equal(HealthStatus.Degraded, await first.CheckHealthAsync());
+
+        // No partition has this place.
+        await first.Connection.WriteAsync(
+            new EtcdTransaction().Put("/sampan/quotas/flood/places/999", "", revision: 0), default);
+        for (var round = 0; round < 52; round++)
+        {
+            await time.ElapseAsync(TimeSpan.FromSeconds(5));
+        }
+
+        await Poll.UntilAsync(async () => await CountAsync() == 0);
+        await Poll.UntilAsync(async () => await first.CheckHealthAsync() == HealthStatus.Healthy);
+        Assert.True(await TakeAsync(first, "flood", "bob"));
+
+        async Task<int> CountAsync() =>
+            (await second.Connection.ReadAsync(EtcdRange.Prefix("/sampan/quotas/flood/p"), default)).All.Count;
+    }
+
+    [Fact]
+    public async Task Instances_of_version_03_share_the_limit()
+    {
+        const string Slots = "/sampan/quotas/mixed/slots/";
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        await cluster.PutAsync($"{Slots}1", """{"lease":"7f"}""");
+        await cluster.PutAsync($"{Slots}9", """{"lease":"7e"}""");
+        await using var program = await LimitedProgram.StartAsync(
+            $"{cluster.Addresses[0]}", ["mixed:Permits=5", "mixed:Window=1h"]);
+
+        Assert.True(await TakeAsync(program, "mixed", "", permits: 3));
+        Assert.False(await TakeAsync(program, "mixed", ""));
+
+        // That version counts these keys.
+        var slots = (await program.Connection.ReadAsync(EtcdRange.Prefix(Slots), default)).All.Values;
+        Assert.Equal((5, 3), (slots.Count(), slots.Count(slot => slot.Lease != 0)));
+        await cluster.DeleteAsync($"{Slots}9");
+        await Poll.UntilAsync(() => TakeAsync(program, "mixed", ""));
+        Assert.False(await TakeAsync(program, "mixed", ""));
+    }
+
+    [Fact]
+    public async Task Without_the_cluster_requests_are_rejected()
+    {
+        await using var link = new Link((await clusters.GetAsync(ServerKind.Sampan)).Addresses[0]);
+        await using var program = await LimitedProgram.StartAsync(link.Address, ["cut:Permits=9", "cut:Window=1h"]);
+        link.Cut();
+
+        Assert.False((await program.Partitions("cut").AcquireAsync("ann")).IsAcquired);
+        await program.Lines.WhenAsync("the quota cut rejects requests");
+        link.Open();
+        Assert.True(await TakeAsync(program, "cut", "ann"));
+    }
+
+    [Fact]
+    public async Task An_endpoint_limits_each_tenant_also_per_second()
+    {
+        await using var program = await LimitedProgram.StartAsync(
+            await AddressAsync(),
+            ["web:Permits=1", "web:Window=1h", "fast:PerSecond=3"],
+            add: builder => builder.Services.AddHttpContextAccessor()
+                .AddTenants(
+                    request => request.GetRequiredService<IHttpContextAccessor>().HttpContext?.Request.Query["t"])
+                .AddRateLimiter(limits => limits.AddQuota("web", QuotaPartitions.Tenant)));
+        using var http = new HttpClient { BaseAddress = program.Address };
+        foreach (var query in new[] { "?t=a", "?t=b", "" })
+        {
+            await Poll.UntilAsync(async () => (await http.GetAsync($"/{query}")).IsSuccessStatusCode);
+            Assert.Equal(HttpStatusCode.TooManyRequests, (await http.GetAsync($"/{query}")).StatusCode);
+        }
+
+        Assert.True(await TakeAsync(program, "fast", "ann", permits: 3));
+        Assert.True(await TakeAsync(program, "fast", "bob", permits: 3));
+        Assert.False((await program.Partitions("fast").AcquireAsync("cy", 4)).IsAcquired);
+    }
+
+    [Fact]
+    public async Task An_instance_starts_with_the_last_valid_rule()
+    {
+        var cluster = await AddressAsync();
+        await using (var earlier = await LimitedProgram.StartAsync(cluster, ["last:Permits=1", "last:Window=1h"]))
+        {
+            earlier.Set("last:Permits", "2");
+            await Poll.UntilAsync(async () =>
+                (await earlier.Connection.ReadAsync(EtcdRange.Prefix("/sampan/quotas/last/rules/"), default))
+                    .All.Values.Any(rule => rule.Text.Contains("2 in 01:00:00", StringComparison.Ordinal)));
+        }
+
+        await using var program = await LimitedProgram.StartAsync(cluster, ["last:Permits=many", "last:Window=1h"]);
+
+        await program.Lines.WhenAsync("starts with its last valid rule: Quotas:last:Permits: \"many\" is not");
+        Assert.Equal(2, program.Limiter("last").GetStatistics().CurrentAvailablePermits);
+        Assert.Equal(HealthStatus.Degraded, await program.CheckHealthAsync());
+        program.Set("last:Permits", "3");
+        await program.Lines.WhenAsync("the quota last has the rule 3 in");
+        Assert.Equal(HealthStatus.Healthy, await program.CheckHealthAsync());
+        await Assert.ThrowsAsync<OptionsValidationException>(
+            () => LimitedProgram.StartAsync(cluster, ["never:Permits=many"]));
+    }
+
+    // A slow machine can exceed the time of a request. Only such a rejection has this time to wait.
+    private static async Task<bool> TakeAsync(LimitedProgram program, string quota, string partition, int permits = 1)
+    {
+        while (true)
+        {
+            var lease = await program.Partitions(quota).AcquireAsync(partition, permits);
+            if (!lease.TryGetMetadata(MetadataName.RetryAfter, out var after) || after != TimeSpan.FromSeconds(1))
+            {
+                return lease.IsAcquired;
+            }
+
+            await program.Connection.ReadAsync(EtcdRange.Key("any"), default);
+        }
+    }
+
+    private async Task<string> AddressAsync(ServerKind kind = ServerKind.Sampan) =>
+        $"{(await clusters.GetAsync(kind)).Addresses[0]}";
+}
